@@ -86,8 +86,6 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ClusterValidationApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Container"):
 		return &apiv1alpha1.ContainerApplyConfiguration{}
-	case v1alpha1.SchemeGroupVersion.WithKind("ContainerLimits"):
-		return &apiv1alpha1.ContainerLimitsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ContainerMount"):
 		return &apiv1alpha1.ContainerMountApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Custom"):
@@ -146,6 +144,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.IPAddressApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("LeaseWitness"):
 		return &apiv1alpha1.LeaseWitnessApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Limits"):
+		return &apiv1alpha1.LimitsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("LocalSecretReference"):
 		return &apiv1alpha1.LocalSecretReferenceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("LoopbackDisk"):

@@ -1,7 +1,5 @@
 package v1alpha1
 
-import "k8s.io/apimachinery/pkg/api/resource"
-
 // ContainerNetwork says which network a container sees.
 // +kubebuilder:validation:Enum=Host;Bridged;Private
 type ContainerNetwork string
@@ -87,7 +85,7 @@ type Container struct {
 	Bridge string `json:"bridge,omitempty"`
 	// limits of what the container may use of its host; no limit where empty.
 	// +optional
-	Limits *ContainerLimits `json:"limits,omitempty"`
+	Limits *Limits `json:"limits,omitempty"`
 	// devices of the host that the container may use; the Cluster must allow them.
 	// +optional
 	// +listType=set
@@ -111,20 +109,6 @@ type Container struct {
 	// isAlive is the thorough check, each isAliveInterval, and before the resource counts as online.
 	// +optional
 	IsAlive *Probe `json:"isAlive,omitempty"`
-}
-
-// ContainerLimits bound what a container may use. A host that cannot keep a limit does not run the container.
-type ContainerLimits struct {
-	// cpu time, in processors, such as 500m or 2.
-	// +optional
-	CPU *resource.Quantity `json:"cpu,omitempty"`
-	// memory in bytes, such as 512Mi, swap included; the kernel kills what wants more.
-	// +optional
-	Memory *resource.Quantity `json:"memory,omitempty"`
-	// processes and threads at a time; default 15% of what the host can have.
-	// +optional
-	// +kubebuilder:validation:Minimum=1
-	Processes *int64 `json:"processes,omitempty"`
 }
 
 // ContainerMount is a directory that a container sees.

@@ -1,6 +1,9 @@
 package v1alpha1
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // ApplicationMode says when an application counts as online.
 // +kubebuilder:validation:Enum=Daemon;OneShot
@@ -12,6 +15,18 @@ const (
 	ApplicationDaemon ApplicationMode = "Daemon"
 	// ApplicationOneShot is online once its process has exited with 0.
 	ApplicationOneShot ApplicationMode = "OneShot"
+)
+
+// ApplicationOutput says where an application's standard output and standard error go.
+// +kubebuilder:validation:Enum=File;Journal
+type ApplicationOutput string
+
+// Places for an application's output.
+const (
+	// OutputFile is /run/quorate/logs/NAMESPACE.NAME.log on the owner.
+	OutputFile ApplicationOutput = "File"
+	// OutputJournal is the owner's journal, with the identifier NAMESPACE.NAME.
+	OutputJournal ApplicationOutput = "Journal"
 )
 
 // GenericApplication is a supervised process in a cgroup of its own.
@@ -39,6 +54,20 @@ type GenericApplication struct {
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:Pattern=`^/`
 	WorkingDir string `json:"workingDir,omitempty"`
+	// user that the process and its exec checks run as, and its group (USER or USER:GROUP); default root. Names are those of the host's
+	// /etc/passwd and /etc/group; give numbers for others. A shared disk knows a user by its number, which must be the same on all hosts.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^([0-9]{1,9}|[A-Za-z_][A-Za-z0-9_.-]*)(:([0-9]{1,9}|[A-Za-z_][A-Za-z0-9_.-]*))?$`
+	User string `json:"user,omitempty"`
+	// limits of what the process and all that it starts may use of their host; no limit where empty. Exec checks do not count.
+	// +optional
+	Limits *Limits `json:"limits,omitempty"`
+	// output is where the process prints to: File (the default) is /run/quorate/logs/NAMESPACE.NAME.log on its host, Journal is read there
+	// with journalctl -t NAMESPACE.NAME.
+	// +optional
+	Output ApplicationOutput `json:"output,omitempty"`
 	// useNetworkName gives the process the network name that it depends on as its host name, and a /tmp and /run of its own; exec checks run
 	// there, too. The resource has to depend on a NetworkName, directly or through others.
 	// +optional
@@ -49,6 +78,20 @@ type GenericApplication struct {
 	// health says how the process is checked; without it, a process that runs is healthy.
 	// +optional
 	Health *Health `json:"health,omitempty"`
+}
+
+// Limits bound what the processes of a resource may use together. A host that cannot keep a limit does not run the resource.
+type Limits struct {
+	// cpu time, in processors, such as 500m or 2; at least 10m.
+	// +optional
+	CPU *resource.Quantity `json:"cpu,omitempty"`
+	// memory in bytes, such as 512Mi, swap included, at least 1Mi; the kernel kills what wants more.
+	// +optional
+	Memory *resource.Quantity `json:"memory,omitempty"`
+	// processes and threads at a time; default 15% of what the host can have.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	Processes *int64 `json:"processes,omitempty"`
 }
 
 // EnvVar is a variable of a process's environment. At most one of value and valueFrom is set.

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap/zapcore"
 	"k8s.io/klog/v2"
 
+	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/guardian"
 	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/pkg/onhost"
@@ -36,21 +37,11 @@ type hostFlags struct {
 
 func (h *hostFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&h.runDir, "run-dir", defaultRunDir, "directory of what must not outlive a reboot, on a tmpfs")
-	flags.StringVar(&h.cgroupRoot, "cgroup-root", defaultCgroupRoot(), "control group (cgroup2) below which resources get theirs")
+	flags.StringVar(&h.cgroupRoot, "cgroup-root", cgroup.Top()+"/quorate", "control group (cgroup2) below which resources get theirs")
 	flags.StringVar(&h.sysRqTrigger, "sysrq-trigger", watchdog.SysRq,
 		"file through which a host that cannot stop its groups resets itself at once; empty: it only tells of it")
 	flags.StringVar(&h.containerd, "containerd-socket", container.DefaultSocket, "socket of the containerd that runs resources of type Container")
 	flags.StringVar(&h.level, "log-level", "info", "debug, info, warn or error")
-}
-
-// defaultCgroupRoot fits both layouts: cgroup2 alone, and beside version 1 (hybrid).
-func defaultCgroupRoot() string {
-	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err != nil {
-		if _, err := os.Stat("/sys/fs/cgroup/unified"); err == nil {
-			return "/sys/fs/cgroup/unified/quorate"
-		}
-	}
-	return "/sys/fs/cgroup/quorate"
 }
 
 func runCommand() *cobra.Command {
@@ -70,6 +61,9 @@ func runCommand() *cobra.Command {
 			log, err := logger(host.level)
 			if err != nil {
 				return err
+			}
+			if err := cgroup.Provide(host.cgroupRoot); err != nil {
+				log.Error(err, "Resources with processes cannot run on this host")
 			}
 			opts.RunDir, opts.CgroupRoot, opts.SysRqTrigger = host.runDir, host.cgroupRoot, host.sysRqTrigger
 			opts.ContainerdSocket = host.containerd

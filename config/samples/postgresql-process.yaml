@@ -80,14 +80,8 @@ spec:
   isAliveInterval: 10s
   genericApplication:
     mode: Daemon
-    command:
-    - /usr/bin/setpriv
-    - --reuid=postgres
-    - --regid=postgres
-    - --clear-groups
-    - /usr/lib/postgresql/15/bin/postgres
-    - -D
-    - /srv/quorate/orders/data
+    user: postgres
+    command: [/usr/lib/postgresql/15/bin/postgres, -D, /srv/quorate/orders/data]
     # SIGINT is PostgreSQL's fast shutdown: clients are cut off, and nothing is to be recovered at the next start.
     stop: {signal: SIGINT, timeout: 60s}
     health:
@@ -96,10 +90,6 @@ spec:
       isAlive:
         exec:
           command:
-          - /usr/bin/setpriv
-          - --reuid=postgres
-          - --regid=postgres
-          - --clear-groups
           - /usr/lib/postgresql/15/bin/psql
           - -XAtq
           - --host=/srv/quorate/orders/run

@@ -17,7 +17,8 @@ import (
 // guides are what there is to read about a type beside its fields, by the name of its parameter.
 var guides = map[string]string{
 	"physicalDisk": "disks.md", "loopbackDisk": "disks.md", "ipAddress": "networks.md", "networkName": "network-names.md",
-	"genericService": "services.md", "ocf": "ocf-agents.md", "container": "containers.md", "networkLoadBalancer": "balancer.md",
+	"genericApplication": "applications.md",
+	"genericService":     "services.md", "ocf": "ocf-agents.md", "container": "containers.md", "networkLoadBalancer": "balancer.md",
 }
 
 // typePages writes a page for each type of resource into the directory: the parameters of the type, and what every resource has.

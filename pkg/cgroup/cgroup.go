@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -245,43 +244,6 @@ func (c *Cgroup) WaitEmpty(ctx context.Context) error {
 	}
 }
 
-// ProcessShare is how many processes and threads are the given share of all that this host can have.
-func ProcessShare(percent int) (int, error) {
-	most := math.MaxInt
-	for _, file := range []string{"/proc/sys/kernel/pid_max", "/proc/sys/kernel/threads-max"} {
-		raw, err := os.ReadFile(file)
-		if err != nil {
-			return 0, fmt.Errorf("looking how many processes there can be: %w", err)
-		}
-		n, err := strconv.Atoi(strings.TrimSpace(string(raw)))
-		if err != nil {
-			return 0, fmt.Errorf("looking how many processes there can be: %s: %w", file, err)
-		}
-		most = min(most, n)
-	}
-	return most / 100 * percent, nil
-}
-
-// LimitProcesses bounds how many processes and threads may live in the control group, so that one that forks without end leaves the
-// host room to stop it. It reports false where the kernel does not offer the pids controller here, as beside cgroup version 1.
-func (c *Cgroup) LimitProcesses(limit int) (bool, error) {
-	parent := filepath.Dir(c.path)
-	offered, err := os.ReadFile(filepath.Join(parent, "cgroup.controllers"))
-	if err != nil {
-		return false, fmt.Errorf("looking for the pids controller: %w", err)
-	}
-	if !slices.Contains(strings.Fields(string(offered)), "pids") {
-		return false, nil
-	}
-	if err := At(parent).set("cgroup.subtree_control", "+pids"); err != nil {
-		return false, fmt.Errorf("enabling the pids controller: %w", err)
-	}
-	if err := c.set("pids.max", strconv.Itoa(limit)); err != nil {
-		return false, fmt.Errorf("limiting the processes of the cgroup: %w", err)
-	}
-	return true, nil
-}
-
 // Remove removes the control group and those below it, which must be empty. One that is not there is no error.
 func (c *Cgroup) Remove() error {
 	var dirs []string
@@ -302,6 +264,7 @@ func (c *Cgroup) Remove() error {
 			return fmt.Errorf("removing the cgroup: %w", err)
 		}
 	}
+	c.removeVersion1()
 	return nil
 }
 

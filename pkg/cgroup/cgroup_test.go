@@ -171,7 +171,7 @@ func TestLimitProcesses(t *testing.T) {
 	if limited != (err == nil) || (limited && string(raw) != "77\n") {
 		t.Errorf("limited = %v, but pids.max is %q, %v", limited, raw, err)
 	}
-	if n, err := cgroup.ProcessShare(15); n < 100 || err != nil {
+	if n, err := cgroup.ProcessShare(); n < 100 || err != nil {
 		t.Errorf("15%% of the host's processes are %d, %v", n, err)
 	}
 }

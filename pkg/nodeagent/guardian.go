@@ -57,8 +57,17 @@ func (g *guardianKeeper) run(ctx context.Context) {
 			g.log.Error(err, "The guardian is not started")
 			g.problems.one(v1alpha1.ProblemNoGuardian, "", "nothing stops what runs if the agent hangs: "+err.Error())
 		}
+		// Shares of the CPU begin to count, and its niceness no longer does, when the first resource beside it has a limit.
+		if err := g.own().Favour(); err != nil {
+			g.log.V(1).Info("The guardian is not favoured", "reason", err.Error())
+		}
 		g.rest(ctx, status.PID)
 	}
+}
+
+// own is the guardian's control group: whoever kills the agent's does not kill the guardian with it.
+func (g *guardianKeeper) own() *cgroup.Cgroup {
+	return cgroup.At(filepath.Join(g.cgroupRoot, "guardian"))
 }
 
 // rest waits until the next look is due, or the guardian that is known has ended.
@@ -123,8 +132,7 @@ func (g *guardianKeeper) start() error {
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.Dir = "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	// A control group of its own, so that whoever kills the agent's does not kill the guardian with it.
-	own := cgroup.At(filepath.Join(g.cgroupRoot, "guardian"))
+	own := g.own()
 	if err := own.Create(); err != nil {
 		g.log.V(1).Info("The guardian shares the agent's control group", "reason", err.Error())
 	} else if dir, err := own.Open(); err == nil {

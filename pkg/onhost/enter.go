@@ -3,7 +3,6 @@ package onhost
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -13,12 +12,8 @@ import (
 	"github.com/quorate/quorate/pkg/cgroup"
 )
 
-const (
-	// namespaces are those that differ between a container and its host. Process ids must be the host's already (hostPID).
-	namespaces = unix.CLONE_NEWNS | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC | unix.CLONE_NEWNET | unix.CLONE_NEWCGROUP
-	// mostWeight is the largest share of the CPU that a control group can ask for.
-	mostWeight = "10000"
-)
+// namespaces are those that differ between a container and its host. Process ids must be the host's already (hostPID).
+const namespaces = unix.CLONE_NEWNS | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC | unix.CLONE_NEWNET | unix.CLONE_NEWCGROUP
 
 // enter brings the calling thread into the namespaces of the host's first process. It must be locked to its goroutine, and can do nothing else
 // from then on. Processes that it starts are on the host.
@@ -71,20 +66,15 @@ func tops(mounts []*mountinfo.Info) []string {
 // makeGroup makes a control group of version 2 at the top of the host's, and opens it for processes to be born in. It has the largest share of
 // the CPU: an agent that waits for it is taken for a dead one.
 func makeGroup(name string) (*os.File, error) {
-	mounts, err := mountinfo.GetMounts(mountinfo.FSTypeFilter("cgroup2"))
-	if err != nil {
-		return nil, fmt.Errorf("looking for the host's control groups: %w", err)
+	group := cgroup.At(filepath.Join(cgroup.Top(), name))
+	if err := cgroup.Provide(group.Path()); err != nil {
+		return nil, err
 	}
-	if len(mounts) == 0 {
-		return nil, errors.New("the host has no cgroup2 file system mounted, which the agent needs for the processes that it runs")
-	}
-	group := cgroup.At(filepath.Join(mounts[0].Mountpoint, name))
 	if err := group.Create(); err != nil {
 		return nil, err
 	}
-	// Without the file nobody's share counts here.
-	if err := write(filepath.Join(group.Path(), "cpu.weight"), mostWeight); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("asking for the agent's share of the CPU: %w", err)
+	if err := group.Favour(); err != nil {
+		return nil, err
 	}
 	return group.Open()
 }

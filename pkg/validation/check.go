@@ -40,6 +40,7 @@ var rules = []func(*scope) []Finding{
 	missingProviders,    // a name without an address, a share without a disk
 	balancers,           // port rules that overlap, members with the same priority
 	containers,          // a container's disks that are not there, or not before it
+	programs,            // limits under which nothing can run, a host name that a unit cannot have
 	unknownTimeZones,    // a failback window nobody can compute
 	withoutEffect,       // settings that the mode has no use for: a warning
 	neverFits,           // more than any node has: a warning

@@ -595,6 +595,8 @@ var schemaYAML = typed.YAMLObject(`types:
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ApplicationMode
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.ApplicationOutput
+  scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.Assignment
   map:
     fields:
@@ -1006,7 +1008,7 @@ var schemaYAML = typed.YAMLObject(`types:
         namedType: com.github.quorate.quorate.api.v1alpha1.Probe
     - name: limits
       type:
-        namedType: com.github.quorate.quorate.api.v1alpha1.ContainerLimits
+        namedType: com.github.quorate.quorate.api.v1alpha1.Limits
     - name: looksAlive
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.Probe
@@ -1035,18 +1037,6 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: user
       type:
         scalar: string
-- name: com.github.quorate.quorate.api.v1alpha1.ContainerLimits
-  map:
-    fields:
-    - name: cpu
-      type:
-        namedType: io.k8s.apimachinery.pkg.api.resource.Quantity
-    - name: memory
-      type:
-        namedType: io.k8s.apimachinery.pkg.api.resource.Quantity
-    - name: processes
-      type:
-        scalar: numeric
 - name: com.github.quorate.quorate.api.v1alpha1.ContainerMount
   map:
     fields:
@@ -1382,16 +1372,25 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: health
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.Health
+    - name: limits
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.Limits
     - name: mode
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ApplicationMode
       default: Daemon
+    - name: output
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ApplicationOutput
     - name: stop
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.Stop
     - name: useNetworkName
       type:
         scalar: boolean
+    - name: user
+      type:
+        scalar: string
     - name: workingDir
       type:
         scalar: string
@@ -1547,6 +1546,18 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: namespace
       type:
         scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.Limits
+  map:
+    fields:
+    - name: cpu
+      type:
+        namedType: io.k8s.apimachinery.pkg.api.resource.Quantity
+    - name: memory
+      type:
+        namedType: io.k8s.apimachinery.pkg.api.resource.Quantity
+    - name: processes
+      type:
+        scalar: numeric
 - name: com.github.quorate.quorate.api.v1alpha1.LinkState
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.LocalSecretReference

@@ -31,7 +31,7 @@ type ContainerApplyConfiguration struct {
 	// bridge of the host to which a Bridged container is connected; default the one that has an address in the container's network.
 	Bridge *string `json:"bridge,omitempty"`
 	// limits of what the container may use of its host; no limit where empty.
-	Limits *ContainerLimitsApplyConfiguration `json:"limits,omitempty"`
+	Limits *LimitsApplyConfiguration `json:"limits,omitempty"`
 	// devices of the host that the container may use; the Cluster must allow them.
 	Devices []string `json:"devices,omitempty"`
 	// clusterSupport tells the container of its own life in the cluster (epoch, owner, coming moves) through a socket. Behaviour comes
@@ -140,7 +140,7 @@ func (b *ContainerApplyConfiguration) WithBridge(value string) *ContainerApplyCo
 // WithLimits sets the Limits field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the Limits field is set to the value of the last call.
-func (b *ContainerApplyConfiguration) WithLimits(value *ContainerLimitsApplyConfiguration) *ContainerApplyConfiguration {
+func (b *ContainerApplyConfiguration) WithLimits(value *LimitsApplyConfiguration) *ContainerApplyConfiguration {
 	b.Limits = value
 	return b
 }

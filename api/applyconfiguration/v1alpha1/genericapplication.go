@@ -19,6 +19,14 @@ type GenericApplicationApplyConfiguration struct {
 	Env []EnvVarApplyConfiguration `json:"env,omitempty"`
 	// workingDir of the process; default /.
 	WorkingDir *string `json:"workingDir,omitempty"`
+	// user that the process and its exec checks run as, and its group (USER or USER:GROUP); default root. Names are those of the host's
+	// /etc/passwd and /etc/group; give numbers for others. A shared disk knows a user by its number, which must be the same on all hosts.
+	User *string `json:"user,omitempty"`
+	// limits of what the process and all that it starts may use of their host; no limit where empty. Exec checks do not count.
+	Limits *LimitsApplyConfiguration `json:"limits,omitempty"`
+	// output is where the process prints to: File (the default) is /run/quorate/logs/NAMESPACE.NAME.log on its host, Journal is read there
+	// with journalctl -t NAMESPACE.NAME.
+	Output *apiv1alpha1.ApplicationOutput `json:"output,omitempty"`
 	// useNetworkName gives the process the network name that it depends on as its host name, and a /tmp and /run of its own; exec checks run
 	// there, too. The resource has to depend on a NetworkName, directly or through others.
 	UseNetworkName *bool `json:"useNetworkName,omitempty"`
@@ -70,6 +78,30 @@ func (b *GenericApplicationApplyConfiguration) WithEnv(values ...*EnvVarApplyCon
 // If called multiple times, the WorkingDir field is set to the value of the last call.
 func (b *GenericApplicationApplyConfiguration) WithWorkingDir(value string) *GenericApplicationApplyConfiguration {
 	b.WorkingDir = &value
+	return b
+}
+
+// WithUser sets the User field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the User field is set to the value of the last call.
+func (b *GenericApplicationApplyConfiguration) WithUser(value string) *GenericApplicationApplyConfiguration {
+	b.User = &value
+	return b
+}
+
+// WithLimits sets the Limits field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Limits field is set to the value of the last call.
+func (b *GenericApplicationApplyConfiguration) WithLimits(value *LimitsApplyConfiguration) *GenericApplicationApplyConfiguration {
+	b.Limits = value
+	return b
+}
+
+// WithOutput sets the Output field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Output field is set to the value of the last call.
+func (b *GenericApplicationApplyConfiguration) WithOutput(value apiv1alpha1.ApplicationOutput) *GenericApplicationApplyConfiguration {
+	b.Output = &value
 	return b
 }
 

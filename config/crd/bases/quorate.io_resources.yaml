@@ -289,15 +289,16 @@ spec:
                         anyOf:
                         - type: integer
                         - type: string
-                        description: cpu time, in processors, such as 500m or 2.
+                        description: cpu time, in processors, such as 500m or 2; at
+                          least 10m.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       memory:
                         anyOf:
                         - type: integer
                         - type: string
-                        description: memory in bytes, such as 512Mi, swap included;
-                          the kernel kills what wants more.
+                        description: memory in bytes, such as 512Mi, swap included,
+                          at least 1Mi; the kernel kills what wants more.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       processes:
@@ -903,12 +904,48 @@ spec:
                           rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
                             == 1
                     type: object
+                  limits:
+                    description: limits of what the process and all that it starts
+                      may use of their host; no limit where empty. Exec checks do
+                      not count.
+                    properties:
+                      cpu:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: cpu time, in processors, such as 500m or 2; at
+                          least 10m.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                      memory:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: memory in bytes, such as 512Mi, swap included,
+                          at least 1Mi; the kernel kills what wants more.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                      processes:
+                        description: processes and threads at a time; default 15%
+                          of what the host can have.
+                        format: int64
+                        minimum: 1
+                        type: integer
+                    type: object
                   mode:
                     default: Daemon
                     description: mode says when the application counts as online.
                     enum:
                     - Daemon
                     - OneShot
+                    type: string
+                  output:
+                    description: |-
+                      output is where the process prints to: File (the default) is /run/quorate/logs/NAMESPACE.NAME.log on its host, Journal is read there
+                      with journalctl -t NAMESPACE.NAME.
+                    enum:
+                    - File
+                    - Journal
                     type: string
                   stop:
                     description: stop says how the process is ended.
@@ -934,6 +971,14 @@ spec:
                       useNetworkName gives the process the network name that it depends on as its host name, and a /tmp and /run of its own; exec checks run
                       there, too. The resource has to depend on a NetworkName, directly or through others.
                     type: boolean
+                  user:
+                    description: |-
+                      user that the process and its exec checks run as, and its group (USER or USER:GROUP); default root. Names are those of the host's
+                      /etc/passwd and /etc/group; give numbers for others. A shared disk knows a user by its number, which must be the same on all hosts.
+                    maxLength: 64
+                    minLength: 1
+                    pattern: ^([0-9]{1,9}|[A-Za-z_][A-Za-z0-9_.-]*)(:([0-9]{1,9}|[A-Za-z_][A-Za-z0-9_.-]*))?$
+                    type: string
                   workingDir:
                     description: workingDir of the process; default /.
                     maxLength: 256
@@ -967,9 +1012,8 @@ spec:
                       rule: '!self.endsWith(''@.service'')'
                   useNetworkName:
                     description: |-
-                      useNetworkName is to give the unit's processes the group's network name as their host name. It has no effect yet: systemd 252, which
-                      Debian 12 has, knows no setting for that, and a command around the unit's own would need rights that the unit's user does not have. The
-                      unit has the name in the variable QUORATE_NETWORK_NAME if the resource depends on a NetworkName, directly or through others.
+                      useNetworkName is refused: systemd 252, which Debian 12 has, cannot give a unit another host name. The unit has the name in the variable
+                      QUORATE_NETWORK_NAME if the resource depends on a NetworkName, directly or through others; a GenericApplication can have it as its host name.
                     type: boolean
                 required:
                 - unit

@@ -2,6 +2,7 @@ package pacemaker
 
 import (
 	"net/netip"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -108,6 +109,9 @@ func netmask(s string, a netip.Addr) (int, bool) {
 	return 0, false
 }
 
+// userName is what GenericApplication.user takes as one.
+var userName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,63}$`)
+
 // program is ocf:heartbeat:anything: a program that stays in the foreground.
 func (im *importer) program(p *primitive, r *v1alpha1.Resource) bool {
 	file := p.params.value("binfile")
@@ -119,11 +123,16 @@ func (im *importer) program(p *primitive, r *v1alpha1.Resource) bool {
 	if strings.ContainsAny(p.params.value("cmdline_options"), `'"\$|;&<>`) {
 		im.report.add(Todo, p.params.at("cmdline_options", p.at), "write the arguments as a list: no shell reads them", "the arguments of %s are for a shell; they were divided at blanks", p.id)
 	}
-	if user := p.params.value("user"); user != "" && user != "root" {
-		im.report.add(Todo, p.params.at("user", p.at), "let the program change its user itself, for instance with setpriv", "%s runs as user %s: programs are started as root", p.id, user)
-	}
 	r.Spec.Type = v1alpha1.TypeGenericApplication
 	r.Spec.GenericApplication = &v1alpha1.GenericApplication{Command: command}
+	switch user := p.params.value("user"); {
+	case user == "" || user == "root":
+	case userName.MatchString(user):
+		r.Spec.GenericApplication.User = user
+	default:
+		im.report.add(Todo, p.params.at("user", p.at), "write its number and its group's in genericApplication.user: without that the program runs as root",
+			"%s runs as user %q, whose name cannot be carried over", p.id, bounded(user, 80))
+	}
 	if d := p.params.value("workdir"); strings.HasPrefix(d, "/") && len(d) <= 256 {
 		r.Spec.GenericApplication.WorkingDir = d
 	}

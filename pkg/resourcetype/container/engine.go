@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/cgroup"
 )
 
 // Namespace is the containerd namespace of all that is here.
@@ -72,7 +74,7 @@ type plan struct {
 	ownNetwork bool
 	// cgroup is the path below the root of the host's control groups.
 	cgroup string
-	limits limits
+	limits cgroup.Limits
 	// log is the file that gets the output.
 	log string
 }
@@ -81,9 +83,4 @@ type plan struct {
 type bind struct {
 	source, target string
 	readOnly       bool
-}
-
-// limits are zero where there is none.
-type limits struct {
-	milliCPU, memory, processes int64
 }

@@ -95,7 +95,7 @@ func (s *start) prepare(ctx context.Context) (err error) {
 	if err := s.t.images.ensure(ctx, s.inst, image, s.p.PullPolicy); err != nil {
 		return err
 	}
-	limits, err := limitsOf(s.p, s.cg)
+	limits, err := limitsOf(s.p)
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.inst.Resource, err)
 	}

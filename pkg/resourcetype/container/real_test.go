@@ -48,7 +48,7 @@ func newRig(t *testing.T) *rig {
 	}
 	t.Cleanup(func() {
 		// The runtime makes those of version 1 beside the test's own, and removes only what is its container's.
-		made, _ := filepath.Glob(filepath.Join(cgroupMount, "*", filepath.Base(r.cgroupRoot)))
+		made, _ := filepath.Glob(filepath.Join(cgroup.Hierarchies, "*", filepath.Base(r.cgroupRoot)))
 		for _, dir := range made {
 			if filepath.Dir(dir) != filepath.Dir(r.cgroupRoot) {
 				_ = os.Remove(dir)
@@ -362,7 +362,7 @@ func TestLimits(t *testing.T) {
 	r := newRig(t)
 	inst := r.instance("fat", func(p *v1alpha1.Container) {
 		memory, processes := resource.MustParse("16Mi"), int64(20)
-		p.Limits = &v1alpha1.ContainerLimits{Memory: &memory, Processes: &processes}
+		p.Limits = &v1alpha1.Limits{Memory: &memory, Processes: &processes}
 		script("while ! [ -e /data/go ]; do busybox sleep 0.02; done; exec busybox dd if=/dev/zero of=/dev/null bs=64M")(p)
 	})
 	typ := New(r.Socket)

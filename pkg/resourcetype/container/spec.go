@@ -13,10 +13,9 @@ import (
 	"github.com/containerd/containerd/v2/core/containers"
 	"github.com/containerd/containerd/v2/pkg/oci"
 	specs "github.com/opencontainers/runtime-spec/specs-go"
-)
 
-// cpuPeriod is the kernel's default, in microseconds.
-const cpuPeriod = 100000
+	"github.com/quorate/quorate/pkg/cgroup"
+)
 
 // resolverFile names the host's name servers. With systemd-resolved that is itself, and upstreamFile has those that it asks.
 const resolverFile, upstreamFile = "/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"
@@ -92,22 +91,22 @@ func bindMounts(all []bind) []specs.Mount {
 }
 
 // resources replaces containerd's default share of processor time, which needs a controller that the host may not have.
-func resources(l limits) oci.SpecOpts {
+func resources(l cgroup.Limits) oci.SpecOpts {
 	return func(_ context.Context, _ oci.Client, _ *containers.Container, s *oci.Spec) error {
 		r := s.Linux.Resources
 		r.CPU = nil
-		if l.milliCPU > 0 {
-			period, quota := uint64(cpuPeriod), l.milliCPU*cpuPeriod/1000
+		if l.MilliCPU > 0 {
+			period, quota := uint64(cgroup.CPUPeriod), l.CPUQuota()
 			r.CPU = &specs.LinuxCPU{Period: &period, Quota: &quota}
 		}
-		if l.memory > 0 {
-			r.Memory = &specs.LinuxMemory{Limit: &l.memory}
+		if l.Memory > 0 {
+			r.Memory = &specs.LinuxMemory{Limit: &l.Memory}
 			if swapCounted() {
-				r.Memory.Swap = &l.memory
+				r.Memory.Swap = &l.Memory
 			}
 		}
-		if l.processes > 0 {
-			r.Pids = &specs.LinuxPids{Limit: &l.processes}
+		if l.Processes > 0 {
+			r.Pids = &specs.LinuxPids{Limit: &l.Processes}
 		}
 		return nil
 	}
@@ -115,10 +114,10 @@ func resources(l limits) oci.SpecOpts {
 
 // swapCounted says whether this kernel bounds swap for control groups; to ask one that does not would be an error.
 func swapCounted() bool {
-	if unified() {
+	if cgroup.Unified() {
 		_, err := os.Stat("/proc/swaps")
 		return err == nil
 	}
-	_, err := os.Stat(cgroupMount + "/memory/memory.memsw.limit_in_bytes")
+	_, err := os.Stat(cgroup.Hierarchies + "/memory/memory.memsw.limit_in_bytes")
 	return err == nil
 }

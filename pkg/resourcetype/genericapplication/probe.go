@@ -29,22 +29,26 @@ func (t *Type) probe(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 	return probing.Run(ctx, probe, probing.Host, func(ctx context.Context, e *v1alpha1.ExecProbe) error { return probeExec(ctx, inst, p, e) })
 }
 
-// probeExec runs a command in the application's cgroup, so that it ends with it.
+// probeExec runs a command as the application's user, and in its cgroup, so that it ends with it.
 func probeExec(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.GenericApplication, probe *v1alpha1.ExecProbe) error {
 	cg, r, err := cgroupOf(inst)
 	if err != nil {
 		return err
 	}
-	argv, err := inVirtualServer(inst, p, &r, probe.Command)
+	who, err := accountOf(p.User)
+	if err != nil {
+		return err
+	}
+	argv, err := inVirtualServer(inst, p, &r, slices.Concat(who.become(), probe.Command))
 	if err != nil {
 		return fmt.Errorf("health check %s: %w", probe.Command[0], err)
 	}
-	dir, err := cg.Open()
+	dir, err := birthplace(p, cg).Open()
 	if err != nil {
 		return err
 	}
 	defer func() { _ = dir.Close() }()
-	env, err := probeEnvironment(inst, p, &r)
+	env, err := probeEnvironment(inst, p, who, &r)
 	if err != nil {
 		return err
 	}
@@ -66,9 +70,9 @@ func probeExec(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.Gen
 
 // probeEnvironment is the process's own: what came from Secrets is taken from there, since only a start is told it. Without a process those
 // variables are left out.
-func probeEnvironment(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, r *record) ([]string, error) {
+func probeEnvironment(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account, r *record) ([]string, error) {
 	if !slices.ContainsFunc(p.Env, func(v v1alpha1.EnvVar) bool { return v.ValueFrom != nil }) {
-		return environment(inst, p)
+		return environment(inst, p, who)
 	}
 	known := map[string]string{}
 	if started, err := pidfd.StartTime(r.PID); r.PID != 0 && err == nil && started == r.StartTime {
@@ -87,5 +91,5 @@ func probeEnvironment(inst *resourcetype.Instance, p *v1alpha1.GenericApplicatio
 		_, found := known[v.Name]
 		return v.ValueFrom != nil && !found
 	})
-	return environment(&own, &some)
+	return environment(&own, &some, who)
 }

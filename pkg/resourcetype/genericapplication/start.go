@@ -1,10 +1,13 @@
 package genericapplication
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"syscall"
 
@@ -12,38 +15,44 @@ import (
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
-	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 
 const defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// start starts the process inside its cgroup, with its own session and its output in a file.
+// start starts the process inside its cgroup, with its own session and its output in a file or the journal.
 func (t *Type) start(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, cg *cgroup.Cgroup) (*pidfd.Process, error) {
-	env, err := environment(inst, p)
+	who, err := accountOf(p.User)
 	if err != nil {
+		return nil, err
+	}
+	env, err := environment(inst, p, who)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(journalRuns(p), programIsThere(p)); err != nil {
 		return nil, err
 	}
 	if err := cg.Create(); err != nil {
 		return nil, err
 	}
-	limit(inst, cg)
-	out, err := outlog.Open(outlog.Path(inst))
+	doors, err := limit(inst, p, cg)
+	if err != nil {
+		return nil, fmt.Errorf("genericApplication.limits: %w", err)
+	}
+	out, err := openLog(inst, who)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = out.Close() }()
-	dir, err := cg.Open()
+	dir, err := birthplace(p, cg).Open()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = dir.Close() }()
-	argv := command(inst, p)
+	argv := slices.Concat(toJournal(inst, p), underLimits(doors), newVirtualServer(inst, p, who), who.become(), p.Command)
 	cmd := &exec.Cmd{
-		Path: argv[0], Args: argv, Env: env, Dir: p.WorkingDir, Stdout: out, Stderr: out,
+		Path: argv[0], Args: argv, Env: env, Dir: cmp.Or(p.WorkingDir, "/"), Stdout: out, Stderr: out,
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true, UseCgroupFD: true, CgroupFD: int(dir.Fd())},
-	}
-	if cmd.Dir == "" {
-		cmd.Dir = "/"
 	}
 	if err := inst.MayStart(); err != nil {
 		return nil, fmt.Errorf("not starting %s: %w", p.Command[0], err)
@@ -62,33 +71,27 @@ func (t *Type) start(inst *resourcetype.Instance, p *v1alpha1.GenericApplication
 	return proc, nil
 }
 
-// processShare is the part of all the host's processes and threads, in percent, that one application may have: what systemd allows a
-// service, too.
-const processShare = 15
-
-// limit keeps an application that forks without end from taking the host with it. It runs without where that cannot be had.
-func limit(inst *resourcetype.Instance, cg *cgroup.Cgroup) {
-	most, err := cgroup.ProcessShare(processShare)
-	if err == nil {
-		_, err = cg.LimitProcesses(most)
+// programIsThere is asked before the start: the programs that prepare the process, and become it one after the other, do not say what to do.
+func programIsThere(p *v1alpha1.GenericApplication) error {
+	if _, err := os.Stat(p.Command[0]); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("starting %s: %w%s", p.Command[0], errors.Unwrap(err), missing(err, cmp.Or(p.WorkingDir, "/")))
 	}
-	if err != nil {
-		inst.Log.Info("The application's processes are not limited", "resource", inst.Resource.String(), "reason", err.Error())
-	}
+	return nil
 }
 
 // virtualServer makes a process see the network name as its host's, and a /tmp and /run of its own. It is run by the shell inside
-// new mount and UTS namespaces, and becomes the command: $0 is the network name.
-const virtualServer = `mount -t tmpfs -o mode=1777 tmpfs /tmp && mount -t tmpfs -o mode=0755 tmpfs /run && ` +
-	`printf %s "$0" > /proc/sys/kernel/hostname && exec "$@"`
+// new mount and UTS namespaces, and becomes the command: $0 is the network name, $1 the user whose /run it is.
+const virtualServer = `mount -t tmpfs -o mode=1777 tmpfs /tmp && mount -t tmpfs -o "mode=0755,uid=$1" tmpfs /run && ` +
+	`printf %s "$0" > /proc/sys/kernel/hostname && shift && exec "$@"`
 
-func command(inst *resourcetype.Instance, p *v1alpha1.GenericApplication) []string {
+// newVirtualServer goes in front of a command that is to run in one.
+func newVirtualServer(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account) []string {
 	if !p.UseNetworkName || inst.NetworkName == "" {
-		return p.Command
+		return nil
 	}
-	return append([]string{
-		"/usr/bin/unshare", "--mount", "--uts", "--propagation", "slave", "--", "/bin/sh", "-c", virtualServer, inst.NetworkName,
-	}, p.Command...)
+	return []string{
+		"/usr/bin/unshare", "--mount", "--uts", "--propagation", "slave", "--", "/bin/sh", "-c", virtualServer, inst.NetworkName, strconv.Itoa(who.uid),
+	}
 }
 
 // enter runs a command in the directory that is $0, as it is seen from inside.
@@ -111,10 +114,10 @@ func inVirtualServer(inst *resourcetype.Instance, p *v1alpha1.GenericApplication
 	}, argv...), nil
 }
 
-// environment is what the process sees of the cluster, then what the spec adds. Nothing is inherited from the agent.
-func environment(inst *resourcetype.Instance, p *v1alpha1.GenericApplication) ([]string, error) {
+// environment is what the process sees of its user and the cluster, then what the spec adds. Nothing is inherited from the agent.
+func environment(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account) ([]string, error) {
 	env, err := inst.EnvironmentWith(p.Env)
-	return append([]string{defaultPath}, env...), err
+	return slices.Concat([]string{defaultPath}, who.env, env), err
 }
 
 // interface guards.

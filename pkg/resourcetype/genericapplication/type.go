@@ -116,7 +116,7 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 		err = t.ready(ctx, inst, p, proc)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("%w%s", err, outlog.Last(inst)), cg.Kill(context.WithoutCancel(ctx)))
+		return errors.Join(fmt.Errorf("%w%s%s", err, starved(p, cg), lastOutput(inst, p)), cg.Kill(context.WithoutCancel(ctx)))
 	}
 	if r.Done {
 		return inst.Save(r)
@@ -288,7 +288,7 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 	proc, err := openProcess(cg, r)
 	if err != nil {
 		if status, known := t.exits.take(ctx, r.PID); known { // it has ended before anybody could watch it
-			return nil, t.lastWords(inst, r.PID, status, known)
+			return nil, lastWords(inst, cg, r.PID, status, known)
 		}
 		return nil, err
 	}
@@ -296,7 +296,7 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 		defer close(failed)
 		if ended {
 			status, known := t.exits.take(ctx, r.PID)
-			failed <- t.lastWords(inst, r.PID, status, known)
+			failed <- lastWords(inst, cg, r.PID, status, known)
 		}
 	})
 	if err != nil {
@@ -328,10 +328,28 @@ func (t *Type) Check(_ context.Context, spec json.RawMessage) []resourcetype.Pro
 	if err == nil && (info.IsDir() || info.Mode()&0o111 == 0) {
 		return []resourcetype.Problem{{Reason: "NotExecutable", Object: p.Command[0], Message: p.Command[0] + " is not an executable file"}}
 	}
-	return nil
+	return lacks(p)
+}
+
+// lacks is what the host does not have for the user, the limits and the output.
+func lacks(p *v1alpha1.GenericApplication) (found []resourcetype.Problem) {
+	if _, err := accountOf(p.User); err != nil {
+		found = append(found, resourcetype.Problem{Reason: "UserMissing", Object: p.User, Message: err.Error()})
+	}
+	if err := resourcetype.Limits(p.Limits).Check(); err != nil {
+		found = append(found, resourcetype.Problem{Reason: "ControllerMissing", Object: cgroup.Hierarchies, Message: "genericApplication.limits: " + err.Error()})
+	}
+	if err := journalRuns(p); err != nil {
+		found = append(found, resourcetype.Problem{Reason: resourcetype.ReasonToolMissing, Object: "systemd-journald", Message: err.Error()})
+	}
+	return found
 }
 
 // lastWords says how a process has ended, and what it leaves.
-func (t *Type) lastWords(inst *resourcetype.Instance, pid int, status syscall.WaitStatus, known bool) error {
-	return fmt.Errorf("process %d %s%s%s", pid, describe(status, known), forked(inst), outlog.Last(inst))
+func lastWords(inst *resourcetype.Instance, cg *cgroup.Cgroup, pid int, status syscall.WaitStatus, known bool) error {
+	p, err := params(inst) // anew: a watch would keep them in memory for as long as the process runs
+	if err != nil {
+		return err
+	}
+	return fmt.Errorf("process %d %s%s%s", pid, describe(status, known), cmp.Or(starved(p, cg), forked(inst)), lastOutput(inst, p))
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -42,7 +43,21 @@ type Type struct {
 
 // New returns the type, for the units of this host.
 func New() *Type {
-	return &Type{units: systemd.New(), dropIns: "/run/systemd/system", mount: cgroup.Mount}
+	return &Type{units: systemd.New(), dropIns: "/run/systemd/system", mount: systemdMount}
+}
+
+// systemdMount is the hierarchy of version 2 in which root is, if systemd keeps its units there too: else a guardian would find none of their
+// processes, and take them for stopped.
+func systemdMount(root string) (string, error) {
+	mount, err := cgroup.Mount(root)
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(filepath.Join(mount, "init.scope")); err != nil {
+		return "", fmt.Errorf("systemd keeps no control groups of version 2 (%w): boot the host without systemd.legacy_systemd_cgroup_controller, "+
+			"or with systemd.unified_cgroup_hierarchy=1", err)
+	}
+	return mount, nil
 }
 
 // record is what the run state keeps of an instance.

@@ -48,7 +48,7 @@ func instance(t *testing.T, unit string) *resourcetype.Instance {
 	}
 }
 
-// ofUnit lists the processes in a unit's control group, by looking at all processes of the machine.// ofUnit lists the living processes in a unit's control group, by looking at all processes of the machine.
+// ofUnit lists the living processes in a unit's control group, by looking at all processes of the machine.
 func ofUnit(t *testing.T, unit string) []string {
 	t.Helper()
 	files, err := filepath.Glob("/proc/[0-9]*/cgroup")

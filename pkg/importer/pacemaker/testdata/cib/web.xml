@@ -69,7 +69,7 @@
       </primitive>
       <primitive id="worker" class="ocf" provider="heartbeat" type="anything">
         <instance_attributes id="w-a">
-          <nvpair id="w-bin" name="binfile" value="/opt/shop/worker"/>
+          <nvpair id="w-bin" name="binfile" value="/opt/shop/worker"/><nvpair id="w-user" name="user" value="shop"/>
           <nvpair id="w-opt" name="cmdline_options" value="--queue orders --db 192.168.7.60"/>
         </instance_attributes>
         <meta_attributes id="w-m"><nvpair id="w-th" name="migration-threshold" value="1"/><nvpair id="w-ft" name="failure-timeout" value="2h"/></meta_attributes>

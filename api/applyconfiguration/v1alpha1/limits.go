@@ -6,29 +6,29 @@ import (
 	resource "k8s.io/apimachinery/pkg/api/resource"
 )
 
-// ContainerLimitsApplyConfiguration represents a declarative configuration of the ContainerLimits type for use
+// LimitsApplyConfiguration represents a declarative configuration of the Limits type for use
 // with apply.
 //
-// ContainerLimits bound what a container may use. A host that cannot keep a limit does not run the container.
-type ContainerLimitsApplyConfiguration struct {
-	// cpu time, in processors, such as 500m or 2.
+// Limits bound what the processes of a resource may use together. A host that cannot keep a limit does not run the resource.
+type LimitsApplyConfiguration struct {
+	// cpu time, in processors, such as 500m or 2; at least 10m.
 	CPU *resource.Quantity `json:"cpu,omitempty"`
-	// memory in bytes, such as 512Mi, swap included; the kernel kills what wants more.
+	// memory in bytes, such as 512Mi, swap included, at least 1Mi; the kernel kills what wants more.
 	Memory *resource.Quantity `json:"memory,omitempty"`
 	// processes and threads at a time; default 15% of what the host can have.
 	Processes *int64 `json:"processes,omitempty"`
 }
 
-// ContainerLimitsApplyConfiguration constructs a declarative configuration of the ContainerLimits type for use with
+// LimitsApplyConfiguration constructs a declarative configuration of the Limits type for use with
 // apply.
-func ContainerLimits() *ContainerLimitsApplyConfiguration {
-	return &ContainerLimitsApplyConfiguration{}
+func Limits() *LimitsApplyConfiguration {
+	return &LimitsApplyConfiguration{}
 }
 
 // WithCPU sets the CPU field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the CPU field is set to the value of the last call.
-func (b *ContainerLimitsApplyConfiguration) WithCPU(value resource.Quantity) *ContainerLimitsApplyConfiguration {
+func (b *LimitsApplyConfiguration) WithCPU(value resource.Quantity) *LimitsApplyConfiguration {
 	b.CPU = &value
 	return b
 }
@@ -36,7 +36,7 @@ func (b *ContainerLimitsApplyConfiguration) WithCPU(value resource.Quantity) *Co
 // WithMemory sets the Memory field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the Memory field is set to the value of the last call.
-func (b *ContainerLimitsApplyConfiguration) WithMemory(value resource.Quantity) *ContainerLimitsApplyConfiguration {
+func (b *LimitsApplyConfiguration) WithMemory(value resource.Quantity) *LimitsApplyConfiguration {
 	b.Memory = &value
 	return b
 }
@@ -44,7 +44,7 @@ func (b *ContainerLimitsApplyConfiguration) WithMemory(value resource.Quantity) 
 // WithProcesses sets the Processes field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the Processes field is set to the value of the last call.
-func (b *ContainerLimitsApplyConfiguration) WithProcesses(value int64) *ContainerLimitsApplyConfiguration {
+func (b *LimitsApplyConfiguration) WithProcesses(value int64) *LimitsApplyConfiguration {
 	b.Processes = &value
 	return b
 }

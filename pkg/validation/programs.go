@@ -1,0 +1,46 @@
+package validation
+
+import (
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+// The kernel gives out no less than a millisecond in a hundred. Less memory than this is a mistake in the unit: 512m is half a byte.
+const (
+	leastMilliCPU = 10
+	leastMemory   = 1 << 20
+)
+
+// programs refuses what no host can give an application, a container or a service.
+func programs(s *scope) []Finding {
+	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
+		switch spec := &r.Spec; {
+		case spec.GenericApplication != nil:
+			return tooTight(r, "spec.genericApplication.limits", spec.GenericApplication.Limits)
+		case spec.Container != nil:
+			return tooTight(r, "spec.container.limits", spec.Container.Limits)
+		case spec.GenericService != nil && spec.GenericService.UseNetworkName:
+			return aboutResource(r, "spec.genericService.useNetworkName", v1alpha1.ResourceReasonTypeNotSupported,
+				"a unit cannot be given another host name: remove the field and have it read QUORATE_NETWORK_NAME, or make it a GenericApplication"), true
+		}
+		return Finding{}, false
+	})
+}
+
+func tooTight(r *v1alpha1.Resource, field string, l *v1alpha1.Limits) (Finding, bool) {
+	// By value: a quantity that is printed is changed, and the object is shared.
+	refuse := func(name string, q resource.Quantity, advice string) (Finding, bool) {
+		return aboutResource(r, field+"."+name, v1alpha1.ReasonInvalid, fmt.Sprintf("nothing can run with %s: give at least %s", &q, advice)), true
+	}
+	switch {
+	case l == nil:
+	case l.CPU != nil && !l.CPU.IsZero() && l.CPU.MilliValue() < leastMilliCPU:
+		return refuse("cpu", *l.CPU, "10m, a hundredth of a processor")
+	case l.Memory != nil && !l.Memory.IsZero() && l.Memory.Value() < leastMemory:
+		return refuse("memory", *l.Memory, "1Mi (Mi are mebibytes, m thousandths of a byte)")
+	}
+	return Finding{}, false
+}
