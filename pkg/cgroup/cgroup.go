@@ -176,15 +176,18 @@ func (c *Cgroup) KillProcesses(ctx context.Context) error {
 	if _, err := os.Stat(c.path); gone(err) {
 		return nil
 	}
-	// The kernel kills what is forked meanwhile, too (Linux 5.14).
-	err := c.set("cgroup.kill", "1")
-	if gone(err) {
-		err = c.killFrozen(ctx)
-	}
-	if err != nil {
-		return fmt.Errorf("killing the cgroup: %w", err)
-	}
-	return c.WaitEmpty(ctx)
+	// The kernel kills what is forked meanwhile, too (Linux 5.14), but not what is put there from outside: systemd starts ExecStopPost= as soon
+	// as the main process is dead.
+	return c.untilEmpty(ctx, func() error {
+		err := c.set("cgroup.kill", "1")
+		if gone(err) {
+			err = c.killFrozen(ctx)
+		}
+		if err != nil {
+			return fmt.Errorf("killing the cgroup: %w", err)
+		}
+		return nil
+	})
 }
 
 // set writes to one of the control group's files, and never makes one.
@@ -229,8 +232,16 @@ func (c *Cgroup) killFrozen(ctx context.Context) error {
 // WaitEmpty waits until no process is left. It sleeps between looks instead of waiting on the file: a thousand of these at a time must
 // not need a thread each.
 func (c *Cgroup) WaitEmpty(ctx context.Context) error {
+	return c.untilEmpty(ctx, func() error { return nil })
+}
+
+// untilEmpty is WaitEmpty that does something before each look.
+func (c *Cgroup) untilEmpty(ctx context.Context, do func() error) error {
 	pause := time.Millisecond
 	for {
+		if err := do(); err != nil {
+			return err
+		}
 		populated, err := c.Populated()
 		if err != nil || !populated {
 			return err

@@ -220,3 +220,34 @@ func TestKillProcesses(t *testing.T) {
 		t.Errorf("one that is not there: %v", err)
 	}
 }
+
+// TestKillLatecomer: what is put into the control group while the killed are still dying, as systemd does with ExecStopPost=, is killed too.
+func TestKillLatecomer(t *testing.T) {
+	c := cgroup.At(filepath.Join(cgrouptest.Root(t), "late"))
+	if err := c.Create(); err != nil {
+		t.Fatal(err)
+	}
+	for range 20 {
+		late := exec.CommandContext(t.Context(), "sleep", "1000")
+		if err := late.Start(); err != nil {
+			t.Fatal(err)
+		}
+		go func() { _ = late.Wait() }()
+		first := exec.CommandContext(t.Context(), "dd", "if=/dev/zero", "of=/dev/null", "bs=64M") // slow to die
+		if err := first.Start(); err != nil {
+			t.Fatal(err)
+		}
+		go func() { _ = first.Wait() }()
+		time.Sleep(20 * time.Millisecond)
+		if err := c.Add(first.Process.Pid); err != nil {
+			t.Fatal(err)
+		}
+		added := make(chan error)
+		time.AfterFunc(300*time.Microsecond, func() { added <- c.Add(late.Process.Pid) })
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		err := errors.Join(c.KillProcesses(ctx), <-added)
+		if cancel(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
