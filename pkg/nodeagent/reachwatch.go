@@ -49,9 +49,7 @@ type reachWatch struct {
 
 // run looks until ctx ends: each second, and at once when the kernel tells of a link.
 func (w *reachWatch) run(ctx context.Context) {
-	done := make(chan struct{})
-	defer close(done)
-	host := newHostNetwork(done, w.log)
+	host := newHostNetwork(ctx, w.log)
 	ticker := time.NewTicker(reachInterval)
 	defer ticker.Stop()
 	w.lookAtAll(ctx, host)
