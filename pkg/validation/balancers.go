@@ -92,14 +92,14 @@ func (s *scope) balancedContainers(r *v1alpha1.Resource, b *v1alpha1.NetworkLoad
 		field := fmt.Sprintf("spec.networkLoadBalancer.containers[%d]", i)
 		switch c := s.sibling(r, name); {
 		case c == nil || c.Spec.Container == nil:
-			return aboutResource(r, field, v1alpha1.ResourceReasonMissingDependency,
+			return aboutResource(r, field, s.lacking(r),
 				fmt.Sprintf("group %s has no Resource %q of type Container", r.Spec.GroupName, name)), true
 		case c.Spec.Container.Network != v1alpha1.ContainerNetworkPrivate:
 			return aboutResource(r, field, v1alpha1.ReasonInvalid,
 				fmt.Sprintf("container %s has network %s: the hosts hand clients on to containers of network Private", name,
 					cmp.Or(c.Spec.Container.Network, v1alpha1.ContainerNetworkHost))), true
 		case !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Name == name }):
-			return aboutResource(r, field, v1alpha1.ResourceReasonMissingDependency,
+			return aboutResource(r, field, s.lacking(r),
 				fmt.Sprintf("the balancer must depend on the container, alone or as one of several: add {name: %s} or {anyOf: [...]} to spec.dependsOn", name)), true
 		}
 	}

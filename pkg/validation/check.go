@@ -43,6 +43,7 @@ var rules = []func(*scope) []Finding{
 	programs,            // limits under which nothing can run, a host name that a unit cannot have
 	unknownTimeZones,    // a failback window nobody can compute
 	withoutEffect,       // settings that the mode has no use for: a warning
+	checkpoints,         // files that do not follow their resource: a warning
 	neverFits,           // more than any node has: a warning
 	idleBalancers,       // settings of a balancer that do nothing, clients that nobody answers: a warning
 	unknownNames,        // names of nodes and groups that are not there: a warning

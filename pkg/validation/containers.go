@@ -18,10 +18,6 @@ func containers(s *scope) []Finding {
 		if c.ClusterSupport {
 			return aboutResource(r, "spec.container.clusterSupport", v1alpha1.ResourceReasonTypeNotSupported, "this version does not do it: remove the field"), true
 		}
-		if c.UseNetworkName && !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.NetworkName != nil }) {
-			return aboutResource(r, "spec.container.useNetworkName", v1alpha1.ResourceReasonMissingDependency,
-				"the container can have the network name of its group only if the resource depends on a NetworkName: name it in spec.dependsOn"), true
-		}
 		g := s.groups[snapshot.GroupKeyOf(r)]
 		if g != nil && snapshot.Balanced(g) && c.Address != "" && !isPrivate(r) {
 			return aboutResource(r, "spec.container.address", v1alpha1.ResourceReasonNotShareable,
@@ -37,6 +33,10 @@ func containers(s *scope) []Finding {
 			if f, bad := s.mountOf(r, fmt.Sprintf("spec.container.mounts[%d].disk", i), m.Disk); bad && m.HostPath == "" {
 				return f, true
 			}
+		}
+		if c.UseNetworkName && !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.NetworkName != nil }) {
+			return aboutResource(r, "spec.container.useNetworkName", s.lacking(r),
+				"the container can have the network name of its group only if the resource depends on a NetworkName: name it in spec.dependsOn"), true
 		}
 		return Finding{}, false
 	})
@@ -58,13 +58,13 @@ func (s *scope) mountOf(r *v1alpha1.Resource, field, name string) (Finding, bool
 	disk := s.sibling(r, name)
 	switch {
 	case disk == nil:
-		return aboutResource(r, field, v1alpha1.ResourceReasonMissingDependency,
+		return aboutResource(r, field, s.lacking(r),
 			fmt.Sprintf("group %s has no Resource %q: a container sees disks of its own group only", r.Spec.GroupName, name)), true
 	case snapshot.MountPath(disk) == "":
 		return aboutResource(r, field, v1alpha1.ReasonInvalid,
 			fmt.Sprintf("Resource %q is no disk with a mountPath", name)), true
 	case !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Name == name }):
-		return aboutResource(r, field, v1alpha1.ResourceReasonMissingDependency,
+		return aboutResource(r, field, s.lacking(r),
 			fmt.Sprintf("the container must depend on the disk: add {name: %s} to spec.dependsOn", name)), true
 	}
 	return Finding{}, false

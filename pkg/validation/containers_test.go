@@ -81,3 +81,29 @@ func TestContainers(t *testing.T) {
 		})
 	}
 }
+
+// TestForgottenDependency: in a group that runs, a container whose disk was deleted stays offline alone. One that does not depend on its disk
+// would be started before it, and must not reach a host.
+func TestForgottenDependency(t *testing.T) {
+	for name, c := range map[string]struct {
+		spoil   func(*snapshot.Objects)
+		refused bool
+	}{
+		"deleted":   {func(o *snapshot.Objects) { o.Resources = o.Resources[1:] }, false},
+		"forgotten": {func(o *snapshot.Objects) { o.Resources[2].Spec.DependsOn = nil }, true},
+		"beside the disk of another": {func(o *snapshot.Objects) {
+			app := &o.Resources[2].Spec
+			app.DependsOn = append(app.DependsOn, v1alpha1.Dependency{AnyOf: []string{"shop-ip", "gone"}})
+			app.Container.UseNetworkName, app.Container.Devices = true, []string{"/array/disk-2.img"}
+		}, true},
+	} {
+		o := good()
+		contained(o, func(*v1alpha1.Container) {})
+		o.Groups[0].Status.Assignment = &v1alpha1.Assignment{Node: "node-a", Epoch: 1}
+		c.spoil(o)
+		found := Check(o)
+		if refused := len(found.InvalidGroups(o)) > 0; refused != c.refused || len(found.All()) == 0 {
+			t.Errorf("%s: refused %v, found %v", name, refused, found.All())
+		}
+	}
+}

@@ -113,18 +113,31 @@ func missingProviders(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
 		switch {
 		case r.Spec.NetworkName != nil && !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.IPAddress != nil }):
-			return aboutResource(r, "spec.dependsOn", v1alpha1.ResourceReasonMissingDependency,
+			return aboutResource(r, "spec.dependsOn", s.lacking(r),
 				"a NetworkName must depend on an IPAddress of its group"), true
 		case r.Spec.GenericApplication != nil && r.Spec.GenericApplication.UseNetworkName &&
 			!s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.NetworkName != nil }):
-			return aboutResource(r, "spec.genericApplication.useNetworkName", v1alpha1.ResourceReasonMissingDependency,
+			return aboutResource(r, "spec.genericApplication.useNetworkName", s.lacking(r),
 				"the process can have the network name of its group only if the resource depends on a NetworkName: name it in spec.dependsOn"), true
 		case r.Spec.FileShare != nil && !s.reaches(r, func(p *v1alpha1.Resource) bool { return below(r.Spec.FileShare.Path, snapshot.MountPath(p)) }):
-			return aboutResource(r, "spec.fileShare.path", v1alpha1.ResourceReasonMissingDependency,
+			return aboutResource(r, "spec.fileShare.path", s.lacking(r),
 				fmt.Sprintf("the share must depend on the disk of its group that is mounted at or above %s", r.Spec.FileShare.Path)), true
 		}
 		return Finding{}, false
 	})
+}
+
+// lacking is the reason of a finding that a resource does not depend on what it needs. Agents are given a resource with a MissingDependency,
+// since they keep it offline by themselves. One whose dependencies are all there they would start: that one is Invalid.
+func (s *scope) lacking(r *v1alpha1.Resource) string {
+	misses := func(p *v1alpha1.Resource) bool {
+		names, _ := dependencies(p)
+		return slices.ContainsFunc(names, func(name string) bool { return s.sibling(p, name) == nil })
+	}
+	if misses(r) || s.reaches(r, misses) {
+		return v1alpha1.ResourceReasonMissingDependency
+	}
+	return v1alpha1.ReasonInvalid
 }
 
 // reaches says that the resource depends, directly or not, on one of its group that is as wanted.
