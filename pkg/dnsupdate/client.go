@@ -100,7 +100,7 @@ func (s *state) is(e *Entry, m Mark) bool {
 		return false
 	}
 	for _, t := range e.types {
-		if !same(s.records[t], e.of(t)) {
+		if !same(s.records[t], e.of(t)) || len(s.records[t]) > 0 && s.records[t][0].Header().Ttl != e.TTL {
 			return false
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // policyFields are the fields of a ResourceSpec that say how the resource is treated, not what it is: to change them restarts
@@ -16,39 +17,50 @@ var policyFields = []string{
 	"looksAliveInterval", "isAliveInterval", "pendingTimeout", "deadlockTimeout", "separateMonitor", "checkpoints",
 }
 
-// tunable are the parameters, by the field of their type, that a resource which is online takes over as it is: the type's Maintain does what
+// tunable are the parameters, by the path of the object that has them, that a resource which is online takes over as it is: the type's Maintain does what
 // follows from them, or the next start.
 var tunable = map[string][]string{
-	"ipAddress":    {"whenIsolated"},
-	"loopbackDisk": {"fsck", "resize", "size"},
-	"physicalDisk": {"fsck", "resize"},
+	"ipAddress":          {"whenIsolated"},
+	"loopbackDisk":       {"fsck", "resize", "size"},
+	"physicalDisk":       {"fsck", "resize"},
+	"genericApplication": {"stop", "health"},
+	"container":          {"stop", "looksAlive", "isAlive", "pullPolicy"},
+	"networkName":        {"service"},
+	"networkName.dns":    {"ttl", "required", "tsigSecretRef"},
 	// The members of a balancer agree on these among themselves.
 	"networkLoadBalancer": {"portRules", "members", "drainTimeout"},
+}
+
+// split divides the parameters of a ResourceSpec as JSON into those that need a restart, and the tunable ones by their paths.
+func split(spec json.RawMessage) (fixed, tuned map[string]any, err error) {
+	fixed, tuned = map[string]any{}, map[string]any{}
+	if len(spec) > 0 {
+		if err := json.Unmarshal(spec, &fixed); err != nil {
+			return nil, nil, fmt.Errorf("its spec is no JSON object: %w", err)
+		}
+	}
+	maps.DeleteFunc(fixed, func(name string, _ any) bool { return slices.Contains(policyFields, name) })
+	for path, names := range tunable {
+		own := fixed
+		for field := range strings.SplitSeq(path, ".") {
+			own, _ = own[field].(map[string]any) // nil: the type is another one; what is garbled here fails at the start
+		}
+		for _, name := range names {
+			if value, set := own[name]; set {
+				tuned[path+"."+name] = value
+				delete(own, name)
+			}
+		}
+	}
+	return fixed, tuned, nil
 }
 
 // Tuning changes with those parameters of a resource, whose ResourceSpec as JSON is given, that are taken over while it is online; empty
 // for types that have none.
 func Tuning(spec json.RawMessage) (string, error) {
-	parameters := map[string]json.RawMessage{}
-	if len(spec) > 0 {
-		if err := json.Unmarshal(spec, &parameters); err != nil {
-			return "", fmt.Errorf("its spec is no JSON object: %w", err)
-		}
-	}
-	found := map[string]any{}
-	for field, names := range tunable {
-		var own map[string]any
-		if json.Unmarshal(parameters[field], &own) != nil {
-			continue // the type is another one; what is garbled here fails at the start
-		}
-		for _, name := range names {
-			if value, set := own[name]; set {
-				found[field+"."+name] = value
-			}
-		}
-	}
+	_, found, err := split(spec)
 	if len(found) == 0 {
-		return "", nil
+		return "", err
 	}
 	text, err := json.Marshal(found) // sorted by name
 	return string(text), err
@@ -58,17 +70,9 @@ func Tuning(spec json.RawMessage) (string, error) {
 // else: networks that come and go must not restart what runs, nor what Tuning tells. A resource whose fingerprint changes while it is online is started anew, with what
 // depends on it.
 func Fingerprint(kind string, spec json.RawMessage, networkName string) (string, error) {
-	parameters := map[string]any{}
-	if len(spec) > 0 {
-		if err := json.Unmarshal(spec, &parameters); err != nil {
-			return "", fmt.Errorf("its spec is no JSON object: %w", err)
-		}
-	}
-	maps.DeleteFunc(parameters, func(name string, _ any) bool { return slices.Contains(policyFields, name) })
-	for field, names := range tunable {
-		if own, is := parameters[field].(map[string]any); is {
-			maps.DeleteFunc(own, func(name string, _ any) bool { return slices.Contains(names, name) })
-		}
+	parameters, _, err := split(spec)
+	if err != nil {
+		return "", err
 	}
 	canonical, err := json.Marshal([]any{kind, parameters, networkName})
 	if err != nil {

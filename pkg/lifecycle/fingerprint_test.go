@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 )
 
@@ -72,5 +73,30 @@ func TestFingerprint(t *testing.T) {
 	}
 	if _, err := Fingerprint("IPAddress", json.RawMessage("[]"), ""); err == nil {
 		t.Error("a list is taken for a spec")
+	}
+}
+
+// TestWhatRestartsNothing: how a resource is checked, stopped, fetched or told of is not what it is.
+func TestWhatRestartsNothing(t *testing.T) {
+	for before, after := range map[string]string{
+		`{"genericApplication":{"command":["a"]}}`:         `{"genericApplication":{"command":["a"],"stop":{"timeout":"1m"},"health":{}}}`,
+		`{"container":{"image":"a","pullPolicy":"Never"}}`: `{"container":{"image":"a","pullPolicy":"Always","stop":{},"isAlive":{},"looksAlive":{}}}`,
+		`{"networkName":{"dns":{"zone":"a"}}}`:             `{"networkName":{"service":{},"dns":{"zone":"a","ttl":"5s","required":true,"tsigSecretRef":{}}}}`,
+	} {
+		of := func(spec string) (print, tuning string) {
+			print, err1 := Fingerprint("", json.RawMessage(spec), "")
+			tuning, err2 := Tuning(json.RawMessage(spec))
+			if err1 != nil || err2 != nil {
+				t.Fatal(err1, err2)
+			}
+			return print, tuning
+		}
+		print, tuning := of(before)
+		if p, tune := of(after); p != print || tune == tuning {
+			t.Errorf("%s is not taken over in place", after)
+		}
+		if p, _ := of(strings.Replace(before, `"a"`, `"b"`, 1)); p == print {
+			t.Errorf("%s is not started anew for another value", before)
+		}
 	}
 }

@@ -294,6 +294,14 @@ func (m *Machine) newEpoch(d Desired) {
 	}
 }
 
+// Timing is that by which the machine judges a resource, also while its group is withdrawn; zero for one that it does not know.
+func (m *Machine) Timing(uid string) Timing {
+	if r := m.find(uid); r != nil {
+		return r.spec.Timing
+	}
+	return Timing{}
+}
+
 func (m *Machine) merge(specs []Resource) {
 	old := m.resources
 	m.resources = nil
@@ -308,6 +316,9 @@ func (m *Machine) merge(specs []Resource) {
 			// Whoever repairs the spec of a failed resource wants it tried.
 			r.Failed, r.Restarts = false, nil
 			m.clearFailover(r)
+		}
+		if r.Phase == PhaseOnlining && spec.Kind == KindProcess && r.spec.Tuning != spec.Tuning {
+			r.Fingerprint = "" // it may wait for a check that can never pass: it is begun anew, with the one that was repaired
 		}
 		if !spec.Online {
 			r.Failed = false

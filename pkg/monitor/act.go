@@ -195,6 +195,8 @@ func (g *group) instance(r *resource, serial uint64) *resourcetype.Instance {
 	inst.CgroupRoot, inst.RunDir = m.opts.CgroupRoot, m.opts.RunDir
 	inst.Log = about(m.opts.Log, "resource", record.Resource.String(), "type", record.Type)
 	uid := record.Resource.UID
+	timing := g.machine.Timing(uid)
+	inst.PendingTimeout, inst.IsAliveInterval = min(timing.Pending, timing.Deadlock), timing.IsAlive
 	inst.SaveData = func(v any) error {
 		raw, err := json.Marshal(v)
 		if err != nil {

@@ -4,8 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -13,7 +16,9 @@ import (
 
 // Maintain implements resourcetype.Maintainer.
 func (f fakeType) Maintain(_ context.Context, inst *resourcetype.Instance) error {
-	f.host.set(func() { f.host.data["maintained "+inst.Resource.Name] = string(inst.Spec) })
+	f.host.set(func() {
+		f.host.data["maintained "+inst.Resource.Name] = fmt.Sprint(string(inst.Spec), inst.Addresses, inst.PendingTimeout)
+	})
 	return f.host.call("Maintain", inst)
 }
 
@@ -86,4 +91,44 @@ func TestTunedWhileFailed(t *testing.T) {
 	b.host.set(func() { delete(b.host.fail, "Online disk") })
 	b.apply(with("Force"))
 	b.eventually("online", isOnline)
+}
+
+// TestAddressesInPlace: a network name hears of other addresses, although its own spec is the same, and a type of the timeout in force.
+func TestAddressesInPlace(t *testing.T) {
+	b := newBed(t)
+	b.online()
+	d := desired(1, true)
+	d.Resources[2].Addresses = []netip.Addr{netip.MustParseAddr("192.0.2.7")}
+	b.apply(d)
+	b.eventually("maintained", func(GroupReport) (told bool) {
+		b.host.set(func() { told = strings.HasSuffix(b.host.data["maintained app"], "[192.0.2.7] 300ms") })
+		return told
+	})
+	if _, starts := b.host.count("app"); starts != 1 {
+		t.Errorf("it was started %d times", starts)
+	}
+}
+
+// TestFingerprintsOfAnotherVersion: an upgrade after which more is taken over in place restarts nothing.
+func TestFingerprintsOfAnotherVersion(t *testing.T) {
+	b := newBed(t)
+	b.online()
+	b.crash()
+	resources, _ := b.store.Resources()
+	groups, _ := b.store.Groups()
+	for i, r := range resources {
+		r.Machine.Fingerprint, groups[0].Machine.Desired.Resources[i].Fingerprint = "older", "older"
+		if err := errors.Join(b.store.PutResource(r), b.store.PutGroup(groups[0])); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.adopt(1)
+	time.Sleep(50 * time.Millisecond)
+	b.apply(desired(1, true))
+	time.Sleep(50 * time.Millisecond)
+	for _, name := range []string{"disk", "ip", "app"} {
+		if n, starts := b.host.count(name); n != 1 || starts != 1 {
+			t.Errorf("%s: %d instances, %d starts", name, n, starts)
+		}
+	}
 }

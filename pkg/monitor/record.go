@@ -2,8 +2,10 @@ package monitor
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
 	"reflect"
 	"slices"
 
@@ -36,15 +38,32 @@ func (g *group) translate(d GroupDesired) (lifecycle.Desired, error) {
 		case resourcetype.KindProcess:
 			spec.Kind, spec.Exposed = lifecycle.KindProcess, types.Exposed(r.Type, r.Spec)
 		}
-		if spec.Fingerprint, err = lifecycle.Fingerprint(r.Type, r.Spec, r.NetworkName); err != nil {
-			return wants, fmt.Errorf("resource %s: %w", r.Resource, err)
-		}
-		if spec.Tuning, err = lifecycle.Tuning(r.Spec); err != nil {
-			return wants, fmt.Errorf("resource %s: %w", r.Resource, err)
+		if err := fingerprint(&spec, r); err != nil {
+			return wants, err
 		}
 		wants.Resources = append(wants.Resources, spec)
 	}
 	return wants, nil
+}
+
+// fingerprint sets what tells the machine that a resource's parameters have changed.
+func fingerprint(spec *lifecycle.Resource, r ResourceDesired) (err error) {
+	if spec.Fingerprint, err = lifecycle.Fingerprint(r.Type, r.Spec, r.NetworkName); err != nil {
+		return fmt.Errorf("resource %s: %w", r.Resource, err)
+	}
+	if spec.Tuning, err = tuningOf(r.Spec, r.Addresses); err != nil {
+		return fmt.Errorf("resource %s: %w", r.Resource, err)
+	}
+	return nil
+}
+
+// tuningOf is lifecycle.Tuning with the addresses of a network name, which follows them while it is online.
+func tuningOf(spec json.RawMessage, addresses []netip.Addr) (string, error) {
+	tuning, err := lifecycle.Tuning(spec)
+	if len(addresses) > 0 {
+		tuning += fmt.Sprint(addresses)
+	}
+	return tuning, err
 }
 
 func (g *group) device(r ResourceDesired) (string, error) {
@@ -97,18 +116,18 @@ func (g *group) retune(r *resource) {
 		return
 	}
 	d := g.desired.Resources[i]
-	if bytes.Equal(r.record.Spec, d.Spec) {
+	if bytes.Equal(r.record.Spec, d.Spec) && slices.Equal(r.record.Addresses, d.Addresses) {
 		return // as after each start
 	}
 	before, err1 := lifecycle.Fingerprint(r.record.Type, r.record.Spec, r.record.NetworkName)
 	now, err2 := lifecycle.Fingerprint(d.Type, d.Spec, d.NetworkName)
-	tuned, err3 := lifecycle.Tuning(r.record.Spec)
-	tuning, err4 := lifecycle.Tuning(d.Spec)
+	tuned, err3 := tuningOf(r.record.Spec, r.record.Addresses)
+	tuning, err4 := tuningOf(d.Spec, d.Addresses)
 	if errors.Join(err1, err2, err3, err4) != nil || before != now || tuned == tuning {
 		return
 	}
 	g.monitor.opts.Log.Info("parameters are taken over while the resource is online", "group", g.id.String(), "resource", d.Resource.Name)
-	r.record.Spec, r.dirty = d.Spec, true
+	r.record.Spec, r.record.Addresses, r.dirty = d.Spec, d.Addresses, true
 	// A record that cannot be written now is written with the next change; until then an agent that restarts takes them over again.
 	if err := g.monitor.opts.Store.PutResource(&r.record); err != nil {
 		g.monitor.opts.Log.Error(err, "keeping the parameters", "resource", d.Resource.Name)

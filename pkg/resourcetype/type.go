@@ -193,6 +193,9 @@ type Instance struct {
 	// ProviderFailed is there for Offline alone: something has failed without which the resource serves nobody, and is not started again before this
 	// one has stopped. Whoever waits for clients to leave does not wait then.
 	ProviderFailed bool `json:",omitempty"`
+	// PendingTimeout, which is the time allowed between two reports of progress, and IsAliveInterval are those in force now, whoever has
+	// set them. They are 0 in the guardian.
+	PendingTimeout, IsAliveInterval time.Duration
 	// CgroupRoot is the cgroup below which the resource's own are made; RunDir is where its logs and sockets go (/run/quorate).
 	CgroupRoot string
 	RunDir     string

@@ -223,6 +223,8 @@ func setting(r *lifecycle.Resource, k, v string) (err error) {
 		r.Online = v == "online"
 	case "parameters":
 		r.Fingerprint = v
+	case "tuning":
+		r.Tuning = v
 	default:
 		return fmt.Errorf("a resource has no setting %q", k)
 	}

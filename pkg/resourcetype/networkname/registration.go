@@ -20,7 +20,6 @@ import (
 type registration struct {
 	typ    *Type
 	inst   *resourcetype.Instance
-	rec    *record
 	opts   *Options
 	cancel context.CancelFunc
 	wake   chan struct{}
@@ -29,6 +28,8 @@ type registration struct {
 	once sync.Once
 
 	mu sync.Mutex
+	// rec is what is to be written; it is replaced, never changed.
+	rec *record
 	// failed is what is wrong since the last look; at are the addresses that are written.
 	failed error
 	at     []netip.Addr
@@ -65,18 +66,21 @@ func (t *Type) ensure(inst *resourcetype.Instance) (*registration, error) {
 	if found, err := inst.LoadData(rec); err != nil || !found || rec.Name == "" {
 		return nil, errors.Join(err, errors.New("it was not started here"))
 	}
-	return t.register(inst, rec), nil
+	return t.register(inst, rec.tuned(inst)), nil
 }
 
-func (t *Type) deregister(uid string) {
+// deregister ends a registration, and returns the addresses that it has written last.
+func (t *Type) deregister(uid string) []netip.Addr {
 	t.mu.Lock()
 	r := t.registrations[uid]
 	delete(t.registrations, uid)
 	t.mu.Unlock()
-	if r != nil {
-		r.cancel()
-		t.tell(uid, resourcetype.Problem{})
+	if r == nil {
+		return nil
 	}
+	r.cancel()
+	t.tell(uid, resourcetype.Problem{})
+	return r.written()
 }
 
 // tell replaces the problem of a registration or a removal; an empty one is none.
@@ -133,7 +137,13 @@ func (r *registration) look() {
 
 // present are the addresses that are on this host now.
 func (r *registration) present() []netip.Addr {
-	return slices.DeleteFunc(slices.Clone(r.rec.Addresses), func(a netip.Addr) bool { return !r.typ.local(a) })
+	return slices.DeleteFunc(slices.Clone(r.wanted().Addresses), func(a netip.Addr) bool { return !r.typ.local(a) })
+}
+
+func (r *registration) wanted() *record {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.rec
 }
 
 func (r *registration) written() []netip.Addr {
@@ -150,9 +160,10 @@ func (r *registration) trouble() error {
 
 // note keeps and tells how the last look has ended.
 func (r *registration) note(err error) {
+	rec := r.wanted()
 	var newer *dnsupdate.NewerError
 	if errors.As(err, &newer) {
-		r.inst.Log.Info("The name has a later owner; it is left alone", "name", r.rec.Name, "owner", newer.By.String())
+		r.inst.Log.Info("The name has a later owner; it is left alone", "name", rec.Name, "owner", newer.By.String())
 	}
 	r.mu.Lock()
 	before := r.failed
@@ -163,15 +174,15 @@ func (r *registration) note(err error) {
 	case err == nil:
 		r.once.Do(func() { close(r.done) })
 		if before != nil {
-			r.inst.Log.Info("The name is registered", "name", r.rec.Name, "zone", r.rec.Zone, "server", r.rec.Server)
+			r.inst.Log.Info("The name is registered", "name", rec.Name, "zone", rec.Zone, "server", rec.Server)
 		}
 	case newer == nil:
 		problem = resourcetype.Problem{
 			Reason: resourcetype.ReasonNameNotRegistered, Object: r.inst.Resource.String(),
-			Message: fmt.Sprintf("%s.%s is not kept in DNS: %v", r.rec.Name, r.rec.Zone, err),
+			Message: fmt.Sprintf("%s.%s is not kept in DNS: %v", rec.Name, rec.Zone, err),
 		}
 		if before == nil || before.Error() != err.Error() {
-			r.inst.Log.Info("The name is not registered; it is tried again", "name", r.rec.Name, "zone", r.rec.Zone, "reason", err.Error())
+			r.inst.Log.Info("The name is not registered; it is tried again", "name", rec.Name, "zone", rec.Zone, "reason", err.Error())
 		}
 	}
 	r.typ.mu.Lock()
@@ -184,24 +195,24 @@ func (r *registration) note(err error) {
 
 // write makes the records those of the addresses that are here.
 func (r *registration) write(ctx context.Context) error {
-	addresses := r.present()
+	rec, addresses := r.wanted(), r.present()
 	if len(addresses) == 0 {
 		return nil // they are going or coming; the next look sees them
 	}
-	client, err := r.opts.client(ctx, r.rec)
+	client, err := r.opts.client(ctx, rec)
 	if err != nil {
 		return err
 	}
-	entry, err := dnsupdate.Addresses(r.rec.Name, r.rec.Zone, r.rec.TTL, addresses)
+	entry, err := dnsupdate.Addresses(rec.Name, rec.Zone, rec.TTL, addresses)
 	if err != nil {
 		return err
 	}
-	if _, err := client.Publish(ctx, entry, r.rec.Mark, r.inst.MayStart); err != nil {
+	if _, err := client.Publish(ctx, entry, rec.Mark, r.inst.MayStart); err != nil {
 		return err
 	}
 	for _, a := range addresses {
-		err := pointer(ctx, client, r.rec, a, func(e *dnsupdate.Entry) error {
-			_, err := client.Publish(ctx, e, r.rec.Mark, r.inst.MayStart)
+		err := pointer(ctx, client, rec, a, func(e *dnsupdate.Entry) error {
+			_, err := client.Publish(ctx, e, rec.Mark, r.inst.MayStart)
 			return err
 		})
 		if err != nil {
@@ -212,8 +223,8 @@ func (r *registration) write(ctx context.Context) error {
 		if slices.Contains(addresses, a) {
 			continue
 		}
-		err := pointer(ctx, client, r.rec, a, func(e *dnsupdate.Entry) error {
-			_, err := client.Withdraw(ctx, e, r.rec.Mark)
+		err := pointer(ctx, client, rec, a, func(e *dnsupdate.Entry) error {
+			_, err := client.Withdraw(ctx, e, rec.Mark)
 			return err
 		})
 		if err != nil {

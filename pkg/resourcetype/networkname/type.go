@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -79,9 +80,10 @@ func New() *Type {
 }
 
 var (
-	_ resourcetype.Type     = (*Type)(nil)
-	_ resourcetype.Resident = (*Type)(nil)
-	_ resourcetype.Checker  = (*Type)(nil)
+	_ resourcetype.Type       = (*Type)(nil)
+	_ resourcetype.Resident   = (*Type)(nil)
+	_ resourcetype.Maintainer = (*Type)(nil)
+	_ resourcetype.Checker    = (*Type)(nil)
 )
 
 // Resident implements resourcetype.Resident.
@@ -155,6 +157,39 @@ func parameters(spec json.RawMessage, namespace string) (*record, error) {
 	return r, nil
 }
 
+// usable are the addresses of a name that clients elsewhere can reach.
+func usable(inst *resourcetype.Instance) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(inst.Addresses), netip.Addr.IsLinkLocalUnicast)
+}
+
+// tuned is the record of a start with what the instance has taken over in place since, if that still is about the same name.
+func (r *record) tuned(inst *resourcetype.Instance) *record {
+	now, err := parameters(inst.Spec, inst.Resource.Namespace)
+	if err != nil || now.Name != r.Name || now.Zone != r.Zone || now.Server != r.Server {
+		return r
+	}
+	now.Mark, now.Addresses = r.Mark, usable(inst)
+	return now
+}
+
+// Maintain implements resourcetype.Maintainer: DNS follows the addresses that the name depends on now, and its other settings.
+func (t *Type) Maintain(ctx context.Context, inst *resourcetype.Instance) error {
+	t.mu.Lock()
+	r := t.registrations[inst.Resource.UID]
+	t.mu.Unlock()
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	// Checks that have been ended know older parameters.
+	if now := r.rec.tuned(inst); ctx.Err() == nil && !reflect.DeepEqual(now, r.rec) {
+		r.rec = now
+		r.look()
+	}
+	return nil
+}
+
 // Online begins to register the name and returns at once; with dns.required it returns when the name is registered.
 func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	rec, err := parameters(inst.Spec, inst.Resource.Namespace)
@@ -164,7 +199,7 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := t.Terminate(ctx, inst); err != nil { // of an interrupted start, perhaps with another name
 		return err
 	}
-	rec.Addresses = slices.DeleteFunc(slices.Clone(inst.Addresses), func(a netip.Addr) bool { return a.IsLinkLocalUnicast() })
+	rec.Addresses = usable(inst)
 	rec.Mark = dnsupdate.Mark{
 		Cluster: inst.ClusterID, Group: inst.Group.UID, UID: inst.Resource.UID, Resource: inst.Resource.String(),
 		Epoch: int64(inst.Epoch), Start: time.Now().UnixNano(),
@@ -199,7 +234,7 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 
 // Terminate is the same: nothing of a name is on this host.
 func (t *Type) Terminate(_ context.Context, inst *resourcetype.Instance) error {
-	t.deregister(inst.Resource.UID)
+	written := t.deregister(inst.Resource.UID)
 	rec := &record{}
 	found, err := inst.LoadData(rec)
 	if err != nil {
@@ -209,7 +244,11 @@ func (t *Type) Terminate(_ context.Context, inst *resourcetype.Instance) error {
 	if !found || rec.Zone == "" {
 		return nil
 	}
-	t.removeLater(rec, inst.RunDir, inst.Log)
+	last := rec.tuned(inst)
+	ever := slices.Concat(rec.Addresses, written, last.Addresses) // the server may not have heard of a change
+	slices.SortFunc(ever, netip.Addr.Compare)
+	last.Addresses = slices.Compact(ever)
+	t.removeLater(last, inst.RunDir, inst.Log)
 	if err := inst.Save(record{}); err != nil { // it is asked for again then, and finds nothing to do
 		inst.Log.Error(err, "A removal from DNS is asked for, but not noted")
 	}
@@ -236,8 +275,8 @@ func (t *Type) IsAlive(_ context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	r.look()
-	if err := r.trouble(); err != nil && r.rec.Required {
-		return fmt.Errorf("%s is not registered, and dns.required is set: %w", r.rec.Name, err)
+	if rec, err := r.wanted(), r.trouble(); err != nil && rec.Required {
+		return fmt.Errorf("%s is not registered, and dns.required is set: %w", rec.Name, err)
 	}
 	return nil
 }
