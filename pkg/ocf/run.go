@@ -31,6 +31,8 @@ type Call struct {
 	Parameters map[string]string
 	// Timeout is told to the agent (OCF_RESKEY_CRM_meta_timeout); it does not end the call, the context does. 0 tells nothing.
 	Timeout time.Duration
+	// Interval is how often a monitor is repeated. 0 makes it a probe, in which many agents look less closely (ocf_is_probe).
+	Interval time.Duration
 	// Env is added to what the agent sees.
 	Env []string
 	// Cgroup is the open directory of the control group for the action and all that it starts; nil for the caller's.
@@ -150,7 +152,7 @@ func (c *Call) environment() []string {
 		"OCF_ROOT=" + c.Agent.Root, "OCF_RA_VERSION_MAJOR=1", "OCF_RA_VERSION_MINOR=1",
 		"OCF_RESOURCE_INSTANCE=" + c.Instance, "OCF_RESOURCE_TYPE=" + c.Agent.Name, "OCF_RESOURCE_PROVIDER=" + c.Agent.Provider,
 		"OCF_EXIT_REASON_PREFIX=" + reasonPrefix, "HA_RSCTMP=" + stateDir, "HA_LOGFACILITY=none", "HA_debug=0",
-		"__OCF_ACTION=" + c.Action, "OCF_RESKEY_CRM_meta_interval=0", "OCF_RESKEY_crm_feature_set=3.0.1",
+		"__OCF_ACTION=" + c.Action, "OCF_RESKEY_CRM_meta_interval=" + strconv.FormatInt(c.Interval.Milliseconds(), 10), "OCF_RESKEY_crm_feature_set=3.0.1",
 	}, c.Env...)
 	if c.Timeout > 0 {
 		env = append(env, "OCF_RESKEY_CRM_meta_timeout="+strconv.FormatInt(c.Timeout.Milliseconds(), 10))

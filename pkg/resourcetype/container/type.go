@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,8 +25,7 @@ const Name = string(v1alpha1.TypeContainer)
 const DefaultSocket = "/run/containerd/containerd.sock"
 
 const (
-	defaultStopSignal  = unix.SIGTERM
-	defaultStopTimeout = 10 * time.Second
+	defaultStopSignal = unix.SIGTERM
 	// settle is how long a container without a health check must live to count as online.
 	settle = 10 * time.Millisecond
 	// tidyQuick is how long a forced stop waits for containerd once the container's processes are gone: a host that has lost its lease has
@@ -101,21 +101,13 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	defer t.hold(r.ID)()
-	signal, timeout := defaultStopSignal, defaultStopTimeout
-	if r.StopSignal != 0 {
-		signal = r.StopSignal
-	}
-	if p, err := params(inst.Spec); err == nil && p.Stop != nil {
-		if s := unix.SignalNum(p.Stop.Signal); s != 0 {
-			signal = s
-		}
-		if p.Stop.Timeout != nil {
-			timeout = p.Stop.Timeout.Duration
-		}
+	var stop *v1alpha1.Stop
+	if p, err := params(inst.Spec); err == nil {
+		stop = p.Stop
 	}
 	if proc, err := hold(r); err == nil {
+		graceful, cancel, signal := inst.Grace(ctx, stop, cmp.Or(r.StopSignal, defaultStopSignal))
 		inst.Report("waiting for the container to end after %s", unix.SignalName(signal))
-		graceful, cancel := context.WithTimeout(ctx, timeout)
 		if proc.Signal(signal) == nil {
 			_ = proc.Wait(graceful) // what does not end is killed
 		}

@@ -24,13 +24,8 @@ import (
 // Name is the type's name in Resource.spec.type.
 const Name = string(v1alpha1.TypeGenericApplication)
 
-const (
-	// settle is how long a process without a health check must live to count as online.
-	settle = 10 * time.Millisecond
-	// defaultStopTimeout is how long a process may take to end before it is killed.
-	defaultStopTimeout = 10 * time.Second
-	defaultStopSignal  = unix.SIGTERM
-)
+// settle is how long a process without a health check must live to count as online.
+const settle = 10 * time.Millisecond
 
 // Type is the resource type GenericApplication. It keeps how its own children ended, which nobody else can ask for.
 type Type struct {
@@ -157,18 +152,13 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	signal, timeout := defaultStopSignal, defaultStopTimeout
-	if p, err := params(inst); err == nil && p.Stop != nil {
-		if s := unix.SignalNum(p.Stop.Signal); s != 0 {
-			signal = s
-		}
-		if p.Stop.Timeout != nil {
-			timeout = p.Stop.Timeout.Duration
-		}
+	var stop *v1alpha1.Stop
+	if p, err := params(inst); err == nil {
+		stop = p.Stop
 	}
-	graceful, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
+	graceful, cancel, signal := inst.Grace(ctx, stop, unix.SIGTERM)
 	t.ask(graceful, inst, cg, r, signal)
+	cancel()
 	if err := cg.Kill(ctx); err != nil {
 		return fmt.Errorf("ending %s: %w", inst.Resource, err)
 	}

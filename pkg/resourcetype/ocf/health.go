@@ -1,15 +1,16 @@
 package ocf
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/ocf"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -17,29 +18,25 @@ import (
 )
 
 // run has the agent carry out an action, with the parameters of the start and its output in the resource's log.
-func (s *subject) run(ctx context.Context, action string, dir *os.File) error {
+func (s *subject) run(ctx context.Context, c ocf.Call) error {
 	out, err := outlog.Open(outlog.Path(s.inst))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = out.Close() }()
-	parameters := s.record.Parameters
-	if parameters == nil {
-		parameters = s.given()
+	if c.Parameters = s.record.Parameters; c.Parameters == nil {
+		c.Parameters = s.given()
 	}
-	c := &ocf.Call{
-		Agent: s.agent, Action: action, Instance: s.inst.Resource.Namespace + "." + s.inst.Resource.Name, Parameters: parameters, Cgroup: dir, Output: out,
-		Env: s.inst.Environment(),
-	}
-	if s.spec.PendingTimeout != nil {
-		c.Timeout = s.spec.PendingTimeout.Duration
-	}
+	c.Agent, c.Instance, c.Output, c.Env = s.agent, s.inst.Resource.Namespace+"."+s.inst.Resource.Name, out, s.inst.Environment()
 	return c.Run(ctx)
 }
 
 // monitor asks the agent whether the resource runs.
 func (s *subject) monitor(ctx context.Context) error {
-	err := s.run(ctx, "monitor", nil)
+	timeout := s.checkTimeout(ctx)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	err := s.run(ctx, ocf.Call{Action: "monitor", Timeout: timeout, Interval: cmp.Or(s.inst.IsAliveInterval, v1alpha1.DefaultIsAliveInterval)})
 	if failure, told := errors.AsType[*ocf.Error](err); told && failure.Code == ocf.RunningPromoted {
 		return nil
 	}

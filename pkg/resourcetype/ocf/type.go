@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/cgroup"
@@ -42,10 +41,11 @@ type subject struct {
 	agent  ocf.Agent
 	record record
 	cgroup *cgroup.Cgroup
+	known  *known
 }
 
 func (t *Type) subject(inst *resourcetype.Instance) (*subject, error) {
-	s := &subject{inst: inst}
+	s := &subject{inst: inst, known: &t.known}
 	if err := json.Unmarshal(inst.Spec, &s.spec); err != nil {
 		return nil, fmt.Errorf("reading the spec of %s: %w", inst.Resource, err)
 	}
@@ -105,7 +105,7 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := inst.Save(s.record); err != nil {
 		return err
 	}
-	if err := s.start(ctx, meta); err != nil {
+	if err := s.start(ctx); err != nil {
 		return errors.Join(err, t.Terminate(context.WithoutCancel(ctx), inst))
 	}
 	return nil
@@ -113,7 +113,8 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 
 // notRunning asks the agent before the first start. What has half failed is stopped first.
 func (s *subject) notRunning(ctx context.Context) error {
-	err := s.run(ctx, "monitor", nil)
+	timeout, _ := s.pending()
+	err := s.run(ctx, ocf.Call{Action: "monitor", Timeout: timeout})
 	failure, told := errors.AsType[*ocf.Error](err)
 	switch {
 	case err == nil || told && failure.Code == ocf.RunningPromoted:
@@ -121,12 +122,12 @@ func (s *subject) notRunning(ctx context.Context) error {
 	case told && failure.Code == ocf.NotRunning:
 		return nil
 	case told && (failure.Code == ocf.ErrGeneric || failure.Code == ocf.FailedPromoted):
-		return s.run(ctx, "stop", nil)
+		return s.run(ctx, ocf.Call{Action: "stop", Timeout: timeout})
 	}
 	return err
 }
 
-func (s *subject) start(ctx context.Context, meta *ocf.Metadata) error {
+func (s *subject) start(ctx context.Context) error {
 	if err := s.cgroup.Create(); err != nil {
 		return err
 	}
@@ -135,39 +136,13 @@ func (s *subject) start(ctx context.Context, meta *ocf.Metadata) error {
 		return err
 	}
 	defer func() { _ = dir.Close() }()
+	timeout, done := s.allow(ctx, "start")
+	defer done()
 	if err := s.inst.MayStart(); err != nil {
 		return fmt.Errorf("not starting %s: %w", s.agent, err)
 	}
-	stop := s.goesOn("start", meta.Advised("start"))
-	defer stop()
-	return s.run(ctx, "start", dir)
+	return s.run(ctx, ocf.Call{Action: "start", Timeout: timeout, Cgroup: dir})
 }
-
-// goesOn renews the pending timeout for as long as the agent advises for an action, unless the resource has a timeout of its own.
-func (s *subject) goesOn(action string, advised time.Duration) (stop func()) {
-	if s.spec.PendingTimeout != nil || advised <= 0 {
-		return func() {}
-	}
-	done := make(chan struct{})
-	go func() {
-		tick, end := time.NewTicker(progressInterval), time.NewTimer(advised)
-		defer tick.Stop()
-		defer end.Stop()
-		for {
-			select {
-			case <-tick.C:
-				s.inst.Report("%s %s goes on; the agent asks for up to %s", s.agent, action, advised)
-			case <-end.C:
-				return
-			case <-done:
-				return
-			}
-		}
-	}()
-	return func() { close(done) }
-}
-
-const progressInterval = 5 * time.Second
 
 // Offline has the agent stop the resource, and kills what is left of it.
 func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
@@ -176,13 +151,9 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	if s.record.Begun {
-		var advised time.Duration
-		if meta, err := t.known.of(ctx, s.agent); err == nil {
-			advised = meta.Advised("stop")
-		}
-		stop := s.goesOn("stop", advised)
-		err := s.stopped(ctx, s.run(ctx, "stop", nil))
-		stop()
+		timeout, done := s.allow(ctx, "stop")
+		err := s.stopped(ctx, s.run(ctx, ocf.Call{Action: "stop", Timeout: timeout}))
+		done()
 		if err != nil {
 			return err
 		}
@@ -203,25 +174,11 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	if s.record.Begun {
 		limited, cancel := context.WithTimeout(ctx, s.forcedStop())
 		defer cancel()
-		if err := s.stopped(ctx, s.run(limited, "stop", nil)); err != nil {
+		if err := s.stopped(ctx, s.run(limited, ocf.Call{Action: "stop", Timeout: s.forcedStop()})); err != nil {
 			return err
 		}
 	}
 	return s.gone(ctx)
-}
-
-const (
-	// longestStop is how long a stop may take whose processes have been killed, unless the resource's pendingTimeout is shorter.
-	longestStop = 20 * time.Second
-	// longestAnswer is how long an agent may take to say whether something runs, after a stop that failed.
-	longestAnswer = 20 * time.Second
-)
-
-func (s *subject) forcedStop() time.Duration {
-	if s.spec.PendingTimeout != nil {
-		return min(longestStop, s.spec.PendingTimeout.Duration)
-	}
-	return longestStop
 }
 
 // stopped judges the outcome of a stop: what the agent then says is not running has stopped.
@@ -231,7 +188,7 @@ func (s *subject) stopped(ctx context.Context, err error) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, longestAnswer)
 	defer cancel()
-	now := s.run(limited, "monitor", nil)
+	now := s.run(limited, ocf.Call{Action: "monitor", Timeout: longestAnswer})
 	if failure, told := errors.AsType[*ocf.Error](now); told && (failure.Code == ocf.NotRunning || failure.Code == ocf.ErrInstalled) {
 		return nil
 	}
