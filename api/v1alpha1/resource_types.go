@@ -54,7 +54,8 @@ type ResourceSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	Description string `json:"description,omitempty"`
-	// groupName is the name of the ResourceGroup, in the same namespace, that the resource belongs to.
+	// groupName is the name of the ResourceGroup, in the same namespace, that the resource belongs to. What depends on each other is in one
+	// group: change it for all of them, as kubectl quorate regroup does.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
@@ -380,6 +381,8 @@ type ResourceMember struct {
 // +kubebuilder:printcolumn:name="Message",type=string,priority=1,JSONPath=`.status.message`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 63 && !self.metadata.name.contains('.')",message="metadata.name must be a DNS label: at most 63 of a-z, 0-9 and -"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.dependsOn) || !self.spec.dependsOn.exists(d, (has(d.name) && d.name == self.metadata.name) || (has(d.anyOf) && self.metadata.name in d.anyOf))",message="dependsOn must not name the resource itself",fieldPath=".spec.dependsOn"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.loopbackDisk) || oldSelf.?status.?state.orValue('-') != 'Online' || oldSelf.spec.?loopbackDisk.?fsType.orValue('-') in ['-', self.spec.loopbackDisk.?fsType.orValue('-')]",message="fsType cannot change while the disk is online: no file system is converted; take it offline first",fieldPath=".spec.loopbackDisk.fsType"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.physicalDisk) || oldSelf.?status.?state.orValue('-') != 'Online' || oldSelf.spec.?physicalDisk.?fsType.orValue('-') in ['-', self.spec.physicalDisk.?fsType.orValue('-')]",message="fsType cannot change while the disk is online: no file system is converted; take it offline first",fieldPath=".spec.physicalDisk.fsType"
 type Resource struct {
 	metav1.TypeMeta `json:",inline"`
 	// metadata of the object.

@@ -134,7 +134,7 @@ func resourceOf(r *v1alpha1.Resource, s *surroundings) (monitor.ResourceDesired,
 		Resource: resourcetype.Identity{UID: string(r.UID), Namespace: r.Namespace, Name: r.Name},
 		Type:     string(r.Spec.Type), Spec: spec,
 		Online: r.Spec.DesiredState != v1alpha1.DesiredOffline && r.DeletionTimestamp == nil,
-		Timing: snapshot.Timing(r, s.cluster), NetworkName: networkNameOf(r, s.resources),
+		Timing: snapshot.Timing(r, s.cluster), NetworkName: snapshot.NetworkNameOf(r, s.resources),
 		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources),
 	}
 	if r.Spec.NetworkName != nil {
@@ -184,15 +184,4 @@ func diskPathsOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) map[string]stri
 		}
 	}
 	return disks
-}
-
-// networkNameOf is the name of the virtual server that a resource belongs to: that of a NetworkName which it depends on, directly
-// or through others.
-func networkNameOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) string {
-	for provider := range snapshot.Providers(r, all) {
-		if provider.Spec.NetworkName != nil {
-			return provider.Spec.NetworkName.Name
-		}
-	}
-	return ""
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // at is a standing of node 1, generation 3, in a view.
@@ -155,7 +156,7 @@ func TestNetworkName(t *testing.T) {
 	all[0].Spec.DependsOn = []v1alpha1.Dependency{{AnyOf: []string{"ip6", "name"}}}
 	all[5].Spec.IPAddress = &v1alpha1.IPAddress{Address: "2001:db8::7/64"}
 	for i, want := range map[int]string{0: "orders", 2: "orders", 3: "orders", 4: ""} {
-		if got := networkNameOf(all[i], all); got != want {
+		if got := snapshot.NetworkNameOf(all[i], all); got != want {
 			t.Errorf("%s belongs to %q, want %q", all[i].Name, got, want)
 		}
 	}

@@ -60,3 +60,14 @@ func ServiceName(n *v1alpha1.NetworkName) string {
 	}
 	return n.Name
 }
+
+// NetworkNameOf is the name of the virtual server that a resource belongs to: that of a NetworkName which it depends on, directly
+// or through others.
+func NetworkNameOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) string {
+	for provider := range Providers(r, all) {
+		if provider.Spec.NetworkName != nil {
+			return provider.Spec.NetworkName.Name
+		}
+	}
+	return ""
+}

@@ -3,6 +3,7 @@ package whatif
 import (
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -18,6 +19,7 @@ import (
 const (
 	reasonParameters = "ParametersChanged"
 	reasonInPlace    = "ParametersTakenOver"
+	reasonRewired    = "DependenciesChanged"
 	reasonDeleted    = "ResourceDeleted"
 	reasonLeaves     = "ResourceMoved"
 	reasonArrives    = "ResourceArrived"
@@ -30,7 +32,13 @@ const (
 func (w *World) changed(before []*v1alpha1.Resource) {
 	after := byName(w.objects.Resources)
 	for _, old := range before {
-		reason, what := changeOf(old, after[named(old)])
+		now := after[named(old)]
+		reason, what := changeOf(old, now)
+		if (reason == "" || reason == reasonInPlace) && !reflect.DeepEqual(old.Spec.DependsOn, now.Spec.DependsOn) {
+			if stopped := rewired(old, now, siblings(old, before), siblings(now, w.objects.Resources)); stopped != "" {
+				reason, what = reasonRewired, stopped
+			}
+		}
 		if reason == "" {
 			continue
 		}
@@ -120,6 +128,53 @@ func changeOf(old, now *v1alpha1.Resource) (reason, what string) {
 		return reasonInPlace, "takes its new parameters over and runs on"
 	}
 	return "", ""
+}
+
+// rewired says why other dependencies stop a resource, of which and of whose group both states are given; nothing when it runs on.
+func rewired(old, now *v1alpha1.Resource, before, after []*v1alpha1.Resource) string {
+	for _, d := range now.Spec.DependsOn {
+		names := d.AnyOf
+		if d.Name != "" {
+			names = []string{d.Name}
+		}
+		if !slices.ContainsFunc(before, func(r *v1alpha1.Resource) bool { return slices.Contains(names, r.Name) && isOnline(r) }) {
+			return "is stopped until " + strings.Join(names, " or ") + " is online"
+		}
+	}
+	if snapshot.NetworkNameOf(old, before) != snapshot.NetworkNameOf(now, after) {
+		return "has another network name and is started anew"
+	}
+	return ""
+}
+
+func siblings(r *v1alpha1.Resource, all []*v1alpha1.Resource) []*v1alpha1.Resource {
+	return slices.DeleteFunc(slices.Clone(all), func(other *v1alpha1.Resource) bool { return snapshot.GroupKeyOf(other) != snapshot.GroupKeyOf(r) })
+}
+
+func isOnline(r *v1alpha1.Resource) bool {
+	return r.Status.State == v1alpha1.ResourceOnline ||
+		slices.ContainsFunc(r.Status.Members, func(m v1alpha1.ResourceMember) bool { return m.State == v1alpha1.ResourceOnline })
+}
+
+// refusedOnline is what an API server answers to edits that it takes only of what is not online. Manifests are read before it is known what is.
+func refusedOnline(present, edits []*v1alpha1.Resource) error {
+	before := byName(present)
+	for _, now := range edits {
+		if old := before[named(now)]; old != nil && isOnline(old) && fsType(old) != "" && fsType(old) != fsType(now) {
+			return fmt.Errorf("resource %s: fsType cannot change while the disk is online: no file system is converted; take it offline first", named(now))
+		}
+	}
+	return nil
+}
+
+func fsType(r *v1alpha1.Resource) string {
+	switch {
+	case r.Spec.LoopbackDisk != nil:
+		return r.Spec.LoopbackDisk.FSType
+	case r.Spec.PhysicalDisk != nil:
+		return r.Spec.PhysicalDisk.FSType
+	}
+	return ""
 }
 
 // fingerprintOf leaves out the virtual server's name: what has it depends on the NetworkName, and is started anew with that.

@@ -180,6 +180,9 @@ func (w *World) happen(e Event) error {
 	case MoveGroup:
 		w.move(model.GroupKey{Namespace: e.Namespace, Name: e.Name}, e.Nodes[0])
 	case Apply:
+		if err := refusedOnline(w.objects.Resources, e.Objects.Resources); err != nil {
+			return err
+		}
 		before := slices.Clone(w.objects.Resources)
 		w.apply(e.Objects)
 		w.changed(before)

@@ -77,6 +77,28 @@ func TestImmutableFields(t *testing.T) {
 	}
 }
 
+// TestFileSystemOfAnOnlineDisk: a slip does not take a database down, and a mistake in a disk that has failed of it can be corrected.
+func TestFileSystemOfAnOnlineDisk(t *testing.T) {
+	for field, spec := range map[string]string{
+		"loopbackDisk": `{metadata: {name: d}, spec: {type: LoopbackDisk, ipAddress: null, loopbackDisk: {file: /array/1, mountPath: /srv/x}}}`,
+		"physicalDisk": `{metadata: {name: p}, spec: {type: PhysicalDisk, ipAddress: null, physicalDisk: {device: /dev/sda, fsType: ext4, mountPath: /srv/x}}}`,
+	} {
+		disk := merge(t, base(t, "Resource"), spec)
+		create(t, admin, disk)
+		xfs := `{spec: {` + field + `: {fsType: xfs}}}`
+		for _, c := range []change{
+			{patch: `{status: {state: Online}}`, status: true},
+			{patch: xfs, want: []string{"spec." + field + ".fsType", "take it offline first"}},
+			{patch: `{spec: {description: other}}`},
+			{patch: `{status: {state: Failed}}`, status: true},
+			{patch: xfs},
+		} {
+			c.by, c.object = admin, disk
+			c.try(t)
+		}
+	}
+}
+
 // TestStatusNeverFalls walks through statuses in order: what only grows must be refused when it falls (S5).
 func TestStatusNeverFalls(t *testing.T) {
 	resource, group, cluster, node := base(t, "Resource"), base(t, "ResourceGroup"), base(t, "Cluster"), base(t, "Node")

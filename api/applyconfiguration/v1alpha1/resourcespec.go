@@ -14,7 +14,8 @@ import (
 type ResourceSpecApplyConfiguration struct {
 	// description is for people.
 	Description *string `json:"description,omitempty"`
-	// groupName is the name of the ResourceGroup, in the same namespace, that the resource belongs to.
+	// groupName is the name of the ResourceGroup, in the same namespace, that the resource belongs to. What depends on each other is in one
+	// group: change it for all of them, as kubectl quorate regroup does.
 	GroupName *string `json:"groupName,omitempty"`
 	// desiredState is what is wanted of the resource while its group is wanted Online.
 	DesiredState *apiv1alpha1.DesiredState `json:"desiredState,omitempty"`

@@ -1019,8 +1019,9 @@ spec:
                 - unit
                 type: object
               groupName:
-                description: groupName is the name of the ResourceGroup, in the same
-                  namespace, that the resource belongs to.
+                description: |-
+                  groupName is the name of the ResourceGroup, in the same namespace, that the resource belongs to. What depends on each other is in one
+                  group: change it for all of them, as kubectl quorate regroup does.
                 maxLength: 63
                 minLength: 1
                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -2095,6 +2096,18 @@ spec:
           rule: '!has(self.spec.dependsOn) || !self.spec.dependsOn.exists(d, (has(d.name)
             && d.name == self.metadata.name) || (has(d.anyOf) && self.metadata.name
             in d.anyOf))'
+        - fieldPath: .spec.loopbackDisk.fsType
+          message: 'fsType cannot change while the disk is online: no file system
+            is converted; take it offline first'
+          rule: '!has(self.spec.loopbackDisk) || oldSelf.?status.?state.orValue(''-'')
+            != ''Online'' || oldSelf.spec.?loopbackDisk.?fsType.orValue(''-'') in
+            [''-'', self.spec.loopbackDisk.?fsType.orValue(''-'')]'
+        - fieldPath: .spec.physicalDisk.fsType
+          message: 'fsType cannot change while the disk is online: no file system
+            is converted; take it offline first'
+          rule: '!has(self.spec.physicalDisk) || oldSelf.?status.?state.orValue(''-'')
+            != ''Online'' || oldSelf.spec.?physicalDisk.?fsType.orValue(''-'') in
+            [''-'', self.spec.physicalDisk.?fsType.orValue(''-'')]'
     selectableFields:
     - jsonPath: .status.state
     served: true
