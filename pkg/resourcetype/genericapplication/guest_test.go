@@ -34,6 +34,7 @@ func TestGuestLimits(t *testing.T) {
 	})
 	for _, controller := range []string{"cpu", "memory", "pids"} {
 		guest.Eventually(t, "version 2 to let go of "+controller, func() bool {
+			guest.Run(t, "sysctl", "vm.drop_caches=3") // a control group that was removed lives on in the pages that it has read
 			_, err := guest.Try(t, "mount", "--mkdir", "-t", "cgroup", "-o", controller, "cgroup", cgroup.Hierarchies+"/"+controller)
 			return err == nil
 		})

@@ -36,6 +36,8 @@ type agent struct {
 	self    model.Member
 	device  string
 	mount   string
+	// script is the application of the group.
+	script string
 	// quorate is the lease: without it nothing may be started (O8).
 	quorate *atomic.Bool
 }
@@ -44,17 +46,23 @@ var errNoLease = errors.New("no quorum")
 
 func newAgent(t *testing.T, node model.NodeID, device string) *agent {
 	t.Helper()
-	dir := t.TempDir()
+	return agentIn(t, node, device, t.TempDir(), cgrouptest.Root(t))
+}
+
+// agentIn is the agent of a host that has its files in dir.
+func agentIn(t *testing.T, node model.NodeID, device, dir, cgroupRoot string) *agent {
+	t.Helper()
 	a := &agent{
 		t: t, self: model.Member{ID: node, Generation: 1}, device: device, mount: filepath.Join(dir, "mnt"), quorate: new(atomic.Bool),
 	}
 	a.quorate.Store(true)
+	a.script = fmt.Sprintf("echo started by %d >> %s/starts; while :; do sleep 1; done", a.self.ID, a.mount)
 	types := resourcetype.NewRegistry()
 	types.Register(physicaldisk.Name, physicaldisk.New())
 	types.Register("GenericApplication", genericapplication.New())
 	a.options = monitor.Options{
 		Types: types, NodeName: fmt.Sprintf("node-%d", node), Node: node, Generation: 1, Cluster: "demo", ClusterID: "abcdef0123456789",
-		CgroupRoot: cgrouptest.Root(t), RunDir: filepath.Join(dir, "run"), Log: testr.New(t).WithName(fmt.Sprintf("node-%d", node)),
+		CgroupRoot: cgroupRoot, RunDir: filepath.Join(dir, "run"), Log: testr.New(t).WithName(fmt.Sprintf("node-%d", node)),
 		MayAct: func() error {
 			if !a.quorate.Load() {
 				return errNoLease
@@ -114,7 +122,6 @@ func (a *agent) assign(run bool, epoch model.Epoch, view uint64, unproven ...mod
 			Online: true, DependsOn: deps, Timing: lifecycle.Timing{}.WithDefaults(),
 		}
 	}
-	script := fmt.Sprintf("echo started by %d >> %s/starts; while :; do sleep 1; done", a.self.ID, a.mount)
 	must(a.t, a.Apply(monitor.GroupDesired{
 		Group: resourcetype.Identity{UID: "uid-group", Namespace: "demo", Name: "group"},
 		Run:   run, Epoch: epoch, View: model.ViewID{Number: view, Coordinator: a.self.ID}, Unproven: unproven,
@@ -122,7 +129,7 @@ func (a *agent) assign(run bool, epoch model.Epoch, view uint64, unproven ...mod
 			one("disk", physicaldisk.Name, fmt.Sprintf(
 				`{"type":"PhysicalDisk","physicalDisk":{"device":%q,"mountPath":%q,"fsType":"ext4","options":["commit=300"]}}`, a.device, a.mount)),
 			one("app", "GenericApplication", fmt.Sprintf(
-				`{"type":"GenericApplication","genericApplication":{"command":["/bin/sh","-c",%q]}}`, script), lifecycle.On("disk")),
+				`{"type":"GenericApplication","genericApplication":{"command":["/bin/sh","-c",%q]}}`, a.script), lifecycle.On("disk")),
 		},
 	}))
 }

@@ -37,16 +37,7 @@ func Box(name string) Image {
 
 // WriteTo writes the image as `docker save` does, for `ctr images import`.
 func (i Image) WriteTo(w io.Writer) (int64, error) {
-	layer, err := i.layer()
-	if err != nil {
-		return 0, fmt.Errorf("making the image %s: %w", i.Name, err)
-	}
-	sum := sha256.Sum256(layer)
-	config, err := json.Marshal(map[string]any{
-		"architecture": runtime.GOARCH, "os": "linux",
-		"config": map[string]any{"Cmd": i.Command, "Env": append([]string{"PATH=/bin"}, i.Env...), "StopSignal": i.StopSignal},
-		"rootfs": map[string]any{"type": "layers", "diff_ids": []string{"sha256:" + hex.EncodeToString(sum[:])}},
-	})
+	layer, config, err := i.parts()
 	if err != nil {
 		return 0, fmt.Errorf("making the image %s: %w", i.Name, err)
 	}
@@ -68,6 +59,20 @@ func (i Image) WriteTo(w io.Writer) (int64, error) {
 		return 0, err
 	}
 	return all.WriteTo(w)
+}
+
+// parts are the one layer of the image and its configuration.
+func (i Image) parts() (layer, config []byte, err error) {
+	if layer, err = i.layer(); err != nil {
+		return nil, nil, err
+	}
+	sum := sha256.Sum256(layer)
+	config, err = json.Marshal(map[string]any{
+		"architecture": runtime.GOARCH, "os": "linux",
+		"config": map[string]any{"Cmd": i.Command, "Env": append([]string{"PATH=/bin"}, i.Env...), "StopSignal": i.StopSignal},
+		"rootfs": map[string]any{"type": "layers", "diff_ids": []string{"sha256:" + hex.EncodeToString(sum[:])}},
+	})
+	return layer, config, err
 }
 
 func (i Image) layer() ([]byte, error) {
