@@ -82,7 +82,7 @@ test-unit: ## Only the tests that need no API server, no root and no lab.
 
 .PHONY: test-e2e
 test-e2e: build controlplane ## Only the end-to-end tests on the lab (RUN=name picks some).
-	@$(SUDO) KUBEBUILDER_ASSETS=$(KUBEBUILDER_ASSETS) QUORATE_BIN=$(BIN) go test ./test/e2e ./test/e2e/twonode ./test/e2e/hyper ./test/e2e/postgres -p 1 -count=1 -timeout 25m -v $(if $(RUN),-run '$(RUN)')
+	@$(SUDO) KUBEBUILDER_ASSETS=$(KUBEBUILDER_ASSETS) QUORATE_BIN=$(BIN) go test ./test/e2e ./test/e2e/twonode ./test/e2e/hyper ./test/e2e/spare ./test/e2e/postgres -p 1 -count=1 -timeout 25m -v $(if $(RUN),-run '$(RUN)')
 
 .PHONY: test-installed
 test-installed: build kubelet image ## Only the tests of an installation with helm on hosts that run pods (RUN=name picks some).

@@ -27,6 +27,7 @@ wanted=(
   # services for the cluster to run; none of these packages starts one by itself
   "apache2-bin:/usr/sbin/apache2"
   "dnsmasq-base:/usr/sbin/dnsmasq"
+  "systemd:/lib/systemd/systemd" # for simulated hosts; this package does not make it the machine's first process
   "rsync:/usr/bin/rsync"
   "postgresql:/usr/lib/postgresql/*/bin/postgres"
   # the emulated guest: building it and running it

@@ -20,7 +20,7 @@ QUORATE_TEST_FULL=1 hack/test-vm.sh
 say "fuzzing, ten seconds a parser"
 FUZZTIME=10s hack/fuzz.sh
 say "three more rounds of the end-to-end tests"
-"${as_root[@]}" go test -count=3 -p 1 -timeout 60m ./test/e2e ./test/e2e/twonode ./test/e2e/hyper ./test/e2e/balancer
+"${as_root[@]}" go test -count=3 -p 1 -timeout 60m ./test/e2e ./test/e2e/twonode ./test/e2e/hyper ./test/e2e/balancer ./test/e2e/spare
 say "an installation with helm, on hosts that run pods"
 "${as_root[@]}" go test -count=1 -timeout 25m ./test/e2e/installed
 say "a rolling upgrade from an earlier commit"

@@ -57,7 +57,7 @@ fi
 # A test of the lab that fails is run once more by itself, since a busy machine can starve the API server or the clients. It is named, and
 # it fails if it fails again. What the live audit calls a violation of an invariant is never run again: it fails at once.
 say "end-to-end tests on the lab"
-e2e=(./test/e2e ./test/e2e/twonode ./test/e2e/hyper ./test/e2e/balancer ./test/e2e/postgres ./test/e2e/tutorial)
+e2e=(./test/e2e ./test/e2e/twonode ./test/e2e/hyper ./test/e2e/balancer ./test/e2e/spare ./test/e2e/postgres ./test/e2e/tutorial)
 if ! "${as_root[@]}" go test -count=1 -p 1 -timeout 25m "${e2e[@]}" 2>&1 | tee "$log"; then
   ! grep -q 'the live audit found' "$log" || fail "the live audit found a violation of an invariant: see above"
   mapfile -t failed < <(sed -n 's/^--- FAIL: \(Test[A-Za-z0-9_]*\).*/\1/p' "$log" | sort -u)

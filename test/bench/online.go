@@ -49,6 +49,9 @@ func Online(ctx context.Context, options Options) (err error) {
 	if err := giveImage(l, host); err != nil {
 		return err
 	}
+	if err := l.RunSystemd(ctx, host, unitName, "[Service]\nExecStart=/bin/sleep 100000\n"); err != nil {
+		return err
+	}
 	fmt.Fprintln(options.Progress, "bringing each type online, by the agent's monitor and by hand")
 	var out bytes.Buffer
 	if err := l.ExecStreams(ctx, lab.Streams{Out: &out, Err: options.Progress}, host, "quorate-lab", "bench", onlineHere,

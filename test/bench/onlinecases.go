@@ -22,6 +22,7 @@ const (
 	containerdSocket = "/run/containerd/containerd.sock"
 	imageName        = "quorate.test/box:1"
 	imageFile        = "/var/log/image.tar"
+	unitName         = "bench.service"
 	visits           = "/opt/quorate/bin/quorate-visits"
 )
 
@@ -91,6 +92,10 @@ func programCases() []onlineCase {
 		{
 			name: "once", what: "GenericApplication, OneShot", byHand: commands("/bin/true", ""),
 			spec: application(v1alpha1.GenericApplication{Command: []string{"/bin/true"}, Mode: v1alpha1.ApplicationOneShot}),
+		},
+		{
+			name: "service", what: "GenericService", byHand: commands("systemctl start "+unitName, "systemctl stop "+unitName),
+			spec: specOf(v1alpha1.TypeGenericService, v1alpha1.ResourceParameters{GenericService: &v1alpha1.GenericService{Unit: unitName}}),
 		},
 		{
 			name: "ocf", what: "OCF, heartbeat/Dummy (its monitor, then its start)", byHand: dummy,

@@ -80,6 +80,22 @@ func Main(m *testing.M, o lab.Options, samples string, ready func(context.Contex
 	return m.Run()
 }
 
+// Begin returns the context of a test, at whose end the lab is repaired; if it has failed, what there was to see of the sites is told before.
+func (b *Bed) Begin(t *testing.T, sites ...Site) context.Context {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Minute)
+	t.Cleanup(func() {
+		if t.Failed() {
+			b.Dump(t, sites...)
+		}
+		if err := b.Repair(context.Background()); err != nil {
+			t.Errorf("repairing the lab: %v", err)
+		}
+		cancel()
+	})
+	return ctx
+}
+
 // Visit is an answer of the samples' page.
 type Visit struct {
 	Count int    `json:"count"`

@@ -72,16 +72,7 @@ func held(ctx context.Context, want string) error {
 // test.
 func begin(t *testing.T) (ctx context.Context, who string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Minute)
-	t.Cleanup(func() {
-		if t.Failed() {
-			bed.Dump(t, sites...)
-		}
-		if err := theLab.Repair(context.Background()); err != nil {
-			t.Errorf("repairing the lab: %v", err)
-		}
-		cancel()
-	})
+	ctx = bed.Begin(t, sites...)
 	if err := home(ctx); err != nil {
 		t.Fatalf("the lab is not healthy at the start of the test: %v", err)
 	}
