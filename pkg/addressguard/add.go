@@ -113,8 +113,12 @@ func (k *Kernel) put(ips []netip.Addr, leased bool) (opened bool, err error) {
 		}
 		return c.Flush()
 	}
-	err = k.with(transaction)
-	if errors.Is(err, unix.ENOENT) {
+	// Before the first address there are no tables, and to undo a transaction that finds it out takes the kernel some 15 ms.
+	first := !k.open && len(k.state) == len(ips)
+	if !first {
+		err = k.with(transaction)
+	}
+	if first || errors.Is(err, unix.ENOENT) {
 		k.open = false
 		if err = k.with(k.rules.put); err == nil {
 			err = k.with(transaction)
