@@ -37,12 +37,14 @@ type hostFlags struct {
 
 func (h *hostFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&h.runDir, "run-dir", defaultRunDir, "directory of what must not outlive a reboot, on a tmpfs")
-	flags.StringVar(&h.cgroupRoot, "cgroup-root", cgroup.Top()+"/quorate", "control group (cgroup2) below which resources get theirs")
+	flags.StringVar(&h.cgroupRoot, "cgroup-root", defaultCgroupRoot(), "control group (cgroup2) below which resources get theirs")
 	flags.StringVar(&h.sysRqTrigger, "sysrq-trigger", watchdog.SysRq,
 		"file through which a host that cannot stop its groups resets itself at once; empty: it only tells of it")
 	flags.StringVar(&h.containerd, "containerd-socket", container.DefaultSocket, "socket of the containerd that runs resources of type Container")
 	flags.StringVar(&h.level, "log-level", "info", "debug, info, warn or error")
 }
+
+func defaultCgroupRoot() string { return cgroup.Top() + "/quorate" }
 
 func runCommand() *cobra.Command {
 	opts := nodeagent.Options{Version: version.Version}
