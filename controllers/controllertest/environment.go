@@ -55,7 +55,8 @@ func Start(ctx context.Context, config string) (*Environment, error) {
 	ctrl.SetLogger(logr.Discard()) // what matters is in the errors
 	cfg, err := e.env.Start()
 	if err != nil {
-		return nil, fmt.Errorf("starting the control plane: %w", err)
+		// A definition that is refused leaves the servers running.
+		return nil, errors.Join(fmt.Errorf("starting the control plane: %w", err), e.env.Stop())
 	}
 	if err := e.install(ctx, cfg, config); err != nil {
 		return nil, errors.Join(err, e.env.Stop())
