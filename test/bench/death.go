@@ -77,9 +77,6 @@ func (b *bench) answered(ctx context.Context, policy v1alpha1.AutonomyPolicy, be
 	}
 	shown := time.Since(began)
 	budget, peer := "detection + 5 s", "Pacemaker: its scheduler alone 28,000"
-	if policy == v1alpha1.AutonomyDisabled {
-		budget = ""
-	}
 	b.add(fmt.Sprintf("the host of %d groups dies (autonomy: %s): all answer again", scaleGroups, policy), budget, peer, took)
 	g, err := b.cluster.Group(ctx, "g0")
 	if err != nil {
