@@ -31,8 +31,14 @@ var tunable = map[string][]string{
 	"networkLoadBalancer": {"portRules", "members", "drainTimeout"},
 }
 
+// tunableAsSaved is what the first agents took over in place. It is part of the form of the run state, and never changes.
+var tunableAsSaved = map[string][]string{
+	"ipAddress": {"whenIsolated"}, "loopbackDisk": {"fsck", "resize", "size"}, "physicalDisk": {"fsck", "resize"},
+	"networkLoadBalancer": {"portRules", "members", "drainTimeout"},
+}
+
 // split divides the parameters of a ResourceSpec as JSON into those that need a restart, and the tunable ones by their paths.
-func split(spec json.RawMessage) (fixed, tuned map[string]any, err error) {
+func split(tunable map[string][]string, spec json.RawMessage) (fixed, tuned map[string]any, err error) {
 	fixed, tuned = map[string]any{}, map[string]any{}
 	if len(spec) > 0 {
 		if err := json.Unmarshal(spec, &fixed); err != nil {
@@ -58,7 +64,7 @@ func split(spec json.RawMessage) (fixed, tuned map[string]any, err error) {
 // Tuning changes with those parameters of a resource, whose ResourceSpec as JSON is given, that are taken over while it is online; empty
 // for types that have none.
 func Tuning(spec json.RawMessage) (string, error) {
-	_, found, err := split(spec)
+	_, found, err := split(tunable, spec)
 	if len(found) == 0 {
 		return "", err
 	}
@@ -70,7 +76,17 @@ func Tuning(spec json.RawMessage) (string, error) {
 // else: networks that come and go must not restart what runs, nor what Tuning tells. A resource whose fingerprint changes while it is online is started anew, with what
 // depends on it.
 func Fingerprint(kind string, spec json.RawMessage, networkName string) (string, error) {
-	parameters, _, err := split(spec)
+	return fingerprint(tunable, kind, spec, networkName)
+}
+
+// SavedFingerprint is the Fingerprint that goes into the run state. An older agent that takes over compares it with its own, and would start
+// the resource anew if they differed.
+func SavedFingerprint(kind string, spec json.RawMessage, networkName string) (string, error) {
+	return fingerprint(tunableAsSaved, kind, spec, networkName)
+}
+
+func fingerprint(tunable map[string][]string, kind string, spec json.RawMessage, networkName string) (string, error) {
+	parameters, _, err := split(tunable, spec)
 	if err != nil {
 		return "", err
 	}

@@ -211,7 +211,7 @@ func (g *group) instance(r *resource, serial uint64) *resourcetype.Instance {
 		if g.resources[uid] != r {
 			return errors.New("the resource is gone")
 		}
-		return m.opts.Store.PutResource(&r.record)
+		return g.putResource(r.record)
 	}
 	inst.Progress = func(message string) {
 		g.mu.Lock()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pkg/lifecycle"
@@ -67,11 +66,14 @@ func (m *Monitor) restore(record *runstate.Group, records map[string]*runstate.R
 			return nil, fmt.Errorf("reading the assignment in its record: %w", err)
 		}
 	}
-	if err := fingerprintAnew(&record.Machine.Desired, desired, records); err != nil {
+	if err := fingerprintGroup(record, desired, lifecycle.Fingerprint); err != nil {
 		return nil, err
 	}
 	saved := map[string]lifecycle.SavedResource{}
 	for uid, r := range records {
+		if err := fingerprintResource(r, lifecycle.Fingerprint); err != nil {
+			return nil, err
+		}
 		saved[uid] = r.Machine
 	}
 	group := record.Machine
@@ -88,26 +90,6 @@ func (m *Monitor) restore(record *runstate.Group, records map[string]*runstate.R
 	}
 	m.keep(g)
 	return g, nil
-}
-
-// fingerprintAnew replaces the fingerprints that an earlier agent has saved. Another version may take other parameters over in place, and an
-// upgrade restarts nothing.
-func fingerprintAnew(wanted *lifecycle.Desired, desired GroupDesired, records map[string]*runstate.Resource) (err error) {
-	for _, d := range desired.Resources {
-		i := slices.IndexFunc(wanted.Resources, func(r lifecycle.Resource) bool { return r.UID == d.Resource.UID })
-		if i < 0 {
-			continue
-		}
-		if err := fingerprint(&wanted.Resources[i], d); err != nil {
-			return err
-		}
-		if r := records[d.Resource.UID]; r != nil && r.Machine.Fingerprint != "" {
-			if r.Machine.Fingerprint, err = lifecycle.Fingerprint(r.Type, r.Spec, r.NetworkName); err != nil {
-				return fmt.Errorf("the record of %s: %w", r.Resource, err)
-			}
-		}
-	}
-	return nil
 }
 
 // cleanUpOrder is how long clean-up keeps the order of resources when some of them cannot be stopped.

@@ -132,3 +132,21 @@ func TestFingerprintsOfAnotherVersion(t *testing.T) {
 		}
 	}
 }
+
+// TestFingerprintsForOlderAgents: the run state has what an agent computes that starts an application anew for another stop.
+func TestFingerprintsForOlderAgents(t *testing.T) {
+	const want = "b88bfa16b9df6c11488251c8"
+	b, d := newBed(t), desired(1, true)
+	d.Resources[2].Spec = json.RawMessage(`{"genericApplication":{"stop":{}}}`)
+	b.apply(d)
+	b.eventually("online", isOnline)
+	resources, _ := b.store.Resources()
+	groups, _ := b.store.Groups()
+	saved := map[string]string{}
+	for _, r := range resources {
+		saved[r.Resource.Name] = r.Machine.Fingerprint
+	}
+	if wanted := groups[0].Machine.Desired.Resources[2].Fingerprint; saved["app"] != want || wanted != want {
+		t.Errorf("started with %s, wanted with %s: both must be %s", saved["app"], wanted, want)
+	}
+}

@@ -38,23 +38,15 @@ func (g *group) translate(d GroupDesired) (lifecycle.Desired, error) {
 		case resourcetype.KindProcess:
 			spec.Kind, spec.Exposed = lifecycle.KindProcess, types.Exposed(r.Type, r.Spec)
 		}
-		if err := fingerprint(&spec, r); err != nil {
-			return wants, err
+		if spec.Fingerprint, err = lifecycle.Fingerprint(r.Type, r.Spec, r.NetworkName); err != nil {
+			return wants, fmt.Errorf("resource %s: %w", r.Resource, err)
+		}
+		if spec.Tuning, err = tuningOf(r.Spec, r.Addresses); err != nil {
+			return wants, fmt.Errorf("resource %s: %w", r.Resource, err)
 		}
 		wants.Resources = append(wants.Resources, spec)
 	}
 	return wants, nil
-}
-
-// fingerprint sets what tells the machine that a resource's parameters have changed.
-func fingerprint(spec *lifecycle.Resource, r ResourceDesired) (err error) {
-	if spec.Fingerprint, err = lifecycle.Fingerprint(r.Type, r.Spec, r.NetworkName); err != nil {
-		return fmt.Errorf("resource %s: %w", r.Resource, err)
-	}
-	if spec.Tuning, err = tuningOf(r.Spec, r.Addresses); err != nil {
-		return fmt.Errorf("resource %s: %w", r.Resource, err)
-	}
-	return nil
 }
 
 // tuningOf is lifecycle.Tuning with the addresses of a network name, which follows them while it is online.
@@ -129,7 +121,7 @@ func (g *group) retune(r *resource) {
 	g.monitor.opts.Log.Info("parameters are taken over while the resource is online", "group", g.id.String(), "resource", d.Resource.Name)
 	r.record.Spec, r.record.Addresses, r.dirty = d.Spec, d.Addresses, true
 	// A record that cannot be written now is written with the next change; until then an agent that restarts takes them over again.
-	if err := g.monitor.opts.Store.PutResource(&r.record); err != nil {
+	if err := g.putResource(r.record); err != nil {
 		g.monitor.opts.Log.Error(err, "keeping the parameters", "resource", d.Resource.Name)
 	}
 }
@@ -151,7 +143,7 @@ func (g *group) persist() error {
 		r.record.Epoch = g.machine.Epoch()
 		r.record.Cluster, r.record.ClusterID, r.record.NodeName = opts.Cluster, opts.ClusterID, opts.NodeName
 		r.record.Node, r.record.Generation, r.record.BootID = opts.Node, g.report.Generation, opts.BootID
-		if err := opts.Store.PutResource(&r.record); err != nil {
+		if err := g.putResource(r.record); err != nil {
 			r.dirty = true // or the next look would take it for written
 			failed = errors.Join(failed, err)
 			continue
@@ -175,7 +167,7 @@ func (g *group) persist() error {
 		record := runstate.Group{
 			Group: g.id, Generation: g.report.Generation, BootID: opts.BootID, Machine: savedGroup, Desired: g.raw,
 		}
-		if err := opts.Store.PutGroup(&record); err != nil {
+		if err := g.putGroup(record); err != nil {
 			return errors.Join(failed, err)
 		}
 		g.saved = &savedGroup
