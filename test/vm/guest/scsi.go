@@ -38,6 +38,18 @@ func (l *LUN) group() string { return filepath.Join(targetISCSI, l.Target, "tpgt
 // NewLUN makes a disk of so many MiB that no host sees yet.
 func NewLUN(t testing.TB, mib int) *LUN {
 	t.Helper()
+	return newLUN(t, mib, "iqn.2026-01.io.quorate.guest:")
+}
+
+// NewLUNWithLongIQN is NewLUN with a target name as long as those that targetcli generates. The name appears twice in the
+// device identification page, which then exceeds 255 bytes.
+func NewLUNWithLongIQN(t testing.TB, mib int) *LUN {
+	t.Helper()
+	return newLUN(t, mib, "iqn.2003-01.org.linux-iscsi.storage-server-01.example.net.x8664:sn.0123456789ab.")
+}
+
+func newLUN(t testing.TB, mib int, iqnPrefix string) *LUN {
+	t.Helper()
 	Modprobe(t, "iscsi_target_mod", "iscsi_tcp", "target_core_file", "sd_mod", "sg")
 	n := numbers.Add(1)
 	name := fmt.Sprintf("disk%d", n)
@@ -45,7 +57,7 @@ func NewLUN(t testing.TB, mib int) *LUN {
 		Backstore: filepath.Join(targetCore, fmt.Sprintf("fileio_%d", n), name),
 		Serial:    fmt.Sprintf("90a7e000%08x", n),
 		File:      filepath.Join(mkdir(t, backing), name),
-		Target:    "iqn.2026-01.io.quorate.guest:" + name,
+		Target:    iqnPrefix + name,
 		commands:  &sync.Mutex{},
 	}
 	lun := filepath.Join(l.group(), "lun/lun_0")
