@@ -42,6 +42,10 @@ type AgentStatus struct {
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Incarnation int64 `json:"incarnation,omitempty"`
+	// rollCall is the last status.rollCall of the Cluster that the agent has seen while it had quorum.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	RollCall string `json:"rollCall,omitempty"`
 	// recordNumber is the number of the vote record that the agent has persisted; 0 for none.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
@@ -227,6 +231,11 @@ type AgentGuards struct {
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	WatchdogTimeout *metav1.Duration `json:"watchdogTimeout,omitempty"`
+	// selfFenceTimeout is the Cluster's selfFence.timeout as this agent has applied it. Other nodes wait at least this long.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	SelfFenceTimeout *metav1.Duration `json:"selfFenceTimeout,omitempty"`
 	// guardian is true if the guardian process is running. The guardian stops all resources when the agent cannot.
 	// +optional
 	Guardian bool `json:"guardian,omitempty"`

@@ -88,6 +88,11 @@ type ClusterStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	JournalWritten string `json:"journalWritten,omitempty"`
+	// rollCall is a random token that a manager writes when it starts to lead, and when it detects a restored API server.
+	// Agents copy it to status.agent.rollCall of their Nodes, which shows that their reports do not come from a backup.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	RollCall string `json:"rollCall,omitempty"`
 	// conditions describe the cluster's health.
 	// +optional
 	// +listType=map

@@ -19,6 +19,8 @@ const (
 	ResourceReasonDependencyCycle = "DependencyCycle"
 	// ResourceReasonNotAllowed surfaces when the Cluster does not allow the type, path or device in the namespace.
 	ResourceReasonNotAllowed = "NotAllowed"
+	// ResourceReasonFunctionalLevelTooLow surfaces when the spec sets a field that the cluster's functional level does not allow yet.
+	ResourceReasonFunctionalLevelTooLow = "FunctionalLevelTooLow"
 	// ResourceReasonUnknownNetwork surfaces when the Cluster has no network of the name, or none for clients.
 	ResourceReasonUnknownNetwork = "UnknownNetwork"
 	// ResourceReasonAddressOutsideNetwork surfaces when the address is in no range of its network.

@@ -45,6 +45,7 @@ type Settings struct {
 	Threshold        int               `json:"threshold"`
 	Port             uint16            `json:"port"`
 	SelfFence        time.Duration     `json:"selfFence"`
+	FunctionalLevel  int32             `json:"functionalLevel,omitempty"`
 	WatchdogDevice   string            `json:"watchdogDevice,omitempty"`
 	DynamicVotes     bool              `json:"dynamicVotes"`
 	Autonomy         bool              `json:"autonomy,omitempty"`

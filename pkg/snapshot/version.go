@@ -23,3 +23,18 @@ func Incompatible(c *v1alpha1.Cluster, n *v1alpha1.Node) bool {
 	a := n.Status.Agent
 	return c != nil && a != nil && a.Version != "" && !BuildOf(a).Works(c.Status.FunctionalLevel)
 }
+
+// FunctionalLevel returns the functional level of the cluster. A new cluster has none until its first view is reported. Until
+// then the result is the level that it is about to get: the highest that this build and all agents support.
+func (o *Objects) FunctionalLevel() int32 {
+	if o.Cluster != nil && o.Cluster.Status.FunctionalLevel != 0 {
+		return o.Cluster.Status.FunctionalLevel
+	}
+	level := int32(version.Level)
+	for _, n := range o.Nodes {
+		if a := n.Status.Agent; a != nil && a.Version != "" {
+			level = min(level, BuildOf(a).Highest)
+		}
+	}
+	return level
+}

@@ -25,6 +25,7 @@ var rules = []func(*scope) []Finding{
 	unknownCluster,      // the Cluster is not there
 	missingGroup,        // a resource without its group
 	unsupported,         // types whose behaviour is not there yet
+	aboveLevel,          // a field that an older agent of the cluster would ignore
 	notShareable,        // what one node has at a time, in a group that is on many
 	notAllowed,          // what the Cluster does not list may not run on its hosts
 	missingDependencies, // a dependency that is not in the group

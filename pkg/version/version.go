@@ -9,9 +9,12 @@ var Version = "dev"
 // Level grows by one in a release after which agents or managers do something that those of the release before would get wrong. What is
 // new is then used only where Cluster.status.functionalLevel has reached it. LowestLevel is the Level of the minor version before.
 const (
-	Level       = 1
+	Level       = 2
 	LowestLevel = 1
 )
+
+// Level2 is the functional level of everything that the first release (0189834) would ignore or misread.
+const Level2 = 2
 
 // Build is a program as the others of its cluster see it.
 type Build struct {

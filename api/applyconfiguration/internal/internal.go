@@ -284,6 +284,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: rulesPinned
       type:
         scalar: boolean
+    - name: selfFenceTimeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
     - name: watchdog
       type:
         scalar: boolean
@@ -539,6 +542,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: recordNumber
       type:
         scalar: numeric
+    - name: rollCall
+      type:
+        scalar: string
     - name: scheduling
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.AgentScheduling
@@ -1034,6 +1040,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: quorate
       type:
         scalar: boolean
+    - name: rollCall
+      type:
+        scalar: string
     - name: validation
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ClusterValidation

@@ -19,6 +19,8 @@ type AgentGuardsApplyConfiguration struct {
 	Watchdog *bool `json:"watchdog,omitempty"`
 	// watchdogTimeout is how long the armed watchdog waits for a keepalive before it resets the host. Other nodes wait at least this long.
 	WatchdogTimeout *v1.Duration `json:"watchdogTimeout,omitempty"`
+	// selfFenceTimeout is the Cluster's selfFence.timeout as this agent has applied it. Other nodes wait at least this long.
+	SelfFenceTimeout *v1.Duration `json:"selfFenceTimeout,omitempty"`
 	// guardian is true if the guardian process is running. The guardian stops all resources when the agent cannot.
 	Guardian *bool `json:"guardian,omitempty"`
 }
@@ -58,6 +60,14 @@ func (b *AgentGuardsApplyConfiguration) WithWatchdog(value bool) *AgentGuardsApp
 // If called multiple times, the WatchdogTimeout field is set to the value of the last call.
 func (b *AgentGuardsApplyConfiguration) WithWatchdogTimeout(value v1.Duration) *AgentGuardsApplyConfiguration {
 	b.WatchdogTimeout = &value
+	return b
+}
+
+// WithSelfFenceTimeout sets the SelfFenceTimeout field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the SelfFenceTimeout field is set to the value of the last call.
+func (b *AgentGuardsApplyConfiguration) WithSelfFenceTimeout(value v1.Duration) *AgentGuardsApplyConfiguration {
+	b.SelfFenceTimeout = &value
 	return b
 }
 

@@ -25,6 +25,8 @@ type AgentStatusApplyConfiguration struct {
 	Generation *int64 `json:"generation,omitempty"`
 	// incarnation identifies the agent process in heartbeats. It increases each time the agent starts.
 	Incarnation *int64 `json:"incarnation,omitempty"`
+	// rollCall is the last status.rollCall of the Cluster that the agent has seen while it had quorum.
+	RollCall *string `json:"rollCall,omitempty"`
 	// recordNumber is the number of the vote record that the agent has persisted; 0 for none.
 	RecordNumber *int64 `json:"recordNumber,omitempty"`
 	// voters are the node ids of that vote record.
@@ -147,6 +149,14 @@ func (b *AgentStatusApplyConfiguration) WithGeneration(value int64) *AgentStatus
 // If called multiple times, the Incarnation field is set to the value of the last call.
 func (b *AgentStatusApplyConfiguration) WithIncarnation(value int64) *AgentStatusApplyConfiguration {
 	b.Incarnation = &value
+	return b
+}
+
+// WithRollCall sets the RollCall field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the RollCall field is set to the value of the last call.
+func (b *AgentStatusApplyConfiguration) WithRollCall(value string) *AgentStatusApplyConfiguration {
+	b.RollCall = &value
 	return b
 }
 

@@ -48,6 +48,9 @@ type ClusterStatusApplyConfiguration struct {
 	// journalWritten is the token of the last journal page (status.agent.journal of the reporter's Node) that the manager has
 	// applied to the API objects. The journal holds the decisions that agents made while the API server was unreachable.
 	JournalWritten *string `json:"journalWritten,omitempty"`
+	// rollCall is a random token that a manager writes when it starts to lead, and when it detects a restored API server.
+	// Agents copy it to status.agent.rollCall of their Nodes, which shows that their reports do not come from a backup.
+	RollCall *string `json:"rollCall,omitempty"`
 	// conditions describe the cluster's health.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`
 }
@@ -198,6 +201,14 @@ func (b *ClusterStatusApplyConfiguration) WithValidation(value *ClusterValidatio
 // If called multiple times, the JournalWritten field is set to the value of the last call.
 func (b *ClusterStatusApplyConfiguration) WithJournalWritten(value string) *ClusterStatusApplyConfiguration {
 	b.JournalWritten = &value
+	return b
+}
+
+// WithRollCall sets the RollCall field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the RollCall field is set to the value of the last call.
+func (b *ClusterStatusApplyConfiguration) WithRollCall(value string) *ClusterStatusApplyConfiguration {
+	b.RollCall = &value
 	return b
 }
 

@@ -917,6 +917,12 @@ spec:
               quorate:
                 description: quorate is true while an agent reports a view with quorum.
                 type: boolean
+              rollCall:
+                description: |-
+                  rollCall is a random token that a manager writes when it starts to lead, and when it detects a restored API server.
+                  Agents copy it to status.agent.rollCall of their Nodes, which shows that their reports do not come from a backup.
+                maxLength: 64
+                type: string
               validation:
                 description: validation is the result of the latest check of the prerequisites
                   for failover.

@@ -824,6 +824,12 @@ spec:
                           stay in force through a firewall reload. Otherwise the agent
                           restores them afterwards.
                         type: boolean
+                      selfFenceTimeout:
+                        description: selfFenceTimeout is the Cluster's selfFence.timeout
+                          as this agent has applied it. Other nodes wait at least
+                          this long.
+                        maxLength: 32
+                        type: string
                       watchdog:
                         description: watchdog is true if a watchdog device is armed.
                         type: boolean
@@ -1078,6 +1084,11 @@ spec:
                     format: int64
                     minimum: 0
                     type: integer
+                  rollCall:
+                    description: rollCall is the last status.rollCall of the Cluster
+                      that the agent has seen while it had quorum.
+                    maxLength: 64
+                    type: string
                   scheduling:
                     description: scheduling reports the settings that keep the agent
                       responsive under load.

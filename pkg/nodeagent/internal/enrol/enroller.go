@@ -156,6 +156,9 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 	if s.ClusterID == "" && before != nil {
 		s.ClusterID = before.ClusterID // the API was restored without it: the controller takes it from us
 	}
+	if before != nil {
+		s.FunctionalLevel = max(s.FunctionalLevel, before.FunctionalLevel) // a restored backup can show a lower level
+	}
 	s.Balancers = e.cfg.HasBalancers != nil && e.cfg.HasBalancers()
 	state.KeepVoters(s, before, e.cfg.Membership.Snapshot())
 	state.KeepWitnesses(s, before, e.cfg.Membership.Snapshot())

@@ -38,6 +38,8 @@ type Settings struct {
 	Threshold int           `json:"threshold"`
 	Port      uint16        `json:"port"`
 	SelfFence time.Duration `json:"selfFence"`
+	// FunctionalLevel is the highest status.functionalLevel of the Cluster that this host has seen; 0 before it has seen one.
+	FunctionalLevel int32 `json:"functionalLevel,omitempty"`
 	// WatchdogDevice is the one that the guardian arms; empty for none.
 	WatchdogDevice string `json:"watchdogDevice,omitempty"`
 	DynamicVotes   bool   `json:"dynamicVotes"`
@@ -112,7 +114,7 @@ func SettingsFrom(
 	if t := cluster.Spec.SelfFence.Timeout; t != nil {
 		s.SelfFence = t.Duration
 	}
-	s.WatchdogDevice = cluster.Spec.SelfFence.WatchdogDevice
+	s.WatchdogDevice, s.FunctionalLevel = cluster.Spec.SelfFence.WatchdogDevice, cluster.Status.FunctionalLevel
 	if quorum != nil && quorum.Spec.DynamicVotes != nil {
 		s.DynamicVotes = *quorum.Spec.DynamicVotes
 	}

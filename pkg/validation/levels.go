@@ -1,0 +1,67 @@
+package validation
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
+)
+
+// gatedField is a field of a Resource that agents below a functional level would silently ignore.
+type gatedField struct {
+	path  string
+	level int32
+	// isSet reports whether the spec asks for something that those agents do not do.
+	isSet func(*v1alpha1.ResourceSpec) bool
+}
+
+// gatedFields needs a row for each field that is added to ResourceSpec. Such a field must not have a default in the CRD that
+// isSet reports, or every new resource would be refused until the level rises.
+var gatedFields = []gatedField{
+	{"spec.genericApplication.limits.openFiles", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.GenericApplication != nil && limitsOpenFiles(s.GenericApplication.Limits)
+	}},
+	{"spec.container.limits.openFiles", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.Container != nil && limitsOpenFiles(s.Container.Limits)
+	}},
+	{"spec.container.imagePullSecrets", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.Container != nil && len(s.Container.ImagePullSecrets) > 0
+	}},
+	{"spec.container.dropCapabilities", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.Container != nil && len(s.Container.DropCapabilities) > 0
+	}},
+	// Older agents never kill the holders of a mount, so Report is safe at every level.
+	{"spec.physicalDisk.mountHolders", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.PhysicalDisk != nil && s.PhysicalDisk.MountHolders == v1alpha1.MountHoldersKill
+	}},
+	{"spec.loopbackDisk.mountHolders", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.LoopbackDisk != nil && s.LoopbackDisk.MountHolders == v1alpha1.MountHoldersKill
+	}},
+}
+
+func limitsOpenFiles(l *v1alpha1.Limits) bool { return l != nil && l.OpenFiles != nil }
+
+// aboveLevel refuses gated fields until the cluster's functional level allows them. A field that an earlier manager has already
+// accepted gets only a warning, because refusing it would keep a running group from failing over.
+func aboveLevel(s *scope) []Finding {
+	level := s.FunctionalLevel()
+	var found []Finding
+	for _, field := range gatedFields {
+		if field.level <= level {
+			continue
+		}
+		found = append(found, s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
+			if !field.isSet(&r.Spec) {
+				return Finding{}, false
+			}
+			f := aboutResource(r, field.path, v1alpha1.ResourceReasonFunctionalLevelTooLow, fmt.Sprintf(
+				"older agents ignore this field, so it needs functional level %d, and the cluster is at %d: remove the field, or upgrade "+
+					"all agents and wait for the level to rise (see the Cluster's condition Upgraded)", field.level, level))
+			last := snapshot.LastAccepted(r)
+			f.Warning = last != nil && field.isSet(&last.Spec)
+			return f, true
+		})...)
+	}
+	return found
+}
