@@ -3,7 +3,6 @@ package nodeagent
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/autonomy"
@@ -49,25 +48,5 @@ func (a *agent) journalReport(before map[string]v1alpha1.ResourceStatus) *autono
 	o := a.observe()
 	o.Reports = a.monitor.Reports()
 	sortReports(o.Reports)
-	r := &autonomy.Report{Agent: publish.AgentStatus(o), Detect: a.member.Snapshot().Detect.Round(time.Millisecond)}
-	r.Agent.View, r.Agent.Journal = nil, nil
-	for i := range o.Reports {
-		report := &o.Reports[i]
-		for at := range report.Resources {
-			resource := &report.Resources[at]
-			said := before[resource.UID]
-			epoch := a.publisher.StatusEpoch(report, &said)
-			if epoch == 0 {
-				continue
-			}
-			generation := said.ObservedGeneration
-			if applied, known := a.groups.Applied(report.Group.UID); known && applied.Generations[resource.UID] != 0 {
-				generation = applied.Generations[resource.UID]
-			}
-			status := publish.ResourceStatus(resource, report.Group.Name, a.opts.Node, epoch, generation, a.boot, &said)
-			before[resource.UID] = status
-			r.Resources = append(r.Resources, autonomy.ResourceReport{UID: resource.UID, Status: status})
-		}
-	}
-	return r
+	return a.publisher.JournalReport(o, before)
 }

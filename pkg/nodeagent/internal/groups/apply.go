@@ -36,11 +36,10 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 		return nil // everything is looked at again when the new life has begun
 	}
 	before, known := rec.Applied(uid)
-	if _, present := rec.loop.present[uid]; present {
-		known = true
-	}
+	running, present := rec.loop.running[uid]
+	known = known || present
 	a := snapshot.AssignmentFor(g, rec.cfg.NodeName)
-	switch rec.duringShutdown(key, judge(a, s, rec.loop.since.number, known, rec.loop.running[uid])) {
+	switch rec.duringShutdown(key, judge(a, s, rec.loop.since.number, known, running)) {
 	case lifecycle.VerdictRun:
 		return rec.runGroup(w, g, a, before)
 	case lifecycle.VerdictStop:
@@ -161,9 +160,13 @@ func (rec *Reconciler) apply(d monitor.GroupDesired, key kube.Key, generations m
 // forgetOthers stops groups of that name with another uid: the object is gone, or was made again. The server is asked first, since
 // a cache that lost a watch may not know everything (rule O11).
 func (rec *Reconciler) forgetOthers(ctx context.Context, w *apicache.Reader, key kube.Key, uid string) error {
-	for other, at := range rec.loop.present {
-		if at != key || other == uid || w.FromJournal {
-			continue // while a journal is gone by, nothing is deleted
+	if w.FromJournal {
+		return nil // nothing is deleted while the journal is in use
+	}
+	for _, r := range rec.cfg.Monitor.Named(key.Namespace, key.Name) {
+		other := r.Group.UID
+		if other == uid {
+			continue
 		}
 		gone, err := w.GroupDeleted(ctx, key, other)
 		if err != nil {

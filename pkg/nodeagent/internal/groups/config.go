@@ -2,6 +2,7 @@ package groups
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -40,6 +41,8 @@ type Config struct {
 	Proofs func(context.Context) (fenced, confirmed map[model.Member]bool, err error)
 	// ResetHost is called when resources remain at the self-fence deadline.
 	ResetHost func([]monitor.Leftover)
+	// FenceLock is held while everything is being stopped. It defaults to a mutex; a simulation, which has one thread, passes its own.
+	FenceLock sync.Locker
 }
 
 // Clock is the reconciler's only source of time.

@@ -36,6 +36,9 @@ func (rec *Reconciler) active() bool {
 
 // MayAct is the monitor's lease check (O8).
 func (rec *Reconciler) MayAct() error {
+	if !enforced(ruleLease) {
+		return nil
+	}
 	return rec.cfg.Lease.MayAct(model.Generation(rec.generation.Load()))
 }
 

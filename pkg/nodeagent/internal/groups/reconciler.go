@@ -3,6 +3,8 @@ package groups
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,7 +29,7 @@ type Reconciler struct {
 	// complete is loop.begun, for other goroutines.
 	complete atomic.Uint64
 	// fencing is held while everything is being stopped.
-	fencing sync.Mutex
+	fencing sync.Locker
 
 	shared sharedState
 	loop   loopState
@@ -49,8 +51,7 @@ type loopState struct {
 	begun, readied model.Generation
 	// leftover is true while a resource of an older generation remains: no generation begins, and the guardian keeps watching.
 	leftover bool
-	// present and running are the monitor's groups in this pass and their epochs, by group UID.
-	present map[string]kube.Key
+	// running has the epochs of the monitor's groups in this pass, by group UID.
 	running map[string]model.Epoch
 	since   firstView
 	// waiting are the groups whose assignments wait for a later view.
@@ -66,7 +67,7 @@ type loopState struct {
 // New returns a reconciler. It calls nothing in cfg.
 func New(cfg Config) *Reconciler {
 	return &Reconciler{
-		cfg: cfg, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1),
+		cfg: cfg, fencing: cmp.Or[sync.Locker](cfg.FenceLock, &sync.Mutex{}), wake: make(chan struct{}, 1), lost: make(chan struct{}, 1),
 		shared: sharedState{dirty: map[kube.Key]bool{}, known: map[string]state.Applied{}, specs: map[string]int64{}},
 		loop:   loopState{waiting: map[kube.Key]bool{}},
 	}
@@ -80,6 +81,17 @@ func (rec *Reconciler) WakeUp() {
 		default:
 		}
 	}
+}
+
+// Woken consumes the wake-ups of Run and of RunSelfFence. A simulation polls it instead of running those loops.
+func (rec *Reconciler) Woken() (pass, selfFence bool) {
+	if pass = len(rec.wake) > 0; pass {
+		<-rec.wake
+	}
+	if selfFence = len(rec.lost) > 0; selfFence {
+		<-rec.lost
+	}
+	return pass, selfFence
 }
 
 // requeueAfter requests another pass after d at the latest.
@@ -158,20 +170,24 @@ func (rec *Reconciler) reconcileGroups(ctx context.Context, usable bool) {
 			dirty[kube.Key{Namespace: r.Group.Namespace, Name: r.Group.Name}] = true
 		}
 	}
-	rec.loop.present, rec.loop.running = map[string]kube.Key{}, map[string]model.Epoch{}
+	rec.loop.running = map[string]model.Epoch{}
 	for key := range dirty { // no others: a thousand groups that come one by one would be gone through a thousand times
 		for _, r := range rec.cfg.Monitor.Named(key.Namespace, key.Name) {
-			rec.loop.present[r.Group.UID], rec.loop.running[r.Group.UID] = key, r.Running
+			rec.loop.running[r.Group.UID] = r.Running
 		}
 	}
 	if wait := rec.cfg.Observer.Reconciling(len(dirty)); wait > 0 {
 		rec.requeueAfter(wait)
 	}
-	for key := range dirty {
+	for _, key := range slices.SortedFunc(maps.Keys(dirty), compareKeys) {
 		if err := rec.reconcileHeld(ctx, api, key); err != nil {
 			rec.retry(err, &key)
 		}
 	}
+}
+
+func compareKeys(a, b kube.Key) int {
+	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 }
 
 // reconcileHeld does what the group's assignment asks, by whoever is to be obeyed now: no new orders come in between.

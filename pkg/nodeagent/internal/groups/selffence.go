@@ -17,14 +17,19 @@ func (rec *Reconciler) RunSelfFence(ctx context.Context) {
 			return
 		case <-rec.lost:
 		}
-		if !rec.overdue() {
-			continue
-		}
-		rec.fencing.Lock()
-		if rec.overdue() { // the pass may have been quicker
-			rec.stopAll(ctx, rec.cfg.Membership.Snapshot().Settings.SelfFence)
-		}
-		rec.fencing.Unlock()
+		rec.StepSelfFence(ctx)
+	}
+}
+
+// StepSelfFence stops all groups if quorum was lost. RunSelfFence calls it; a simulation calls it instead of RunSelfFence.
+func (rec *Reconciler) StepSelfFence(ctx context.Context) {
+	if !rec.overdue() {
+		return
+	}
+	rec.fencing.Lock()
+	defer rec.fencing.Unlock()
+	if rec.overdue() { // the pass may have been quicker
+		rec.stopAll(ctx, rec.cfg.Membership.Snapshot().Settings.SelfFence)
 	}
 }
 
@@ -52,6 +57,9 @@ func (rec *Reconciler) stopAll(ctx context.Context, selfFence time.Duration) []m
 	clear(rec.shared.known)
 	rec.shared.mu.Unlock()
 	rec.cfg.Monitor.ViewLost()
+	if !enforced(ruleStop) {
+		return nil
+	}
 	left := rec.cfg.Monitor.StopAll(ctx, deadline)
 	if len(left) > 0 && ctx.Err() == nil && rec.cfg.Clock.Now() >= deadline {
 		rec.cfg.ResetHost(left)

@@ -22,6 +22,8 @@ type StuckConfig struct {
 	CanReset bool
 	// Boot is the wall-clock time at boot.
 	Boot time.Time
+	// Go replaces the go statement that calls ResetHost. Only a simulation sets it.
+	Go func(func())
 }
 
 // StuckWatcher finds resources that do not stop after they were withdrawn or lost their disk reservation. It reports when the host
@@ -57,7 +59,11 @@ func (w *StuckWatcher) Observe(r *monitor.GroupReport) {
 	}
 	w.cfg.Problems.Set("stuck", all)
 	w.mu.Unlock()
-	if order {
+	switch {
+	case !order:
+	case w.cfg.Go != nil:
+		w.cfg.Go(func() { w.cfg.ResetHost(left) })
+	default:
 		go w.cfg.ResetHost(left)
 	}
 }

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/quorate/quorate/pkg/autonomy"
@@ -24,7 +25,7 @@ func (j *Journal) manyFor(s *state.Snapshot) int {
 			return 0
 		}
 	}
-	return autonomy.DefaultMany
+	return cmp.Or(j.cfg.Many, autonomy.DefaultMany)
 }
 
 // growth is when the journal last got an entry.

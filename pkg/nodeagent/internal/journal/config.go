@@ -35,6 +35,10 @@ type Config struct {
 	Witness    Witness
 	// Server serves the direct reads of those who read the journal's copy of the objects.
 	Server apicache.Server
+
+	// Codec replaces the file's encoding, and Many replaces autonomy.DefaultMany. Only a simulation sets them.
+	Codec Codec
+	Many  int
 }
 
 // Clock is the package's only source of time.

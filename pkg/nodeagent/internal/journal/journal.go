@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"reflect"
@@ -100,7 +101,7 @@ func New(cfg Config) *Journal {
 			held: map[model.NodeID]*autonomy.Message{}, spoken: map[string]v1alpha1.ResourceStatus{}, raised: map[string]model.Epoch{},
 		},
 	}
-	j.store = &store{disk: cfg.Disk, failed: j.notWritten}
+	j.store = &store{disk: cfg.Disk, codec: cmp.Or[Codec](cfg.Codec, FileCodec{}), failed: j.notWritten}
 	return j
 }
 
@@ -187,8 +188,10 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 	case !pending && (j.mayJoin(s, inbox) || load != nil && (load.unread != "" || load.state != nil && load.state.Pending)):
 		// Before it goes by the journal it tells all that it has obeyed until now (J7): from here on it obeys nothing.
 		j.cfg.Gate.Close()
-		j.readAPI(ctx, shown)
-		j.reportNode(s, true)
+		if enforced(ruleFeed) {
+			j.readAPI(ctx, shown)
+			j.reportNode(s, true)
+		}
 	case pending:
 		j.readAPI(ctx, shown || s.ReachesAPI && j.loop.machine.Awaits())
 		j.reportNode(s, news)

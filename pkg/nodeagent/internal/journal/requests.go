@@ -43,6 +43,10 @@ type Answer struct {
 
 // Ask sends an operator's request to the coordinator, and waits for the answer until ctx ends.
 func (j *Journal) Ask(ctx context.Context, a autonomy.Ask) Answer {
+	return j.await(ctx, a.ID, j.enqueue(a))
+}
+
+func (j *Journal) enqueue(a autonomy.Ask) *waiter {
 	w := &waiter{reply: make(chan autonomy.Reply, 1), hold: make(chan autonomy.Hold, 1)}
 	d := &j.requests
 	d.mu.Lock()
@@ -52,6 +56,11 @@ func (j *Journal) Ask(ctx context.Context, a autonomy.Ask) Answer {
 	d.asked, d.waiting[a.ID] = append(d.asked, a), w
 	d.mu.Unlock()
 	j.WakeUp()
+	return w
+}
+
+func (j *Journal) await(ctx context.Context, id string, w *waiter) Answer {
+	d := &j.requests
 	out := Answer{Hold: autonomy.HoldSession}
 	select {
 	case out.Reply = <-w.reply:
@@ -63,9 +72,9 @@ func (j *Journal) Ask(ctx context.Context, a autonomy.Ask) Answer {
 	defer d.mu.Unlock()
 	if out.Hold != "" {
 		out.Held = d.held
-		d.gone = append(d.gone, a.ID)
+		d.gone = append(d.gone, id)
 	}
-	delete(d.waiting, a.ID)
+	delete(d.waiting, id)
 	return out
 }
 

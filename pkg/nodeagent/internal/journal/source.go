@@ -63,7 +63,7 @@ func changedGroups(before, after *apicache.Reader) []*v1alpha1.ResourceGroup {
 func (j *Journal) agentStatus() *v1alpha1.AgentJournal {
 	m := j.loop.machine
 	pending := m.ViewPending()
-	if !pending && !m.Lost() {
+	if !pending && !m.Lost() || !enforced(ruleShown) {
 		return nil
 	}
 	out := &v1alpha1.AgentJournal{Pending: pending, Lost: m.Lost()}

@@ -109,7 +109,8 @@ func (s *storedState) check() error {
 
 // store keeps the journal's state on disk. Every write is atomic.
 type store struct {
-	disk Disk
+	disk  Disk
+	codec Codec
 	// failed is told of a write in the background that did not succeed.
 	failed func(error)
 
@@ -130,7 +131,7 @@ func (s *store) load() (*autonomy.State, error) {
 	}
 	var state *autonomy.State
 	if err == nil {
-		if state, err = decodeJournal(raw); err == nil {
+		if state, err = s.codec.Decode(raw); err == nil {
 			s.written = sha256.Sum256(raw)
 			return state, nil
 		}
@@ -170,7 +171,7 @@ func (s *store) save(state *autonomy.State, turn uint64) error {
 	if turn < s.done {
 		return nil
 	}
-	raw, err := encodeJournal(state)
+	raw, err := s.codec.Encode(state)
 	if err != nil {
 		return err
 	}

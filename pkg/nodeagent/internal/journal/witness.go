@@ -81,17 +81,22 @@ type load struct {
 // WitnessLoaded passes in the state read from the witness, before the witness's vote counts. When it returns nil, this node
 // has adopted that state and its heartbeats announce it, so every node that counts the vote knows about the journal (J9).
 func (j *Journal) WitnessLoaded(ctx context.Context, state *autonomy.State, unread string) error {
+	select {
+	case <-j.BeginLoad(state, unread):
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("the journal on the witness has not been adopted yet: %w", context.Cause(ctx))
+	}
+}
+
+// BeginLoad is WitnessLoaded without the wait. The channel is closed when the state has been adopted.
+func (j *Journal) BeginLoad(state *autonomy.State, unread string) <-chan struct{} {
 	l := &load{state: state, unread: unread, done: make(chan struct{})}
 	j.inbox.mu.Lock()
 	j.inbox.load = l
 	j.inbox.mu.Unlock()
 	j.WakeUp()
-	select {
-	case <-l.done:
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("the journal on the witness has not been adopted yet: %w", context.Cause(ctx))
-	}
+	return l.done
 }
 
 // WitnessSaved notes that a state is on the witness. A non-empty refused says why a placeholder was saved instead.

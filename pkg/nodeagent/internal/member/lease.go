@@ -22,7 +22,7 @@ import (
 type Lease struct {
 	log  logr.Logger
 	now  func() time.Duration
-	file *runstate.LeaseFile
+	file LeaseFile
 	// actingUntil and actingGeneration are what mayAct looks at.
 	actingUntil      atomic.Int64
 	actingGeneration atomic.Uint64

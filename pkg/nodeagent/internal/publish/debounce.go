@@ -45,15 +45,16 @@ func (p *Publisher) debounce(status *v1alpha1.AgentStatus, issued map[string]*v1
 		return 0
 	}
 	if p.lazySince.IsZero() {
-		p.lazySince = time.Now()
+		p.lazySince = p.now()
 	}
-	if wait := lazyDelay - time.Since(p.lazySince); wait > 0 {
+	if wait := lazyDelay - p.now().Sub(p.lazySince); wait > 0 {
 		return wait
 	}
-	reserved := p.lazy.Reserve()
-	wait := reserved.Delay()
+	now := p.now()
+	reserved := p.lazy.ReserveN(now, 1)
+	wait := reserved.DelayFrom(now)
 	if wait > 0 {
-		reserved.Cancel()
+		reserved.CancelAt(now)
 	}
 	return wait
 }

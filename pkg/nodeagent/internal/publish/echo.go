@@ -44,7 +44,7 @@ func (p *Publisher) setBack(key kube.Key, object *v1alpha1.Resource, shown *v1al
 	if equality.Semantic.DeepEqual(*shown, last.status) {
 		return false
 	}
-	wait, lost := last.echo.missing(object.ResourceVersion, time.Now())
+	wait, lost := last.echo.missing(object.ResourceVersion, p.now())
 	if wait > 0 {
 		p.resources.AddAfter(key, wait)
 	}
@@ -71,7 +71,7 @@ func (p *Publisher) ObjectChanged(obj kube.Object) {
 	switch o := obj.(type) {
 	case *v1alpha1.Node:
 		if o.Name == p.cfg.NodeName {
-			p.cfg.Metrics.shown(o.ResourceVersion, time.Now())
+			p.cfg.Metrics.shown(o.ResourceVersion, p.now())
 			p.nodes.AddAfter(p.cfg.NodeName, echoTimeout)
 		}
 	case *v1alpha1.Resource:

@@ -35,6 +35,8 @@ const (
 // writes it, so changes that come faster than they can be written become one write.
 type Publisher struct {
 	cfg Config
+	// now reads the wall clock.
+	now func() time.Time
 
 	nodes     workqueue.TypedRateLimitingInterface[string]
 	resources workqueue.TypedRateLimitingInterface[kube.Key]
@@ -61,8 +63,16 @@ type Publisher struct {
 
 // New returns a publisher, which queues changes until Run is called.
 func New(cfg Config) *Publisher {
+	return NewStepped(cfg, time.Now, newQueue[string]("node"), newQueue[kube.Key]("resources"))
+}
+
+// NewStepped returns a publisher with the caller's clock and queues. A simulation passes their items to StepNode and StepResource
+// instead of calling Run.
+func NewStepped(
+	cfg Config, now func() time.Time, nodes workqueue.TypedRateLimitingInterface[string], resources workqueue.TypedRateLimitingInterface[kube.Key],
+) *Publisher {
 	return &Publisher{
-		cfg: cfg, nodes: newQueue[string]("node"), resources: newQueue[kube.Key]("resources"),
+		cfg: cfg, now: now, nodes: nodes, resources: resources,
 		reports: map[string]monitor.GroupReport{}, members: map[kube.Key]string{}, written: map[kube.Key]writtenStatus{},
 		lazy: rate.NewLimiter(rate.Every(lazyInterval), lazyBurst),
 	}
@@ -202,12 +212,12 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 	if w == nil || !p.cfg.API.Reachable() {
 		return nil // Resync comes when the API server does
 	}
-	began := time.Now()
+	began := p.now()
 	if wait := p.refresh.due(began); wait > 0 {
 		p.nodes.AddAfter(p.cfg.NodeName, wait)
 		return nil
 	}
-	looked := sync.OnceFunc(func() { p.refresh.took(began, time.Now()) })
+	looked := sync.OnceFunc(func() { p.refresh.took(began, p.now()) })
 	defer looked()
 	node, err := w.Node(p.cfg.NodeName)
 	if err != nil || node == nil {
@@ -232,22 +242,22 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 		return nil
 	}
 	looked()
-	began = time.Now()
+	began = p.now()
 	if err := p.writeAgent(ctx, status); err != nil {
 		p.lastNode = nil
 		return err
 	}
-	p.cfg.Log.V(1).Info("Node status written", "took", time.Since(began).String())
+	p.cfg.Log.V(1).Info("Node status written", "took", p.now().Sub(began).String())
 	if news {
-		p.cfg.Log.Info("View published", "view", status.View.ID.Number, "after", time.Since(o.Snapshot.Installed).String())
+		p.cfg.Log.Info("View published", "view", status.View.ID.Number, "after", p.now().Sub(o.Snapshot.Installed).String())
 	}
 	p.lastNode, p.lazySince = status, time.Time{}
-	p.nodeRest = restAfter(began, time.Now())
-	if p.cfg.Throttle.defers(w, model.GroupKey{}, time.Now()) {
-		p.nodeRest = time.Now().Add(throttleRest)
+	p.nodeRest = restAfter(began, p.now())
+	if p.cfg.Throttle.defers(w, model.GroupKey{}, p.now()) {
+		p.nodeRest = p.now().Add(throttleRest)
 		p.refresh.next = p.nodeRest
 	}
-	p.nodeEcho.wrote(time.Now())
+	p.nodeEcho.wrote(p.now())
 	return nil
 }
 
@@ -264,7 +274,7 @@ func (p *Publisher) isWritten(node *v1alpha1.Node, status *v1alpha1.AgentStatus)
 func (p *Publisher) dueIn(status *v1alpha1.AgentStatus, issued map[string]*v1alpha1.Assignment, newView bool) time.Duration {
 	wait := p.debounce(status, issued)
 	if wait == 0 && !newView {
-		wait = time.Until(p.nodeRest)
+		wait = p.nodeRest.Sub(p.now())
 	}
 	return wait
 }
@@ -283,7 +293,7 @@ func (p *Publisher) awaitEcho(node *v1alpha1.Node) {
 	if p.lastNode == nil || equality.Semantic.DeepEqual(node.Status.Agent, p.lastNode) {
 		return
 	}
-	wait, setBack := p.nodeEcho.missing(node.ResourceVersion, time.Now())
+	wait, setBack := p.nodeEcho.missing(node.ResourceVersion, p.now())
 	if wait > 0 {
 		p.nodes.AddAfter(p.cfg.NodeName, wait)
 	}
@@ -294,7 +304,7 @@ func (p *Publisher) awaitEcho(node *v1alpha1.Node) {
 
 // apply sends a status by server-side apply: this agent's fields and no others.
 func (p *Publisher) apply(ctx context.Context, kind string, key kube.Key, status any, as string) error {
-	began := time.Now()
+	began := p.now()
 	version, err := p.cfg.Writer.Apply(ctx, kube.Applied{
 		Kind: kind, Key: key, Manager: as, Fields: map[string]any{"status": status}, Subresource: "status",
 	})

@@ -16,6 +16,9 @@ import (
 // leaseRenewal is how often the reporter renews its Lease: the only write of an idle cluster beside the leading manager's.
 const leaseRenewal = 2 * time.Second
 
+// ReporterTick is how often a Reporter checks whether a renewal is due.
+const ReporterTick = leaseRenewal / 8
+
 // firstRenewal is when a new reporter begins: its view comes first, and is a sign of life itself.
 const firstRenewal = time.Second
 
@@ -32,49 +35,57 @@ type ReporterConfig struct {
 }
 
 // Reporter renews the Lease that tells the controllers that the published view is still current.
-type Reporter struct{ cfg ReporterConfig }
+type Reporter struct {
+	cfg ReporterConfig
+	// last is when the Lease was last renewed; zero while this node is not the reporter.
+	last time.Time
+}
 
 // NewReporter returns a reporter.
 func NewReporter(cfg ReporterConfig) *Reporter { return &Reporter{cfg: cfg} }
 
 // Run renews the Lease while this node is the reporter, until ctx ends.
 func (r *Reporter) Run(ctx context.Context) {
-	ticker := time.NewTicker(leaseRenewal / 8)
+	ticker := time.NewTicker(ReporterTick)
 	defer ticker.Stop()
-	var last time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		}
-		s := r.cfg.Snapshot()
-		switch {
-		case !s.Reporting() || !r.cfg.Source().MayPublish(s) || !r.cfg.Reachable():
-			last = time.Time{}
-			continue
-		case last.IsZero():
-			last = time.Now().Add(firstRenewal - leaseRenewal)
-		}
-		if time.Since(last) < leaseRenewal {
-			continue
-		}
-		if err := r.renew(ctx); err != nil {
-			r.cfg.Log.Info("Failed to renew the reporter's Lease", "reason", err.Error())
-			continue
-		}
-		last = time.Now()
+		r.Step(ctx, time.Now())
 	}
 }
 
-func (r *Reporter) renew(ctx context.Context) error {
+// Step renews the Lease if that is due. Run calls it; a simulation calls it instead of Run.
+func (r *Reporter) Step(ctx context.Context, now time.Time) {
+	s := r.cfg.Snapshot()
+	switch {
+	case !s.Reporting() || !r.cfg.Source().MayPublish(s) || !r.cfg.Reachable():
+		r.last = time.Time{}
+		return
+	case r.last.IsZero():
+		r.last = now.Add(firstRenewal - leaseRenewal)
+	}
+	if now.Sub(r.last) < leaseRenewal {
+		return
+	}
+	if err := r.renew(ctx, now); err != nil {
+		r.cfg.Log.Info("Failed to renew the reporter's Lease", "reason", err.Error())
+		return
+	}
+	r.last = now
+}
+
+func (r *Reporter) renew(ctx context.Context, now time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, leaseRenewal)
 	defer cancel()
 	_, err := r.cfg.Writer.Apply(ctx, kube.Applied{
 		Kind: "Lease", Key: kube.Key{Namespace: v1alpha1.SystemNamespace, Name: v1alpha1.ReporterLeaseName(r.cfg.Cluster)},
 		Manager: v1alpha1.AgentFieldManager,
 		Fields: map[string]any{"spec": map[string]any{
-			"holderIdentity": r.cfg.NodeName, "leaseDurationSeconds": 10, "renewTime": time.Now().UTC().Format(metav1.RFC3339Micro),
+			"holderIdentity": r.cfg.NodeName, "leaseDurationSeconds": 10, "renewTime": now.UTC().Format(metav1.RFC3339Micro),
 		}},
 	})
 	return err

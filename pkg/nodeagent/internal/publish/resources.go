@@ -3,7 +3,6 @@ package publish
 import (
 	"context"
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -34,7 +33,7 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 	report, found := p.reports[uid]
 	last, wrote := p.written[key]
 	p.mu.Unlock()
-	if p.cfg.Throttle.defers(w, model.GroupKey{Namespace: report.Group.Namespace, Name: report.Group.Name}, time.Now()) {
+	if p.cfg.Throttle.defers(w, model.GroupKey{Namespace: report.Group.Namespace, Name: report.Group.Name}, p.now()) {
 		p.resources.AddAfter(key, throttlePause)
 		return nil
 	}
@@ -121,7 +120,7 @@ func (p *Publisher) writeIfChanged(
 	defer p.mu.Unlock()
 	w := writtenStatus{uid: string(object.UID), status: status, echo: p.written[key].echo}
 	if !same {
-		w.echo.wrote(time.Now())
+		w.echo.wrote(p.now())
 	}
 	p.written[key] = w
 	return nil

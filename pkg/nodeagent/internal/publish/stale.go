@@ -34,7 +34,7 @@ func (p *Publisher) clearStaleStatus(ctx context.Context, w *apicache.Reader, r 
 	status := before
 	status.State, status.Reason, status.OnlineSince = v1alpha1.ResourceOffline, v1alpha1.ResourceReasonStopped, nil
 	status.Message = p.cfg.NodeName + " has since lost quorum or restarted, and the resource no longer runs there"
-	status.LastTransitionTime = &metav1.MicroTime{Time: time.Now().Truncate(time.Microsecond)}
+	status.LastTransitionTime = &metav1.MicroTime{Time: p.now().Truncate(time.Microsecond)}
 	return p.writeIfChanged(ctx, r, key, &before, status, shared)
 }
 

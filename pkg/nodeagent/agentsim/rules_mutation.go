@@ -1,0 +1,22 @@
+//go:build mutation
+
+package agentsim
+
+import (
+	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
+)
+
+// Rules of the components that can be switched off.
+const (
+	RuleStop  = groups.RuleStop
+	RuleLease = groups.RuleLease
+	RuleFeed  = journal.RuleFeed
+	RuleShown = journal.RuleShown
+)
+
+// The rule that the mutation check has switched off in each component; empty for none.
+var (
+	GroupsDisabled  = &groups.Disabled
+	JournalDisabled = &journal.Disabled
+)

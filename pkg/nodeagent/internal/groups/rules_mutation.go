@@ -1,0 +1,14 @@
+//go:build mutation
+
+package groups
+
+// Rules that can be switched off.
+const (
+	RuleStop  = ruleStop
+	RuleLease = ruleLease
+)
+
+// Disabled is the rule that the mutation check has switched off; empty for none.
+var Disabled rule
+
+func enforced(r rule) bool { return r != Disabled }

@@ -1,0 +1,9 @@
+package journal
+
+// rule is a design rule that the mutation check can switch off.
+type rule string
+
+const (
+	ruleFeed  rule = "J7" // a node reports what it has applied before it joins a session
+	ruleShown rule = "J8" // a node that uses its journal tells the controllers, which write it first
+)
