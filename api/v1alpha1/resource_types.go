@@ -270,6 +270,7 @@ const (
 // condition, and sets the state to Unknown at a higher epoch when the owner has failed. In a LoadBalanced group, each agent
 // writes its own entry in members, and the manager aggregates them into state and message.
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.epoch) || (has(self.epoch) && self.epoch >= oldSelf.epoch)",message="epoch must not decrease",fieldPath=".epoch"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.originalUID) || (has(self.originalUID) && self.originalUID == oldSelf.originalUID)",message="originalUID is immutable"
 type ResourceStatus struct {
 	// observedGeneration is the metadata.generation that this status is based on.
 	// +optional
@@ -329,6 +330,12 @@ type ResourceStatus struct {
 	// accepted is the last spec that passed validation. It stays in effect while a later edit is refused. Only the manager writes it.
 	// +optional
 	Accepted *AcceptedResource `json:"accepted,omitempty"`
+	// originalUID is the metadata.uid that the object had before the API server lost it. The hosts still know the object by this UID.
+	// kubectl quorate recover and restore set it.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^[0-9A-Za-z][-0-9A-Za-z]*$`
+	OriginalUID string `json:"originalUID,omitempty"`
 }
 
 // ResourceMember is a resource on one node of a group of mode LoadBalanced.

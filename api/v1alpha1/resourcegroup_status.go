@@ -31,6 +31,7 @@ const (
 
 // ResourceGroupStatus is the observed state of a group. Only the manager writes it.
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.assignment) || has(self.assignment)",message="assignment is never removed: withdraw it at a higher epoch",fieldPath=".assignment"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.originalUID) || (has(self.originalUID) && self.originalUID == oldSelf.originalUID)",message="originalUID is immutable"
 type ResourceGroupStatus struct {
 	// observedGeneration is the metadata.generation that this status is based on.
 	// +optional
@@ -115,6 +116,12 @@ type ResourceGroupStatus struct {
 	// accepted is the last spec that passed validation. It stays in effect while a later edit is refused. Only the manager writes it.
 	// +optional
 	Accepted *AcceptedGroup `json:"accepted,omitempty"`
+	// originalUID is the metadata.uid that the object had before the API server lost it. The hosts still know the object by this UID.
+	// kubectl quorate recover and restore set it.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^[0-9A-Za-z][-0-9A-Za-z]*$`
+	OriginalUID string `json:"originalUID,omitempty"`
 }
 
 // Assignment records which node owns a group. An assignment without a node is a withdrawal: the previous owner must stop the

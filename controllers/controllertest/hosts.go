@@ -104,7 +104,7 @@ func (h *Host) act(groups []v1alpha1.ResourceGroup) bool {
 	}
 	before := len(h.groups)
 	h.groups = slices.DeleteFunc(h.groups, func(entry v1alpha1.AgentGroup) bool {
-		return !slices.ContainsFunc(groups, func(g v1alpha1.ResourceGroup) bool { return string(g.UID) == entry.UID })
+		return !slices.ContainsFunc(groups, func(g v1alpha1.ResourceGroup) bool { return g.Identity() == entry.UID })
 	})
 	if acted || len(h.groups) != before {
 		h.Report()
@@ -137,11 +137,11 @@ func (h *Host) forces() bool {
 
 func (h *Host) entry(g *v1alpha1.ResourceGroup) *v1alpha1.AgentGroup {
 	for i := range h.groups {
-		if h.groups[i].UID == string(g.UID) {
+		if h.groups[i].UID == g.Identity() {
 			return &h.groups[i]
 		}
 	}
-	h.groups = append(h.groups, v1alpha1.AgentGroup{UID: string(g.UID), Namespace: g.Namespace, Name: g.Name, Generation: h.Generation})
+	h.groups = append(h.groups, v1alpha1.AgentGroup{UID: g.Identity(), Namespace: g.Namespace, Name: g.Name, Generation: h.Generation})
 	return &h.groups[len(h.groups)-1]
 }
 
@@ -153,7 +153,7 @@ func (h *Host) serve(g *v1alpha1.ResourceGroup) bool {
 	}
 	mine := a.Node == h.Node && a.Generation == h.Generation
 	awaited := slices.ContainsFunc(a.Unproven, func(o v1alpha1.UnprovenOwner) bool { return o.Node == h.Node && o.Generation == h.Generation })
-	known := slices.ContainsFunc(h.groups, func(e v1alpha1.AgentGroup) bool { return e.UID == string(g.UID) })
+	known := slices.ContainsFunc(h.groups, func(e v1alpha1.AgentGroup) bool { return e.UID == g.Identity() })
 	if !mine && !awaited && !known || h.Stuck && !mine {
 		return false
 	}

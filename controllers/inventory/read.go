@@ -59,7 +59,7 @@ func (r *Reader) Read(ctx context.Context, cluster string) (*snapshot.Objects, e
 	uids := sync.OnceValue(func() map[string]bool {
 		uids := make(map[string]bool, len(o.Groups))
 		for _, g := range o.Groups {
-			uids[string(g.UID)] = true
+			uids[g.Identity()] = true
 		}
 		return uids
 	})

@@ -50,7 +50,7 @@ func offline(at *pass, res *v1alpha1.Resource, group *v1alpha1.ResourceGroup) bo
 	case at.view == nil:
 		return false
 	case a.Node == "":
-		return !snapshot.StillThere(a, at.reports()[string(group.UID)], at.view)
+		return !snapshot.StillThere(a, at.reports()[group.Identity()], at.view)
 	case !member(at.view, a):
 		return true // what ran there has ended with its owner
 	}

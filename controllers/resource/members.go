@@ -49,7 +49,7 @@ func offlineEverywhere(at *pass, res *v1alpha1.Resource, group *v1alpha1.Resourc
 			continue // it never ran there, or what ran there has ended with the node
 		}
 		a := m.Assignment()
-		if m.Withdrawn && !snapshot.StillThere(a, at.reports()[string(group.UID)], at.view) {
+		if m.Withdrawn && !snapshot.StillThere(a, at.reports()[group.Identity()], at.view) {
 			continue
 		}
 		if said.State != v1alpha1.ResourceOffline || said.Epoch != int64(m.Epoch) {

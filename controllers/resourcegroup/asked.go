@@ -61,7 +61,7 @@ func (r *Reconciler) carryIntoNode(ctx context.Context, o *snapshot.Objects, e *
 }
 
 func (r *Reconciler) carryIntoGroup(ctx context.Context, o *snapshot.Objects, e *replica.Entry, answered bool) (client.Object, replica.Carried, error) {
-	at := slices.IndexFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return string(g.UID) == e.UID })
+	at := slices.IndexFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return g.Identity() == e.UID })
 	if at < 0 {
 		return nil, replica.Known, nil
 	}

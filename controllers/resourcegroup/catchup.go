@@ -69,7 +69,7 @@ func (r *Reconciler) catchUp(ctx context.Context, o *snapshot.Objects) error {
 func (r *Reconciler) writePage(ctx context.Context, o *snapshot.Objects, entries []replica.Entry) error {
 	done, places := writtenAlready(o.Groups, entries), make(map[string]int, len(o.Groups))
 	for i, g := range o.Groups {
-		places[string(g.UID)] = i
+		places[g.Identity()] = i
 	}
 	asked := slices.ContainsFunc(entries, func(e replica.Entry) bool { return e.Request != nil })
 	var lines [][]int // the entries that wait for each other
@@ -113,7 +113,7 @@ func writtenAlready(groups []*v1alpha1.ResourceGroup, entries []replica.Entry) m
 	done := map[string]int{}
 	for _, g := range groups {
 		for i := range entries {
-			if entries[i].UID == string(g.UID) && entries[i].Request == nil && equality.Semantic.DeepEqual(entries[i].StatusOver(&g.Status), &g.Status) {
+			if entries[i].UID == g.Identity() && entries[i].Request == nil && equality.Semantic.DeepEqual(entries[i].StatusOver(&g.Status), &g.Status) {
 				done[entries[i].UID] = i + 1
 			}
 		}

@@ -32,7 +32,7 @@ func (r *Reconciler) write(ctx context.Context, round *decision.Round) error {
 	}
 	index := make(map[string]int, len(round.Objects.Groups))
 	for i, g := range round.Objects.Groups {
-		index[string(g.UID)] = i
+		index[g.Identity()] = i
 	}
 	order := make([]int, 0, len(round.Objects.Groups))
 	for i := range round.Plan.Decisions {

@@ -35,7 +35,7 @@ func traces(h *Host, r *v1alpha1.Resource) []string {
 		}
 	}
 	for _, p := range h.Processes {
-		if p.Resource != "" && p.Resource == string(r.UID) {
+		if p.Resource != "" && p.Resource == r.Identity() {
 			found = append(found, fmt.Sprintf("process %d (%s) runs in its cgroup", p.PID, p.Name))
 		}
 	}
@@ -139,14 +139,14 @@ func processesOutside(s *scene) []suspicion {
 	for _, g := range s.groups {
 		for _, r := range g.resources {
 			if r.Spec.GenericApplication != nil {
-				commands[string(r.UID)] = CommandHash(r.Spec.GenericApplication.Command)
+				commands[r.Identity()] = CommandHash(r.Spec.GenericApplication.Command)
 			}
 		}
 	}
 	var all []suspicion
 	for _, g := range s.groups {
 		for _, r := range g.resources {
-			want, found := commands[string(r.UID)]
+			want, found := commands[r.Identity()]
 			if !found {
 				continue
 			}

@@ -75,7 +75,7 @@ func strayMembers(s *scene) []suspicion {
 			continue
 		}
 		for _, n := range s.members() {
-			report := snapshot.AgentReport(n, string(g.UID))
+			report := snapshot.AgentReport(n, g.Identity())
 			if report == nil || report.Epoch == 0 || report.Generation != 0 && report.Generation != n.Status.Agent.Generation || g.epochAt(n.Name) > 0 {
 				continue
 			}

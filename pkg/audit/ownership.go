@@ -22,7 +22,7 @@ func ownersTwice(s *scene) []suspicion {
 		var who []string
 		var evidence []Evidence
 		for _, n := range s.members() {
-			report := snapshot.AgentReport(n, string(g.UID))
+			report := snapshot.AgentReport(n, g.Identity())
 			if report == nil || report.Epoch == 0 || report.Generation != 0 && report.Generation != n.Status.Agent.Generation {
 				continue
 			}
@@ -59,7 +59,7 @@ func agentsAhead(s *scene) []suspicion {
 	var all []suspicion
 	for _, g := range s.groups {
 		for _, n := range s.members() {
-			report := snapshot.AgentReport(n, string(g.UID))
+			report := snapshot.AgentReport(n, g.Identity())
 			if report == nil || report.Epoch <= int64(g.assigned.Epoch) {
 				continue
 			}

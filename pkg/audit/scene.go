@@ -50,8 +50,8 @@ func newScene(l *Look, o Options) *scene {
 		key := snapshot.Key(g)
 		s.groups = append(s.groups, &groupScene{
 			ResourceGroup: g, key: key, assigned: snapshot.Assignment(g.Status.Assignment), resources: byGroup[key],
-			members: snapshot.MembersNow(g, byGroup[key], reports[string(g.UID)], s.view),
-			state:   snapshot.GroupState(g, byGroup[key], reports[string(g.UID)], s.view),
+			members: snapshot.MembersNow(g, byGroup[key], reports[g.Identity()], s.view),
+			state:   snapshot.GroupState(g, byGroup[key], reports[g.Identity()], s.view),
 		})
 	}
 	return s

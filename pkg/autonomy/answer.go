@@ -174,7 +174,7 @@ func (l *lead) aboutGroup(e *replica.Entry, c *replica.Copy, a *Ask) error {
 	if err != nil {
 		return err
 	}
-	uid := string(g.UID)
+	uid := g.Identity()
 	start, known := l.starts[uid]
 	switch {
 	case snapshot.Balanced(g):

@@ -28,7 +28,7 @@ func ProgressOf(e *replica.Entry, o *snapshot.Objects) Progress {
 		}
 		return ofNode(e, n, o)
 	}
-	at := slices.IndexFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return string(g.UID) == e.UID })
+	at := slices.IndexFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return g.Identity() == e.UID })
 	if at < 0 {
 		return Progress{Failed: true, Message: fmt.Sprintf("group %s/%s no longer exists", e.Namespace, e.Name)}
 	}

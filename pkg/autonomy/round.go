@@ -32,7 +32,7 @@ func startsOf(c *replica.Copy, view uint64) map[string]int64 {
 			epoch, since = a.Epoch, a.ViewID.Number
 		}
 		views := min(max(1, int64(view)-since), int64(model.MaxEpoch)/epochJump)
-		starts[string(g.UID)] = min(epoch+views*epochJump, int64(model.MaxEpoch))
+		starts[g.Identity()] = min(epoch+views*epochJump, int64(model.MaxEpoch))
 	}
 	return starts
 }
@@ -79,7 +79,7 @@ func (m *Machine) decide(now time.Duration) bool {
 	}
 	index := make(map[string]int, len(o.Groups))
 	for i, g := range o.Groups {
-		index[string(g.UID)] = i
+		index[g.Identity()] = i
 	}
 	for i := range round.Plan.Decisions {
 		if at, found := index[round.Plan.Decisions[i].UID]; found {
@@ -110,7 +110,7 @@ func (m *Machine) entry(round *decision.Round, i int, wall time.Time) *replica.E
 	if d == nil && !tells(&g.Status, after) || d != nil && d.Kind == policy.Settle && m.anyReaches() {
 		return nil // the controllers will find that the owners before are proven harmless, too
 	}
-	uid := string(g.UID)
+	uid := g.Identity()
 	if start, known := m.lead.starts[uid]; known && after.Assignment != nil && after.Assignment.Epoch > start+epochsEach {
 		return nil
 	}
@@ -164,15 +164,15 @@ func (m *Machine) objects() *snapshot.Objects {
 		o.Nodes[i] = &c
 	}
 	for i, r := range o.Resources {
-		if now := said[string(r.UID)]; now != nil && now.Epoch >= r.Status.Epoch {
+		if now := said[r.Identity()]; now != nil && now.Epoch >= r.Status.Epoch {
 			c := *r
 			c.Status = *now
-			c.Status.Conditions, c.Status.Accepted = r.Status.Conditions, r.Status.Accepted
+			c.Status.Conditions, c.Status.Accepted, c.Status.OriginalUID = r.Status.Conditions, r.Status.Accepted, r.Status.OriginalUID
 			o.Resources[i] = &c
 		}
 	}
 	for i, g := range o.Groups {
-		if start := l.starts[string(g.UID)]; start > g.Status.EpochFloor {
+		if start := l.starts[g.Identity()]; start > g.Status.EpochFloor {
 			c := *g
 			c.Status.EpochFloor = start
 			o.Groups[i] = &c

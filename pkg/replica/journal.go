@@ -129,7 +129,7 @@ func (c *Copy) Apply(entries []Entry) *Copy {
 	out.Groups, out.Nodes = slices.Clone(c.Groups), slices.Clone(c.Nodes)
 	at := make(map[string]int, len(out.Groups))
 	for i, g := range out.Groups {
-		at[string(g.UID)] = i
+		at[g.Identity()] = i
 	}
 	for i := range entries {
 		e := &entries[i]
@@ -194,7 +194,7 @@ func Newest(copies ...*Copy) *Copy {
 	out.Groups, out.Nodes = slices.Clone(best.Groups), slices.Clone(best.Nodes)
 	at := make(map[string]int, len(out.Groups))
 	for i, g := range out.Groups {
-		at[string(g.UID)] = i
+		at[g.Identity()] = i
 	}
 	for _, c := range copies {
 		if c == nil || c == best {
@@ -202,12 +202,13 @@ func Newest(copies ...*Copy) *Copy {
 		}
 		out.wishesOf(c)
 		for _, g := range c.Groups {
-			i, found := at[string(g.UID)]
+			i, found := at[g.Identity()]
 			if !found || !newer(g.Status.Assignment, out.Groups[i].Status.Assignment) {
 				continue
 			}
 			merged := *out.Groups[i]
 			merged.Status = g.Status
+			merged.Status.OriginalUID = out.Groups[i].Status.OriginalUID
 			out.Groups[i] = &merged
 		}
 	}
@@ -339,11 +340,11 @@ func (e *Entry) Written(shown *v1alpha1.ResourceGroupStatus) *v1alpha1.ResourceG
 // StatusOver returns the entry's status as it replaces shown. The epoch floor never falls (S5): a manager may have raised it from
 // the agents' reports before it read the journal. The result shares memory with the entry.
 func (e *Entry) StatusOver(shown *v1alpha1.ResourceGroupStatus) *v1alpha1.ResourceGroupStatus {
-	if e.Status == nil || e.Status.EpochFloor >= shown.EpochFloor {
+	if e.Status == nil || e.Status.EpochFloor >= shown.EpochFloor && e.Status.OriginalUID == shown.OriginalUID {
 		return e.Status
 	}
 	status := *e.Status
-	status.EpochFloor = shown.EpochFloor
+	status.EpochFloor, status.OriginalUID = max(status.EpochFloor, shown.EpochFloor), shown.OriginalUID
 	return &status
 }
 

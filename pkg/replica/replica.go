@@ -49,13 +49,13 @@ func Encode(o *snapshot.Objects, limit int) ([]byte, error) {
 	for _, g := range o.Groups {
 		g = g.DeepCopy()
 		strip(&g.ObjectMeta)
-		g.Status = v1alpha1.ResourceGroupStatus{Assignment: g.Status.Assignment, Members: g.Status.Members}
+		g.Status = v1alpha1.ResourceGroupStatus{Assignment: g.Status.Assignment, Members: g.Status.Members, OriginalUID: g.Status.OriginalUID}
 		c.Groups = append(c.Groups, g)
 	}
 	for _, r := range o.Resources {
 		r = r.DeepCopy()
 		strip(&r.ObjectMeta)
-		r.Status = v1alpha1.ResourceStatus{}
+		r.Status = v1alpha1.ResourceStatus{OriginalUID: r.Status.OriginalUID}
 		c.Resources = append(c.Resources, r)
 	}
 	raw, err := c.pack()
@@ -130,7 +130,7 @@ func (c *Copy) Epochs() map[string]model.Epoch {
 			continue
 		}
 		if e := g.Status.Assignment.Epoch; e > 0 && e <= int64(model.MaxEpoch) {
-			out[string(g.UID)] = model.Epoch(e)
+			out[g.Identity()] = model.Epoch(e)
 		}
 	}
 	return out

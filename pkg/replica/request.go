@@ -294,7 +294,7 @@ func (c *Copy) carry(e *Entry) {
 		}
 		return
 	}
-	if at := slices.IndexFunc(c.Groups, func(g *v1alpha1.ResourceGroup) bool { return string(g.UID) == e.UID }); at >= 0 {
+	if at := slices.IndexFunc(c.Groups, func(g *v1alpha1.ResourceGroup) bool { return g.Identity() == e.UID }); at >= 0 {
 		c.Groups[at], _ = Carry(e, c.Groups[at], (*v1alpha1.ResourceGroup).DeepCopy, false)
 	}
 }
@@ -330,7 +330,7 @@ func (c *Copy) wishesOf(other *Copy) {
 		if theirs.Annotations[v1alpha1.AskedOnHostAnnotation] == "" {
 			continue
 		}
-		if at := slices.IndexFunc(c.Groups, func(g *v1alpha1.ResourceGroup) bool { return g.UID == theirs.UID }); at >= 0 {
+		if at := slices.IndexFunc(c.Groups, func(g *v1alpha1.ResourceGroup) bool { return g.Identity() == theirs.Identity() }); at >= 0 {
 			c.Groups[at] = wishes(c.Groups[at], theirs, (*v1alpha1.ResourceGroup).DeepCopy, FieldDesiredState, FieldMove)
 		}
 	}
@@ -351,7 +351,7 @@ func (c *Copy) Has(e *Entry) bool {
 		}
 	}
 	for _, g := range c.Groups {
-		if string(g.UID) == e.UID && !e.Request.Verb.AboutNode() {
+		if g.Identity() == e.UID && !e.Request.Verb.AboutNode() {
 			return in(g)
 		}
 	}

@@ -42,7 +42,7 @@ func Build(o *Objects, opts Options) *model.Snapshot {
 	reports, resources := Reports(o.Nodes), o.ResourcesByGroup()
 	known := 0
 	for _, g := range o.Groups {
-		told := reports[string(g.UID)]
+		told := reports[g.Identity()]
 		if len(told) > 0 {
 			known++
 		}

@@ -11,13 +11,13 @@ import (
 // resources on different ways, and may be given the group while it still sees the resource in it.
 func Departed(r *v1alpha1.Resource, g *v1alpha1.ResourceGroup) bool {
 	return slices.ContainsFunc(g.Status.Departed, func(d v1alpha1.DepartedResource) bool {
-		return d.UID == string(r.UID) && d.Generation > r.Generation
+		return d.UID == r.Identity() && d.Generation > r.Generation
 	})
 }
 
 // Told says that whoever knows the old group's list of departed resources knows that this one is among them.
 func Told(r *v1alpha1.Resource, departed []v1alpha1.DepartedResource) bool {
-	return slices.ContainsFunc(departed, func(d v1alpha1.DepartedResource) bool { return d.UID == string(r.UID) && d.Generation >= r.Generation })
+	return slices.ContainsFunc(departed, func(d v1alpha1.DepartedResource) bool { return d.UID == r.Identity() && d.Generation >= r.Generation })
 }
 
 // NoteDeparted returns the group's list of departed resources: those on their way are added, those that are back are left out. The oldest
@@ -28,7 +28,7 @@ func NoteDeparted(before []v1alpha1.DepartedResource, leaving, present []*v1alph
 	}
 	var list []v1alpha1.DepartedResource
 	for _, d := range before {
-		is := func(r *v1alpha1.Resource) bool { return string(r.UID) == d.UID }
+		is := func(r *v1alpha1.Resource) bool { return r.Identity() == d.UID }
 		if !slices.ContainsFunc(leaving, is) && !slices.ContainsFunc(present, is) {
 			list = append(list, d)
 		}
@@ -38,7 +38,7 @@ func NoteDeparted(before []v1alpha1.DepartedResource, leaving, present []*v1alph
 	}
 	list = list[max(0, len(list)+len(leaving)-v1alpha1.MaxDeparted):]
 	for _, r := range leaving {
-		list = append(list, v1alpha1.DepartedResource{UID: string(r.UID), Generation: r.Generation})
+		list = append(list, v1alpha1.DepartedResource{UID: r.Identity(), Generation: r.Generation})
 	}
 	return list
 }

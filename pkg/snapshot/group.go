@@ -22,7 +22,7 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 	spec, status := &g.Spec, &g.Status
 	group := model.Group{
 		Key:                 Key(g),
-		UID:                 string(g.UID),
+		UID:                 g.Identity(),
 		Mode:                model.Mode(spec.Mode),
 		DesiredOnline:       spec.DesiredState != v1alpha1.DesiredOffline,
 		Deleting:            g.DeletionTimestamp != nil,

@@ -13,7 +13,7 @@ func Rebuild(s *model.Snapshot, o *Objects, changed []int, resources map[model.G
 		g := o.Groups[i]
 		var reports []model.OwnerReport
 		for _, n := range o.Nodes {
-			if entry := AgentReport(n, string(g.UID)); entry != nil {
+			if entry := AgentReport(n, g.Identity()); entry != nil {
 				reports = append(reports, reportOf(n, entry))
 			}
 		}

@@ -16,7 +16,7 @@ func Remembered(
 ) []v1alpha1.AgentGroup {
 	said := len(told)
 	for _, g := range groups {
-		uid := string(g.UID)
+		uid := g.Identity()
 		known := floor(uid)
 		if known == 0 || int64(known) <= max(g.Status.EpochFloor, highestGiven(g)) ||
 			slices.ContainsFunc(told[:said], func(t v1alpha1.AgentGroup) bool { return t.UID == uid }) {

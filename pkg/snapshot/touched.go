@@ -47,9 +47,9 @@ func Touched(before, after *Objects) ([]int, bool) {
 	}
 	if len(uids) > 0 {
 		for i, g := range after.Groups {
-			if uids[string(g.UID)] {
+			if uids[g.Identity()] {
 				touched[i] = true
-				delete(uids, string(g.UID))
+				delete(uids, g.Identity())
 			}
 		}
 	}
@@ -120,7 +120,8 @@ func sameWish(a, b metav1.Object) bool {
 
 // staysWhereItIs says that at most the group's own word of itself has changed: it takes the same room on the same nodes.
 func staysWhereItIs(a, b *v1alpha1.ResourceGroup) bool {
-	return sameWish(a, b) && equality.Semantic.DeepEqual(a.Status.Assignment, b.Status.Assignment) && equality.Semantic.DeepEqual(a.Status.Members, b.Status.Members)
+	return sameWish(a, b) && a.Identity() == b.Identity() &&
+		equality.Semantic.DeepEqual(a.Status.Assignment, b.Status.Assignment) && equality.Semantic.DeepEqual(a.Status.Members, b.Status.Members)
 }
 
 // reportsOnly says that of a Node nothing has changed but what its agent says of groups, and adds those to uids.

@@ -17,7 +17,7 @@ func ClearingDone(before *v1alpha1.ForeignClearing, r *v1alpha1.Resource, nodes 
 		}
 		for i := range n.Status.Agent.Clearings {
 			c := &n.Status.Agent.Clearings[i]
-			if c.UID != string(r.UID) || c.Time == nil {
+			if c.UID != r.Identity() || c.Time == nil {
 				continue
 			}
 			latest = clearingWith(latest, c, n.Name)

@@ -85,7 +85,7 @@ func foldReport(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 	if last == nil || a == nil || a.Node == "" || last.Epoch != a.Epoch || last.Phases.Online != nil || f.Owner == nil {
 		return
 	}
-	report := snapshot.AgentReport(f.Owner, string(f.Group.UID))
+	report := snapshot.AgentReport(f.Owner, f.Group.Identity())
 	if report == nil || report.Epoch != a.Epoch || report.Online != nil && st.State == v1alpha1.GroupPending {
 		return
 	}

@@ -290,7 +290,7 @@ func (w *World) failOn(i int, g *v1alpha1.ResourceGroup, h *host) {
 	}
 	w.setResource(g, i, v1alpha1.ResourceFailed, h, snapshot.AssignmentFor(g, h.name).Epoch)
 	if timing.Restart.Policy == lifecycle.RestartAlways {
-		l := h.local(string(g.UID))
+		l := h.local(g.Identity())
 		l.Failing, l.FailedAt = r.Name, w.now
 		return
 	}

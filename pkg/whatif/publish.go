@@ -125,7 +125,7 @@ func (w *World) agentView() *v1alpha1.AgentView {
 func (w *World) reportGroups(agent *v1alpha1.AgentStatus, h *host) {
 	agent.Groups = make([]v1alpha1.AgentGroup, 0, len(h.mine))
 	for _, g := range w.objects.Groups {
-		if l := h.mine[string(g.UID)]; l != nil {
+		if l := h.mine[g.Identity()]; l != nil {
 			agent.Groups = append(agent.Groups, agentGroup(g, l))
 		}
 	}
@@ -133,7 +133,7 @@ func (w *World) reportGroups(agent *v1alpha1.AgentStatus, h *host) {
 
 func agentGroup(g *v1alpha1.ResourceGroup, l *standin.Local) v1alpha1.AgentGroup {
 	entry := v1alpha1.AgentGroup{
-		UID: string(g.UID), Namespace: g.Namespace, Name: g.Name, Epoch: int64(l.Running), Generation: int64(l.Generation),
+		UID: g.Identity(), Namespace: g.Namespace, Name: g.Name, Epoch: int64(l.Running), Generation: int64(l.Generation),
 		Released: int64(l.Released), Floor: int64(l.Floor), ProvenEpoch: int64(l.Proven),
 	}
 	if l.Failing != "" {
@@ -147,7 +147,7 @@ func agentGroup(g *v1alpha1.ResourceGroup, l *standin.Local) v1alpha1.AgentGroup
 
 // others says that a host that is up, other than this one, runs the group: an agent waits for it.
 func (w *World) others(h *host, g *v1alpha1.ResourceGroup) bool {
-	uid := string(g.UID)
+	uid := g.Identity()
 	return !snapshot.Balanced(g) && slices.ContainsFunc(w.hosts, func(o *host) bool {
 		l := o.mine[uid]
 		return o != h && o.up && l != nil && l.Running > 0 && l.Generation == o.generation

@@ -87,10 +87,10 @@ func (w *World) act() (acted bool) {
 				continue
 			}
 			a := snapshot.Assignment(snapshot.AssignmentFor(g, h.name))
-			if _, known := h.mine[string(g.UID)]; !known && !standin.Concerned(h.name, h.id, &a) {
+			if _, known := h.mine[g.Identity()]; !known && !standin.Concerned(h.name, h.id, &a) {
 				continue
 			}
-			did := h.local(string(g.UID)).Look(h.name, h.member(), &a, w.others(h, g), false)
+			did := h.local(g.Identity()).Look(h.name, h.member(), &a, w.others(h, g), false)
 			if did == standin.Nothing {
 				continue
 			}
@@ -217,7 +217,7 @@ func (w *World) startOn(g *v1alpha1.ResourceGroup, i int, h *host) bool {
 	epoch := snapshot.AssignmentFor(g, h.name).Epoch
 	state, at := stateOn(g, r, h)
 	switch {
-	case h.local(string(g.UID)).Failing == r.Name, gaveUp && (due.IsZero() || due.After(w.now)), at == epoch && state == w.wantedState(r):
+	case h.local(g.Identity()).Failing == r.Name, gaveUp && (due.IsZero() || due.After(w.now)), at == epoch && state == w.wantedState(r):
 		return false
 	case gaveUp:
 		delete(w.given, failureKey(g, r, h))
@@ -241,7 +241,7 @@ func (w *World) runners(g *v1alpha1.ResourceGroup) []*host {
 		if a == nil || a.Node != h.name || !h.up || int64(h.generation) != a.Generation {
 			continue
 		}
-		if l := h.mine[string(g.UID)]; l != nil && int64(l.Running) == a.Epoch {
+		if l := h.mine[g.Identity()]; l != nil && int64(l.Running) == a.Epoch {
 			hosts = append(hosts, h)
 		}
 	}

@@ -2486,6 +2486,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: observedGeneration
       type:
         scalar: numeric
+    - name: originalUID
+      type:
+        scalar: string
     - name: owner
       type:
         scalar: string
@@ -2676,6 +2679,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: onlineSince
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime
+    - name: originalUID
+      type:
+        scalar: string
     - name: reason
       type:
         scalar: string

@@ -56,6 +56,9 @@ type ResourceGroupStatusApplyConfiguration struct {
 	Conditions []metav1.ConditionApplyConfiguration `json:"conditions,omitempty"`
 	// accepted is the last spec that passed validation. It stays in effect while a later edit is refused. Only the manager writes it.
 	Accepted *AcceptedGroupApplyConfiguration `json:"accepted,omitempty"`
+	// originalUID is the metadata.uid that the object had before the API server lost it. The hosts still know the object by this UID.
+	// kubectl quorate recover and restore set it.
+	OriginalUID *string `json:"originalUID,omitempty"`
 }
 
 // ResourceGroupStatusApplyConfiguration constructs a declarative configuration of the ResourceGroupStatus type for use with
@@ -240,5 +243,13 @@ func (b *ResourceGroupStatusApplyConfiguration) WithConditions(values ...*metav1
 // If called multiple times, the Accepted field is set to the value of the last call.
 func (b *ResourceGroupStatusApplyConfiguration) WithAccepted(value *AcceptedGroupApplyConfiguration) *ResourceGroupStatusApplyConfiguration {
 	b.Accepted = value
+	return b
+}
+
+// WithOriginalUID sets the OriginalUID field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the OriginalUID field is set to the value of the last call.
+func (b *ResourceGroupStatusApplyConfiguration) WithOriginalUID(value string) *ResourceGroupStatusApplyConfiguration {
+	b.OriginalUID = &value
 	return b
 }

@@ -822,6 +822,13 @@ spec:
                   status is based on.
                 format: int64
                 type: integer
+              originalUID:
+                description: |-
+                  originalUID is the metadata.uid that the object had before the API server lost it. The hosts still know the object by this UID.
+                  kubectl quorate recover and restore set it.
+                maxLength: 64
+                pattern: ^[0-9A-Za-z][-0-9A-Za-z]*$
+                type: string
               owner:
                 description: owner is the name of the node that the group is assigned
                   to; empty for none.
@@ -858,6 +865,9 @@ spec:
             - fieldPath: .assignment
               message: 'assignment is never removed: withdraw it at a higher epoch'
               rule: '!has(oldSelf.assignment) || has(self.assignment)'
+            - message: originalUID is immutable
+              rule: '!has(oldSelf.originalUID) || (has(self.originalUID) && self.originalUID
+                == oldSelf.originalUID)'
         required:
         - spec
         type: object

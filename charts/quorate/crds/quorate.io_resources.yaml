@@ -2218,6 +2218,13 @@ spec:
                 description: onlineSince is when the resource last came online.
                 format: date-time
                 type: string
+              originalUID:
+                description: |-
+                  originalUID is the metadata.uid that the object had before the API server lost it. The hosts still know the object by this UID.
+                  kubectl quorate recover and restore set it.
+                maxLength: 64
+                pattern: ^[0-9A-Za-z][-0-9A-Za-z]*$
+                type: string
               reason:
                 description: reason is a CamelCase identifier for the cause of the
                   state.
@@ -2244,6 +2251,9 @@ spec:
             - fieldPath: .epoch
               message: epoch must not decrease
               rule: '!has(oldSelf.epoch) || (has(self.epoch) && self.epoch >= oldSelf.epoch)'
+            - message: originalUID is immutable
+              rule: '!has(oldSelf.originalUID) || (has(self.originalUID) && self.originalUID
+                == oldSelf.originalUID)'
         required:
         - spec
         type: object

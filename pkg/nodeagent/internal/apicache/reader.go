@@ -141,7 +141,7 @@ func (w *Reader) GroupDeleted(ctx context.Context, key kube.Key, uid string) (bo
 	if err != nil {
 		return false, err
 	}
-	return g == nil || string(g.UID) != uid, nil
+	return g == nil || g.Identity() != uid, nil
 }
 
 // Nodes returns the Nodes of all clusters.

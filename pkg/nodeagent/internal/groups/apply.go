@@ -26,7 +26,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 	}
 	uid := ""
 	if g != nil && g.Spec.ClusterName == rec.cfg.Cluster {
-		uid = string(g.UID)
+		uid = g.Identity()
 	}
 	if err := rec.forgetOthers(ctx, w, key, uid); err != nil || uid == "" {
 		return err
@@ -78,7 +78,7 @@ func (rec *Reconciler) runGroup(w *apicache.Reader, g *v1alpha1.ResourceGroup, a
 	}
 	generations := map[string]int64{}
 	for _, r := range around.resources {
-		generations[string(r.UID)] = r.Generation
+		generations[r.Identity()] = r.Generation
 	}
 	if err := rec.apply(d, key, generations); err != nil {
 		return err
@@ -90,12 +90,12 @@ func (rec *Reconciler) runGroup(w *apicache.Reader, g *v1alpha1.ResourceGroup, a
 // noteDeparted remembers that what the monitor was told of the group has nothing of the resources that were moved from it.
 func (rec *Reconciler) noteDeparted(g *v1alpha1.ResourceGroup, at model.Epoch, before state.Applied) {
 	rec.shared.mu.Lock()
-	now, known := rec.shared.known[string(g.UID)]
+	now, known := rec.shared.known[g.Identity()]
 	news := known && now.Epoch == at && len(g.Status.Departed) > 0 &&
 		(now.Digest != before.Digest || !slices.Equal(before.Departed, g.Status.Departed))
 	if news {
 		now.Departed = g.Status.Departed
-		rec.shared.known[string(g.UID)] = now
+		rec.shared.known[g.Identity()] = now
 	}
 	rec.shared.mu.Unlock()
 	if news {

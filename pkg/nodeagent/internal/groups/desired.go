@@ -114,7 +114,7 @@ func desiredOf(g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment, s *groupContex
 // withdrawnOf is what the monitor is to do about a group that this node does not own.
 func withdrawnOf(g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment) monitor.GroupDesired {
 	return monitor.GroupDesired{
-		Group: resourcetype.Identity{UID: string(g.UID), Namespace: g.Namespace, Name: g.Name},
+		Group: resourcetype.Identity{UID: g.Identity(), Namespace: g.Namespace, Name: g.Name},
 		Epoch: model.Epoch(a.Epoch),
 		View:  model.ViewID{Number: uint64(a.ViewID.Number), Coordinator: model.NodeID(a.ViewID.Coordinator)},
 	}
@@ -126,7 +126,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		return monitor.ResourceDesired{}, fmt.Errorf("encoding the spec of %s/%s: %w", r.Namespace, r.Name, err)
 	}
 	out := monitor.ResourceDesired{
-		Resource: resourcetype.Identity{UID: string(r.UID), Namespace: r.Namespace, Name: r.Name},
+		Resource: resourcetype.Identity{UID: r.Identity(), Namespace: r.Namespace, Name: r.Name},
 		Type:     string(r.Spec.Type), Spec: spec,
 		Online: r.Spec.DesiredState != v1alpha1.DesiredOffline && r.DeletionTimestamp == nil && mayRunOn(r, s.node.Name),
 		Timing: snapshot.Timing(r, s.cluster), NetworkName: snapshot.NetworkNameOf(r, s.resources),

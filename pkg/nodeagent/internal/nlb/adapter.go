@@ -150,13 +150,13 @@ func (a *Adapter) refresh() {
 		for i := range report.Resources {
 			key := kube.Key{Namespace: report.Group.Namespace, Name: report.Resources[i].Name}
 			r, err := w.Resource(key)
-			if err != nil || r == nil || r.Spec.NetworkLoadBalancer == nil || string(r.UID) != report.Resources[i].UID {
+			if err != nil || r == nil || r.Spec.NetworkLoadBalancer == nil || r.Identity() != report.Resources[i].UID {
 				continue
 			}
 			if offer, usable := offerOf(r, &report); usable {
-				a.hub.Change(string(r.UID), offer)
+				a.hub.Change(r.Identity(), offer)
 			}
-			if a.told(string(r.UID)) {
+			if a.told(r.Identity()) {
 				a.cfg.OnStatusChange(key)
 			}
 		}
@@ -206,7 +206,7 @@ func (a *Adapter) Offer(uid string) (balancing.Offer, bool) {
 				continue
 			}
 			r, err := w.Resource(kube.Key{Namespace: report.Group.Namespace, Name: reported.Name})
-			if err != nil || r == nil || string(r.UID) != uid || r.Spec.NetworkLoadBalancer == nil {
+			if err != nil || r == nil || r.Identity() != uid || r.Spec.NetworkLoadBalancer == nil {
 				return balancing.Offer{}, false
 			}
 			return offerOf(r, &report)

@@ -137,7 +137,7 @@ func (c *Clearer) pass(ctx context.Context) error {
 func (c *Clearer) has(r *v1alpha1.Resource, number int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	d, found := c.done[string(r.UID)]
+	d, found := c.done[r.Identity()]
 	return found && d.Number == number
 }
 
@@ -147,9 +147,9 @@ func (c *Clearer) forget(resources []*v1alpha1.Resource) {
 	defer c.mu.Unlock()
 	waits := map[string]bool{}
 	for _, r := range resources {
-		d, found := c.done[string(r.UID)]
+		d, found := c.done[r.Identity()]
 		f := r.Status.ForeignReservation
-		waits[string(r.UID)] = found && (f == nil || f.State == v1alpha1.ClearingRequested || f.Number < d.Number || f.Time == nil || f.Time.Time.Before(d.Time.Time))
+		waits[r.Identity()] = found && (f == nil || f.State == v1alpha1.ClearingRequested || f.Number < d.Number || f.Time == nil || f.Time.Time.Before(d.Time.Time))
 	}
 	maps.DeleteFunc(c.done, func(uid string, _ v1alpha1.AgentClearing) bool { return !waits[uid] })
 }
@@ -206,7 +206,7 @@ func nameOf(r *v1alpha1.Resource) string { return r.Namespace + "/" + r.Name }
 
 func (c *Clearer) record(r *v1alpha1.Resource, act v1alpha1.AgentClearing, message string, err error) v1alpha1.AgentClearing {
 	now := metav1.NewMicroTime(c.cfg.Now().Truncate(time.Microsecond))
-	act.UID, act.Namespace, act.Name, act.Time = string(r.UID), r.Namespace, r.Name, &now
+	act.UID, act.Namespace, act.Name, act.Time = r.Identity(), r.Namespace, r.Name, &now
 	act.State, act.Message = v1alpha1.ClearingCleared, message
 	if err != nil {
 		act.State, act.Message = v1alpha1.ClearingFailed, state.Truncate(err.Error(), state.MaxProblemText)
@@ -249,7 +249,7 @@ func (c *Clearer) clear(ctx context.Context, w *apicache.Reader, r *v1alpha1.Res
 		return nil, fmt.Errorf("encoding the spec of %s: %w", nameOf(r), err)
 	}
 	inst := &resourcetype.Instance{
-		Type: string(r.Spec.Type), Resource: resourcetype.Identity{UID: string(r.UID), Namespace: r.Namespace, Name: r.Name},
+		Type: string(r.Spec.Type), Resource: resourcetype.Identity{UID: r.Identity(), Namespace: r.Namespace, Name: r.Name},
 		Cluster: c.cfg.Cluster, ClusterID: s.Settings.ClusterID, NodeName: c.cfg.NodeName, Node: s.Self.ID, Generation: s.Self.Generation,
 		Spec: spec, Log: c.cfg.Log, MayAct: func() error { return mayClear(c.cfg.Snapshot()) },
 	}

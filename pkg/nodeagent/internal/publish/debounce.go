@@ -75,7 +75,7 @@ func (p *Publisher) issued(w *apicache.Reader, status *v1alpha1.AgentStatus) map
 	all := map[string]*v1alpha1.Assignment{}
 	for _, g := range status.Groups {
 		group, err := w.Group(kube.Key{Namespace: g.Namespace, Name: g.Name})
-		if err != nil || group == nil || string(group.UID) != g.UID {
+		if err != nil || group == nil || group.Identity() != g.UID {
 			continue
 		}
 		if a := snapshot.AssignmentFor(group, p.cfg.NodeName); a != nil {

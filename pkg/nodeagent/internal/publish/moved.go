@@ -43,7 +43,7 @@ func (p *Publisher) without(r *v1alpha1.Resource) *monitor.GroupReport {
 		if report.Running == 0 {
 			continue // all of it is gone, though it still tells what there was
 		}
-		if contains(report, string(r.UID), func(int) bool { return true }) {
+		if contains(report, r.Identity(), func(int) bool { return true }) {
 			return nil
 		}
 		if report.Group.Namespace == r.Namespace && report.Group.Name == r.Status.GroupName {

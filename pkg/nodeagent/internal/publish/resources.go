@@ -52,12 +52,12 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 	if !found {
 		return p.clearStaleStatus(ctx, w, object)
 	}
-	wrote = wrote && last.uid == string(object.UID)
+	wrote = wrote && last.uid == object.Identity()
 	shared, err := p.shared(w, object)
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(report.Resources, func(r lifecycle.ResourceReport) bool { return r.Name == key.Name && r.UID == string(object.UID) })
+	at := slices.IndexFunc(report.Resources, func(r lifecycle.ResourceReport) bool { return r.Name == key.Name && r.UID == object.Identity() })
 	if at < 0 {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 		return nil
 	}
 	status := ResourceStatus(&report.Resources[at], report.Group.Name, p.cfg.NodeName, epoch, p.specOf(&report, object, &shown), p.cfg.Boot, before)
-	p.addBalancer(&status, string(object.UID), before, shared)
+	p.addBalancer(&status, object.Identity(), before, shared)
 	return p.writeIfChanged(ctx, object, key, before, status, shared)
 }
 
@@ -95,7 +95,7 @@ func (p *Publisher) specOf(report *monitor.GroupReport, object *v1alpha1.Resourc
 		return object.Generation
 	}
 	if a, known := p.cfg.Source.Applied(report.Group.UID); known {
-		if generation := a.Generations[string(object.UID)]; generation != 0 {
+		if generation := a.Generations[object.Identity()]; generation != 0 {
 			return generation
 		}
 	}
@@ -118,7 +118,7 @@ func (p *Publisher) writeIfChanged(
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w := writtenStatus{uid: string(object.UID), status: status, echo: p.written[key].echo}
+	w := writtenStatus{uid: object.Identity(), status: status, echo: p.written[key].echo}
 	if !same {
 		w.echo.wrote(p.now())
 	}

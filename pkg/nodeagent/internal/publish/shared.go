@@ -27,6 +27,7 @@ func (p *Publisher) shown(r *v1alpha1.Resource, shared bool) v1alpha1.ResourceSt
 	if !shared {
 		shown := r.Status
 		shown.Conditions, shown.Members, shown.ForeignReservation, shown.Accepted = nil, nil, nil, nil
+		shown.OriginalUID = ""
 		return shown
 	}
 	m := snapshot.OnNode(r, p.cfg.NodeName)

@@ -43,7 +43,7 @@ func (p *Publisher) reported(r *v1alpha1.Resource) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, report := range p.reports {
-		if report.Group.Namespace == r.Namespace && report.Group.Name == r.Spec.GroupName || contains(report, string(r.UID), func(int) bool { return true }) {
+		if report.Group.Namespace == r.Namespace && report.Group.Name == r.Spec.GroupName || contains(report, r.Identity(), func(int) bool { return true }) {
 			return true
 		}
 	}
