@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quorum"
 	"github.com/quorate/quorate/pkg/reservation"
+	"github.com/quorate/quorate/pkg/witness/disk"
 )
 
 // witnessCluster is the cluster number in the keys of the simulation.
@@ -31,12 +32,16 @@ type witnessDisk struct {
 	hung, failed map[model.NodeID]bool
 	// busy are the hosts with an operation that was given up and has not ended.
 	busy map[model.NodeID]bool
+	// ignoresHolderPreempt makes the holder's preempt succeed without effect, as on Linux's NVMe target.
+	ignoresHolderPreempt bool
+	// devices are the real witness devices through which the hosts remove challengers.
+	devices map[model.NodeID]*disk.Device
 }
 
 func newWitnessDisk(w *World) *witnessDisk {
 	return &witnessDisk{
 		w: w, slots: map[model.NodeID]membership.WitnessContent{}, hung: map[model.NodeID]bool{}, failed: map[model.NodeID]bool{},
-		busy: map[model.NodeID]bool{},
+		busy: map[model.NodeID]bool{}, devices: map[model.NodeID]*disk.Device{},
 	}
 }
 
@@ -166,12 +171,7 @@ func (d *witnessDisk) effect(h *Host, w *writing) membership.WitnessResult {
 	case membership.WitnessRegister:
 		return d.do(nexus, reservation.Command{Service: reservation.ServiceRegisterIgnore, ServiceKey: me})
 	case membership.WitnessRemove:
-		var r membership.WitnessResult
-		for _, v := range op.Victims {
-			// A conflict may also mean that the challenger is gone already.
-			r = d.do(nexus, reservation.Command{Service: reservation.ServicePreemptAbort, Key: me, ServiceKey: witnessKey(v), Type: kind})
-		}
-		return r
+		return d.remove(h, op)
 	case membership.WitnessTake:
 		if d.identity == 0 {
 			d.identity = 1 + d.w.rng.Uint32N(1<<30)

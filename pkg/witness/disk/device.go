@@ -14,6 +14,9 @@ import (
 // maxAttentions bounds the retries of a command that ended in UNIT ATTENTION, which a target tells a host once after each event.
 const maxAttentions = 8
 
+// maxEvictions bounds the preempts of one challenger in one Remove.
+const maxEvictions = 3
+
 // Device is the witness on a disk. Commands that change the reservation are waited for to their end, whatever the caller's patience:
 // the kernel aborts them after a time of its own. One that the caller believes to be over must not take the witness later. (Async
 // does not keep the caller waiting.)
@@ -29,6 +32,10 @@ type Device struct {
 	marked map[int]bool
 	// unsettled is set while a preempt that was left behind in the kernel may still reach the disk.
 	unsettled bool
+	// generation is the disk's PRgeneration at the last read.
+	generation uint32
+	// refused is set once the disk has proved unable to remove a challenger. Every later call fails with it.
+	refused error
 }
 
 var _ witness.Device = (*Device)(nil)
@@ -157,35 +164,54 @@ func olderOf(st witness.Status, me reservation.Key) (older reservation.Key) {
 	return older
 }
 
-// Remove preempts challengers' registrations.
+// Remove preempts challengers' registrations, and succeeds only when it has read each of them back as gone (R8b).
 func (d *Device) Remove(ctx context.Context, me reservation.Key, victims ...reservation.Key) error {
 	st, err := d.status(ctx)
 	if err != nil {
 		return err
 	}
+	for _, v := range victims {
+		if st.Holder != me || v == me || v == 0 {
+			continue
+		}
+		if st, err = d.evict(ctx, st, me, v); err != nil {
+			return err
+		}
+	}
 	if st.Holder != me {
 		return d.conflict(st, me)
 	}
-	for _, v := range victims {
-		if v == me || v == 0 || !st.Registered(v) {
-			continue
+	return nil
+}
+
+// evict preempts a challenger until a read shows that it is gone, or that me no longer holds the disk, and returns that read. The
+// challenger may register again between the preempt and the read, so one read that still shows it does not condemn the target.
+func (d *Device) evict(ctx context.Context, st witness.Status, me, victim reservation.Key) (witness.Status, error) {
+	ignored := 0
+	for tries := 0; st.Holder == me && st.Registered(victim); tries++ {
+		if ignored == maxEvictions {
+			d.refused = fmt.Errorf("%w: %s reports success for the holder's preempt but keeps the registration, as Linux's NVMe target "+
+				"does; use another disk, a file share or a Lease as the witness", witness.ErrNoReservations, d.name)
+			return st, d.refused
 		}
-		err := d.send("preempt", func() error { return d.pr.PreemptAbort(context.WithoutCancel(ctx), me, v) })
-		if err == nil {
-			continue
+		if tries == maxEvictions {
+			return st, d.conflict(st, me)
 		}
-		if !errors.Is(err, witness.ErrConflict) {
-			return err
+		before := d.generation
+		preemptErr := d.send("preempt", func() error { return d.pr.PreemptAbort(context.WithoutCancel(ctx), me, victim) })
+		if preemptErr != nil && !errors.Is(preemptErr, witness.ErrConflict) {
+			return st, preemptErr
 		}
-		// Either this node was preempted, and must know; or the victim went by itself.
+		var err error
 		if st, err = d.status(ctx); err != nil {
-			return err
+			return st, err
 		}
-		if st.Holder != me || st.Registered(v) {
-			return d.conflict(st, me)
+		// A preempt and a new registration each advance the generation.
+		if preemptErr == nil && d.generation-before <= 1 {
+			ignored++
 		}
 	}
-	return nil
+	return st, nil
 }
 
 // Take reserves a free disk, or preempts and aborts its holder. The first holder of a blank disk makes it a witness.
@@ -263,6 +289,9 @@ func (d *Device) Unregister(ctx context.Context, me reservation.Key) error {
 
 // status reads the reservation, and refuses a disk that is not for this cluster's witness.
 func (d *Device) status(ctx context.Context) (witness.Status, error) {
+	if d.refused != nil {
+		return witness.Status{}, d.refused
+	}
 	var st reservation.Status
 	err := d.send("reservation", func() (err error) {
 		st, err = d.pr.ReadStatus(ctx)
@@ -274,6 +303,7 @@ func (d *Device) status(ctx context.Context) (witness.Status, error) {
 	if !st.Enforced {
 		return witness.Status{}, fmt.Errorf("%w: %s does not block writes from other hosts", witness.ErrNoReservations, d.name)
 	}
+	d.generation = st.Generation
 	out := witness.Status{Holder: st.Holder, Keys: slices.Clone(st.Keys)}
 	slices.Sort(out.Keys)
 	out.Keys = slices.Compact(out.Keys)
