@@ -11,8 +11,9 @@ import (
 // The witness is looked at every interval. Its vote counts for W from the start of a look, and a challenger waits W' (R8, R4).
 const (
 	witnessIntervals = 3
-	// beforeMessage is which part of an interval before its next message the holder looks: time for the look and for a removal.
-	beforeMessage = 4
+	// relayPercent is the time between heartbeats that relay the witness's vote, in percent of an interval (R8d). It is more than half,
+	// so that the holder sends exactly one heartbeat between two renewals.
+	relayPercent = 60
 	// reluctance is how many times W' a node waits that can serve no client, so that a side that can comes first (R8i).
 	reluctance = 4
 	// forgetAfter is how long a witness must be lost before a record takes its vote away (R8g).
@@ -109,6 +110,7 @@ func (m *Machine) arbitrate(now time.Duration) {
 		return
 	}
 	m.noteUseless(now)
+	m.changed = m.changed || m.relayDue(now) <= now
 	if a.op != nil || a.rest > now {
 		return
 	}
@@ -128,6 +130,15 @@ func (m *Machine) arbitrate(now time.Duration) {
 	case a.holding && !m.content().equal(a.saved):
 		m.ask(now, WitnessOp{Act: WitnessSave, Content: m.content()})
 	}
+}
+
+// relayDue is when the holder, or a member that needs the holder's vote for quorum, sends its next heartbeat (R8d). The relayed vote is
+// shorter than a grant, so at the normal rate one lost datagram would let it expire. For other nodes it is forever.
+func (m *Machine) relayDue(now time.Duration) time.Duration {
+	if len(m.v.Sent) == 0 || m.held(now) == 0 || !m.a.holding && !m.needsWitness() {
+		return forever
+	}
+	return m.v.Sent[len(m.v.Sent)-1].At + m.cfg.Interval*relayPercent/100
 }
 
 // ignoresWitness reports whether this node begins no operation on the witness.
@@ -299,7 +310,7 @@ func (m *Machine) witnessDue(now time.Duration) time.Duration {
 	if m.ignoresWitness() {
 		return forever
 	}
-	due := forever
+	due := max(now, m.relayDue(now))
 	later := func(since, after time.Duration) {
 		if t := since + after; since != 0 && t > now {
 			due = min(due, t)
