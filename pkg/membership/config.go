@@ -23,6 +23,8 @@ type Config struct {
 	DynamicVotes bool
 	// Witness is the vote beside the nodes (R8).
 	Witness WitnessConfig
+	// Blackout is how long a node whose keeping has ended waits for quorum to return in the same view (R13); 0 for not at all.
+	Blackout time.Duration
 }
 
 // NodeConfig is one node of the cluster.

@@ -41,4 +41,7 @@
 // KeepingUntil) allows to go on running what the node owns; it is what address leases and the guardian's lease are made of.
 // When keeping ends while a challenge for the witness is under way, Suspended tells until when the stop may wait (R8). Else, or then,
 // QuorumLost tells that the whole generation is burnt: all that ran in it must be stopped (R6, R7, O3).
+//
+// With Config.Blackout, the end of keeping is announced by BlackoutBegan instead (docs/design/blackout.md). The caller must freeze or
+// stop everything by the self-fence deadline, or call Abandon. It may thaw after BlackoutEnded, and never after QuorumLost.
 package membership

@@ -163,6 +163,7 @@ func (m *Machine) noteActing(now time.Duration) {
 		return
 	}
 	m.v.Acted, m.v.ActedInView = true, true
+	m.endBlackout(now)
 	m.v.Suspended, m.v.SuspendedUntil, m.v.Dropped = model.ViewID{}, 0, nil
 	if m.p.Prevent {
 		m.p.Prevent, m.persist = false, true

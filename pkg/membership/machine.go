@@ -243,6 +243,7 @@ func (m *Machine) settle(now time.Duration) {
 // proceed is settle for what has not lapsed.
 func (m *Machine) proceed(now time.Duration) {
 	m.alignWitness(now)
+	m.reviewBlackout(now)
 	for range 16 {
 		if !m.adoptCommitted(now) && !m.propose(now) && !m.install(now) && !m.advanceRecord(now) && !m.goIfReleased(now) {
 			break

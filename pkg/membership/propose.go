@@ -14,7 +14,11 @@ func (m *Machine) propose(now time.Duration) bool {
 	}
 	m.stale = false
 	var want []model.Member
-	if !m.notReady(now) {
+	switch {
+	case m.notReady(now):
+	case m.holdsView():
+		want = m.v.View.Members
+	default:
 		want = m.bestSet()
 	}
 	for i := range m.v.Peers {

@@ -48,7 +48,8 @@ type Ready struct {
 	Witness *WitnessOp
 }
 
-// Event is something that happened in a step: ViewInstalled, QuorumGained, Suspended, QuorumLost, RecordCommitted or Left.
+// Event is something that happened in a step: ViewInstalled, QuorumGained, Suspended, BlackoutBegan, BlackoutEnded,
+// QuorumLost, RecordCommitted or Left.
 type Event interface{ event() }
 
 // ViewInstalled tells that this node carries a new view. It is not quorate by that: wait for QuorumGained or Status.Acting.
@@ -127,6 +128,10 @@ type Status struct {
 	// Suspended says that keeping has ended and the stop begins at StopAt, unless a challenge for the witness is won before (R8).
 	Suspended bool
 	StopAt    time.Duration
+	// Blackout says that keeping has ended and the node waits until BlackoutUntil for quorum to return in View (R13). From StopAt on,
+	// the caller freezes or stops what it runs.
+	Blackout      bool
+	BlackoutUntil time.Duration
 	// Prevented says that this node forms no quorum, and waits for others that act (A41).
 	Prevented bool
 	Witness   WitnessStatus

@@ -31,6 +31,7 @@ func (m *Machine) resume(v *Volatile, now time.Duration) {
 	m.v = *v.clone()
 	m.v.unpack()
 	m.v.Leaving = false // the shutdown may have been called off
+	m.v.Acted = m.v.Acted && !m.inBlackout()
 	m.resumeUnwritten()
 	if m.v.Generation != m.p.Generation {
 		m.dropGeneration(now, m.v.Generation)
@@ -56,6 +57,8 @@ func (m *Machine) saved() *Volatile {
 	v := m.v.clone()
 	v.pack()
 	m.saveUnwritten(v)
+	// An agent that predates R13 ignores Blackout. It must find a lease that has expired, so that it ends the generation.
+	v.Acted = v.Acted || m.inBlackout()
 	if a := &m.a; a.holding && a.until != quorum.Lapsed {
 		v.Holding = &Holding{Witness: a.witness, Identity: a.identity, Until: a.until, Saved: a.saved}
 	}

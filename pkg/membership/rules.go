@@ -18,4 +18,8 @@ const (
 	R9  Rule = "R9"  // a grant is withheld only after a whole interval outside the proposal
 	R11 Rule = "R11" // no record, no vote
 	R12 Rule = "R12" // only what is durable is announced
+
+	R13  Rule = "R13"  // a node in a blackout resumes only in the view that it kept
+	R13a Rule = "R13a" // only a view in which the node has acted is kept
+	R15  Rule = "R15"  // after a blackout the view waits for its other members
 )

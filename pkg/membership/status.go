@@ -19,6 +19,9 @@ func (m *Machine) Status(now time.Duration) Status {
 	s.ActingUntil, s.KeepingUntil = m.Leases(now)
 	s.Acting, s.Keeping = s.ActingUntil != 0, s.KeepingUntil != 0
 	s.Suspended, s.StopAt = m.v.Suspended.Number != 0, m.v.SuspendedUntil
+	if m.inBlackout() {
+		s.Blackout, s.StopAt, s.BlackoutUntil = true, m.v.Blackout.StopAt, m.v.Blackout.Until
+	}
 	s.Prevented, s.Witness = m.p.Prevent, m.witnessStatus(now)
 	if s.Acting {
 		s.Reporter = m.reporter()

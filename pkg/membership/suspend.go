@@ -21,11 +21,14 @@ type Suspended struct {
 
 func (Suspended) event() {}
 
-// lapse ends keeping: by a suspension if a challenge is under way, for good otherwise.
+// lapse ends keeping: by a blackout if the node may wait for its view, by a suspension if a challenge is under way, for good otherwise.
 func (m *Machine) lapse(now time.Duration) {
 	ended := m.keepingUntil(now)
 	if ended <= 0 {
 		ended = min(now, m.v.KeptUntil)
+	}
+	if m.beginBlackout(now, ended) {
+		return
 	}
 	until := ended + m.cfg.witnessWait()
 	if until <= now || !m.challenging() {

@@ -54,6 +54,7 @@ func (m *Machine) dropGeneration(now time.Duration, burnt model.Generation) {
 	m.v.Generation = m.p.Generation
 	m.v.View, m.v.Proposal, m.v.Acted, m.v.ActedInView, m.v.Clean = nil, nil, false, false, false
 	m.v.Suspended, m.v.SuspendedUntil, m.v.Dropped = model.ViewID{}, 0, nil
+	m.v.Blackout, m.v.GatherUntil = blackout{}, 0
 	m.dropGrants()
 	m.changed, m.stale = true, true
 }
@@ -89,6 +90,9 @@ func (m *Machine) NextDeadline(now time.Duration) time.Duration {
 		sooner(until)
 	}
 	sooner(m.v.SuspendedUntil)
+	sooner(m.v.Blackout.Until)
+	sooner(m.v.Blackout.YieldAt)
+	sooner(m.v.GatherUntil)
 	if m.a.witness != 0 {
 		next = min(next, m.witnessDue(now))
 	}

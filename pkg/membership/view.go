@@ -11,7 +11,7 @@ import (
 // install makes or adopts a view when everyone in the proposal wants it (R3). It reports whether it did.
 func (m *Machine) install(now time.Duration) bool {
 	want := m.v.Proposal
-	if len(want) == 0 || m.promised(want, now) {
+	if len(want) == 0 || m.holdsView() || m.promised(want, now) {
 		return false
 	}
 	if want[0].ID == m.cfg.Self {

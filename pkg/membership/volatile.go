@@ -44,6 +44,10 @@ type Volatile struct {
 	Dropped        *View         `json:"dropped,omitempty"`
 	Suspended      model.ViewID  `json:"suspended,omitzero"`
 	SuspendedUntil time.Duration `json:"suspendedUntil,omitempty"`
+	// Blackout is zero unless this node waits for quorum to return in View (R13).
+	Blackout blackout `json:"blackout,omitzero"`
+	// GatherUntil ends the wait for the other members after a blackout (R15); 0 when there is none.
+	GatherUntil time.Duration `json:"gatherUntil,omitempty"`
 	// KeptUntil is the last end of keeping that was known.
 	KeptUntil time.Duration `json:"keptUntil,omitempty"`
 	// Holding is the witness that this node holds; nil when its vote does not count.

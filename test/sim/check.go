@@ -100,6 +100,9 @@ func excludes(view, otherView *membership.View, other, member model.Member) bool
 // acts checks one that acts against all that keep.
 func (c *checker) acts(st membership.Status) {
 	for other, cl := range c.claims {
+		if cl.acted != nil && cl.acted.ID.Number < st.View.ID.Number && !st.View.HasMember(other) {
+			c.burnt[other] = true // whichever view it has installed since
+		}
 		if other == st.Self || !cl.everKept || !excludes(st.View, cl.view, other, st.Self) {
 			continue
 		}

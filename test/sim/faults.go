@@ -14,6 +14,8 @@ type Weights struct {
 	Witness, NewWitness int
 	// BadDisk makes a state disk slow, hung or failing; SwapAgent restarts an agent with the other way of writing (R12).
 	BadDisk, SwapAgent int
+	// Blackout cuts all links and restores the hosts one by one.
+	Blackout int
 }
 
 // DefaultWeights are those of an ordinary storm.
@@ -62,6 +64,7 @@ func (w *World) fault(weights Weights) {
 		{weights.NewWitness, w.newWitness},
 		{weights.BadDisk, func() { w.disturbDisk(h) }},
 		{weights.SwapAgent, func() { w.swapAgent(h) }},
+		{weights.Blackout, func() { w.blackoutFor(w.between(500*time.Millisecond, 4*time.Second)) }},
 	}
 	total := 0
 	for _, f := range faults {

@@ -395,6 +395,10 @@ func eventString(e membership.Event) string {
 		return fmt.Sprintf("commits record %s", &e.Record)
 	case membership.Suspended:
 		return fmt.Sprintf("is suspended from %s until %v", viewString(e.View), e.Until)
+	case membership.BlackoutBegan:
+		return fmt.Sprintf("waits in %s until %v", viewString(e.View), e.Until)
+	case membership.BlackoutEnded:
+		return fmt.Sprintf("resumes after %v", e.Lasted)
 	case membership.Left:
 		return "has left"
 	}

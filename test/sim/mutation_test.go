@@ -37,6 +37,10 @@ func TestMutation(t *testing.T) {
 		membership.R8g: {storms(contested), 4000},
 		membership.R12: {storms(DefaultWeights), 50},
 		membership.R11: {storms(lost), 4000},
+
+		membership.R13:  {excludedMinority, 5},
+		membership.R13a: {keptUnusedView, 5},
+		membership.R15:  {staggeredReturn, 5},
 	} {
 		t.Run(string(rule), func(t *testing.T) {
 			membership.Disabled = rule

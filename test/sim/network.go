@@ -14,6 +14,8 @@ type network struct {
 	cut      map[link]bool
 	// Loss and Slow are chances per datagram: to be lost, and to be late by up to 1.5 s. Twice is that of a duplicate.
 	loss, slow, twice float64
+	// latency is added to the delay of every datagram.
+	latency time.Duration
 	// bad links lose more than that.
 	bad map[link]float64
 }
@@ -53,7 +55,7 @@ func (n *network) delay() time.Duration {
 	if n.w.chance(n.slow) {
 		return n.w.between(time.Millisecond, 1500*time.Millisecond)
 	}
-	return n.w.between(100*time.Microsecond, 2*time.Millisecond)
+	return n.latency + n.w.between(100*time.Microsecond, 2*time.Millisecond)
 }
 
 // heal mends everything.

@@ -20,7 +20,7 @@ var (
 func storm(seed uint64, weights Weights, live bool, trace io.Writer) error {
 	w := NewWorld(Options{
 		Seed: seed, Nodes: 2 + int(seed%6), Networks: 1 + int(seed/6%2), StaticVotes: seed%5 == 0, Drift: true, Trace: trace,
-		Witness: seed%2 == 0, WitnessOnly: seed%14 == 0,
+		Witness: seed%2 == 0, WitnessOnly: seed%14 == 0, Blackout: blackoutTimeout(seed, weights),
 	})
 	// The first record is given once (R11): an agent that dies before it is on its disk would have none for good.
 	w.RunUntil(10*time.Millisecond, func() bool { return !slices.ContainsFunc(w.Hosts, func(h *Host) bool { return h.busy }) })

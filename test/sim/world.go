@@ -24,6 +24,8 @@ type Options struct {
 	Witness, WitnessOnly bool
 	// SlowSaves is how much longer, at most, something takes to be on the witness.
 	SlowSaves time.Duration
+	// Blackout is how long hosts without quorum wait for it to return (R13); 0 for not at all.
+	Blackout time.Duration
 	// Drift lets each clock run up to 1% fast or slow.
 	Drift bool
 	// Trace receives a line for each thing that happens; nil for none.
@@ -76,7 +78,7 @@ func (q *eventQueue) Pop() any {
 // NewWorld makes a cluster of hosts 1..Nodes that are switched on, have the first record and are clean from the start.
 func NewWorld(opts Options) *World {
 	w := &World{opts: opts, rng: rand.New(rand.NewPCG(opts.Seed, 0x9e3779b97f4a7c15))}
-	w.cfg = membership.Config{Interval: 250 * time.Millisecond, Threshold: 4, DynamicVotes: !opts.StaticVotes}
+	w.cfg = membership.Config{Interval: 250 * time.Millisecond, Threshold: 4, DynamicVotes: !opts.StaticVotes, Blackout: opts.Blackout}
 	w.witnesses = map[uint32]*witnessDisk{}
 	if opts.Witness || opts.WitnessOnly {
 		w.witnesses[1] = newWitnessDisk(w)
