@@ -57,9 +57,10 @@ func (h *Host) Truly(local time.Duration) time.Duration { return h.truly(local) 
 // Frozen reports whether the process is stopped.
 func (h *Host) Frozen() bool { return h.frozen }
 
-// SetReady says that nothing of an older generation is left (O3). It is false when the process cannot say so now.
+// SetReady says that nothing of an older generation is left (O3). It is false if the generation has ended. Like the setters below, it
+// is for a process that runs.
 func (h *Host) SetReady(generation model.Generation) bool {
-	if h.machine == nil || h.frozen || h.machine.Muted() || h.Status().Self.Generation != generation {
+	if h.Status().Self.Generation != generation {
 		return false
 	}
 	h.w.check.cleaned(h)
@@ -67,31 +68,19 @@ func (h *Host) SetReady(generation model.Generation) bool {
 	return true
 }
 
-// SetReachesAPI says whether the process reaches the API server. It is false when the process cannot say so now.
-func (h *Host) SetReachesAPI(reaches bool) bool {
-	if h.machine == nil || h.frozen || h.machine.Muted() {
-		return false
-	}
+// SetReachesAPI says whether the process reaches the API server.
+func (h *Host) SetReachesAPI(reaches bool) {
 	h.step(func(now time.Duration) { h.machine.SetReachesAPI(reaches, now) })
-	return true
 }
 
-// SetPending says whether the process goes by its journal. It is false when the process cannot say so now.
-func (h *Host) SetPending(pending bool) bool {
-	if h.machine == nil || h.frozen || h.machine.Muted() {
-		return false
-	}
+// SetPending says whether the process uses its journal.
+func (h *Host) SetPending(pending bool) {
 	h.step(func(now time.Duration) { h.machine.SetPending(pending, now) })
-	return true
 }
 
-// SetState says that Keeps has a newer state. It is false when the process cannot say so now.
-func (h *Host) SetState(version uint64) bool {
-	if h.machine == nil || h.frozen || h.machine.Muted() {
-		return false
-	}
+// SetState says that Keeps has a newer state.
+func (h *Host) SetState(version uint64) {
 	h.step(func(now time.Duration) { h.machine.SetState(version, now) })
-	return true
 }
 
 // Reaches reports whether what a host sends to another arrives on any network.

@@ -1,62 +1,73 @@
 package cluster
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/go-logr/logr"
+	"github.com/go-logr/logr/funcr"
+
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/agentsim"
 )
 
-// agent is one life of an agent's process: what nodeagent's group reconciler and package monitor do, around real lifecycle machines.
+// agent is one process of a host's agent. It wires the real components as package nodeagent does, and runs their loops as threads.
 type agent struct {
 	node   *node
 	dead   bool
 	thawed []func()
+	// boot is the wall-clock time at which the host's clock was 0.
+	boot time.Time
 
 	threads map[*thread]bool
-	st      membership.Status
-	// begun is the life whose beginning is complete, generation the one that may start things.
-	begun, generation model.Generation
-	busy              bool // a life is being ended or begun
-	groups            map[string]*group
-	facts             lifecycle.Facts
-	view              model.ViewID
-	// since is the first view in which this life is known to have acted.
-	since     uint64
-	sinceLife model.Generation
-	dirty     map[string]bool // names of groups
-	passing   bool
-	publisher publisher
-	probes    int
-	reaches   bool
-	journal   journal
-	keeping   keeping
+	// current is the thread that runs now, and waiters are those that wait for a condition.
+	current *thread
+	waiters []waiter
+
+	snapshot   *agentsim.Snapshot
+	member     *agentsim.MemberStepper
+	problems   *agentsim.Problems
+	gate       agentsim.Gate
+	reconciler *agentsim.Reconciler
+	stuck      *agentsim.StuckWatcher
+	journal    *agentsim.Journal
+	witness    *agentsim.WitnessStore
+	publisher  *agentsim.Publisher
+	loops      struct{ groups, selfFence, journal, witness loop }
+
+	api    connection
+	floors floorStore
+	disk   journalDisk
+	outbox []envelope
+	asking []*request
+
+	// groups and facts are the simulated monitor's.
+	groups map[string]*group
+	facts  lifecycle.Facts
 }
 
-// errDenied is the lease check of rule O8.
-var errDenied = errors.New("this node has no quorum at the moment")
+// errDenied marks a failed lease check (O8).
+var errDenied = errors.New("this node may not start resources now")
 
 // agentOf is the sim.Agent of a host: it makes an agent at each start of the process.
 type agentOf struct{ n *node }
 
 func (h agentOf) Start() {
-	n := h.n
-	if n.c.World == nil {
-		return // the world is being made; Cluster starts it
+	if h.n.c.World != nil { // otherwise the world is being made, and New starts the agent
+		h.n.startAgent()
 	}
-	n.startAgent()
 }
 
 func (h agentOf) Lost() {
 	if a := h.n.agent; a != nil {
-		h.n.silence()
-		h.n.lease.Stopping = h.n.lease.Active
-		a.wake(0)
+		a.member.QuorumLost()
+		a.step(h.n.host.Status())
 	}
 }
 
@@ -80,30 +91,59 @@ func (h agentOf) Thaw() {
 		thawed := a.thawed
 		a.thawed = nil
 		for _, f := range thawed {
-			h.n.c.After(0, func() { a.whenRunning(f) })
+			a.after(0, f)
 		}
 	}
 }
 
+// startAgent follows the order of nodeagent.Run: membership has a snapshot before any other loop runs.
 func (n *node) startAgent() {
-	a := &agent{
-		node: n, threads: map[*thread]bool{}, groups: map[string]*group{}, dirty: map[string]bool{}, publisher: newPublisher(),
-	}
-	a.facts.Fencing = lifecycle.Fencing{SelfFence: selfFence, Witness: n.c.WitnessWait(), Margin: selfFence/20 + 50*time.Millisecond, GuardsAddresses: map[model.NodeID]bool{}}
-	for _, other := range n.c.nodes {
-		if other.guards {
-			a.facts.GuardsAddresses[other.id] = true
-		}
-	}
+	a := &agent{node: n, boot: n.wall(0), threads: map[*thread]bool{}, groups: map[string]*group{}}
+	a.api, a.disk = connection{agent: a}, journalDisk{agent: a}
+	a.floors = floorStore{agent: a, known: maps.Clone(n.floors), refused: map[string]bool{}}
+	a.member = agentsim.NewMemberStepper(leaseFile{n}, n.lease, n.now)
+	a.wire()
 	n.agent = a
-	a.startJournal()
-	n.cache.relist()
-	a.wake(time.Millisecond)
-	a.after(n.c.Between(0, 300*time.Millisecond), a.probe)
-	a.after(n.c.Between(0, 250*time.Millisecond), a.report)
+	n.cache.cut()
+	pending := a.journal.Open()
+	a.step(n.host.Status())
+	if pending && a.snapshot.Self.Generation != n.lease.Generation {
+		n.host.SetPending(true)
+	}
+	a.after(n.c.Between(time.Millisecond, 20*time.Millisecond), a.serve)
 }
 
-// end is the end of the process; what runs goes on without it.
+// serve starts the loops.
+func (a *agent) serve() {
+	ctx := context.Background()
+	a.loops.groups.start(a, func() time.Duration { return a.reconciler.Step(ctx) })
+	a.loops.selfFence.start(a, func() time.Duration { a.reconciler.StepSelfFence(ctx); return 0 })
+	a.loops.journal.start(a, func() time.Duration { return a.journal.Step(ctx) })
+	a.loops.witness.start(a, func() time.Duration { a.note(a.witness.PutJournal(ctx)); return 0 })
+	a.every(agentsim.CopyInterval, func() { a.note(a.witness.Renew(ctx)) })
+	reporter := agentsim.NewReporter(agentsim.ReporterConfig{
+		NodeName: a.node.name, Cluster: clusterName, Writer: &a.api, Snapshot: a.Snapshot, Reachable: a.api.Reachable, Source: a.gate.Current,
+	})
+	a.every(agentsim.ReporterTick, func() { reporter.Step(ctx, a.node.c.wall()) })
+	a.api.probe()
+}
+
+// note traces an error that the real loop only logs.
+func (a *agent) note(err error) {
+	if err != nil {
+		a.node.c.Trace("node %d %v", a.node.id, err)
+	}
+}
+
+// log sends the components' logs to the trace.
+func (a *agent) log() logr.Logger {
+	if !a.node.c.Tracing() {
+		return logr.Discard()
+	}
+	return funcr.New(func(_, text string) { a.node.c.Trace("node %d log %s", a.node.id, text) }, funcr.Options{LogInfoLevel: new("")})
+}
+
+// end is the end of the process; its resources run on without it.
 func (a *agent) end() {
 	a.dead = true
 	a.node.agent = nil
@@ -112,7 +152,7 @@ func (a *agent) end() {
 	}
 }
 
-// whenRunning runs f now, or when the frozen process goes on.
+// whenRunning runs f now, or when the frozen process continues.
 func (a *agent) whenRunning(f func()) {
 	switch {
 	case a.dead:
@@ -128,252 +168,75 @@ func (a *agent) after(d time.Duration, f func()) {
 	a.node.c.After(d, func() { a.whenRunning(f) })
 }
 
-// step takes a new standing.
+// every runs f periodically, from a random phase.
+func (a *agent) every(interval time.Duration, f func()) {
+	var tick func()
+	tick = func() {
+		f()
+		a.after(interval, tick)
+	}
+	a.after(a.node.c.Between(0, interval), tick)
+}
+
+// poll runs after every event of the world. It turns the components' wake-ups into events.
+func (a *agent) poll() {
+	if a.journal.Woken() {
+		a.loops.journal.wake()
+	}
+	pass, selfFence := a.reconciler.Woken()
+	if selfFence {
+		a.loops.selfFence.wake()
+	}
+	if pass {
+		a.loops.groups.wake()
+	}
+	if a.witness.Woken() {
+		a.loops.witness.wake()
+	}
+	if len(a.outbox)+len(a.asking)+len(a.waiters) > 0 {
+		a.flushOutbox()
+		a.collectReplies()
+		a.resumeWaiters()
+	}
+}
+
+// step publishes the membership machine's status, as the membership loop does after each step.
 func (a *agent) step(st membership.Status) {
-	before := a.st
-	a.st = st
-	a.lease(st)
-	a.drive(func(m *autonomy.Machine) {
-		if m.Hastens(&st) && !m.Pending() {
-			a.beforeJournal(m)
-		}
-		m.Observe(a.node.now(), &st)
-	})
-	if a.dead {
-		return
-	}
-	same := before.Self == st.Self && before.Acting == st.Acting && before.Keeping == st.Keeping && before.Ready == st.Ready &&
-		before.Reporter == st.Reporter && before.View.Equal(st.View) && before.ReachesAPI == st.ReachesAPI && silent(&before) == silent(&st)
-	if !same {
-		a.wake(a.node.c.Between(20*time.Microsecond, 500*time.Microsecond))
-		a.publisher.kick(a)
+	a.snapshot = &agentsim.Snapshot{Status: st, Settings: a.node.settings, Installed: a.node.wall(st.ViewSince)}
+	changed := a.member.Publish(a.snapshot)
+	a.node.renewAddresses(&st)
+	if changed {
+		a.membershipChanged()
 	}
 }
 
-// silent counts the members that are silent: another view is about to come.
-func silent(st *membership.Status) int {
-	count := 0
-	for _, p := range st.Peers {
-		if p.Silent && st.View != nil && st.View.Has(p.ID) {
-			count++
-		}
-	}
-	return count
-}
+// Snapshot returns the last published membership state.
+func (a *agent) Snapshot() *agentsim.Snapshot { return a.snapshot }
 
-// lease hands the right to go on to the guardian and the kernel, as nodeagent's lease does.
-func (a *agent) lease(st membership.Status) {
-	n := a.node
-	if !st.Keeping {
-		n.silence()
-		if st.Suspended {
-			n.lease.StopAt = st.StopAt // the stop waits for the end of a challenge (R8)
-		}
-		return
-	}
-	n.addressUntil = st.KeepingUntil
-	n.lease.KeepingUntil, n.lease.StopAt, n.lease.Generation = st.KeepingUntil, st.KeepingUntil, st.Self.Generation
-	n.c.dirty = true
-	n.armWatchdog()
-}
-
-// silence ends the addresses at once.
-func (n *node) silence() {
-	if n.addressUntil != 0 {
-		n.addressUntil = 0
-		n.c.dirty = true
-	}
-}
-
-// mayAct is the check of rule O8.
-func (a *agent) mayAct() error {
-	if !enforced(ruleLate) {
-		return nil
-	}
-	if a.generation == 0 || a.st.Self.Generation != a.generation || a.node.now() >= a.st.ActingUntil {
-		return errDenied
+// SetReady implements groups.Membership.
+func (a *agent) SetReady(_ context.Context, generation model.Generation) error {
+	if !a.node.host.SetReady(generation) {
+		return fmt.Errorf("generation %d has ended", generation)
 	}
 	return nil
 }
 
-// wake has the keeper look at everything that has changed.
-func (a *agent) wake(d time.Duration) {
-	if a.passing {
-		return
-	}
-	a.passing = true
-	a.after(d, func() {
-		a.passing = false
-		a.pass()
-	})
+// SetPending implements journal.Membership.
+func (a *agent) SetPending(_ context.Context, pending bool) error {
+	a.node.host.SetPending(pending)
+	return nil
 }
 
-func (a *agent) pass() {
-	if g := a.st.Self.Generation; g != 0 && g != a.begun && !a.busy {
-		a.newLife()
-	}
-	if a.sinceLife != a.st.Self.Generation {
-		a.sinceLife, a.since = a.st.Self.Generation, 0
-	}
-	if a.since == 0 && a.st.Acting && a.st.View != nil {
-		a.since = a.st.View.ID.Number
-	}
-	if !a.busy && a.begun == a.st.Self.Generation {
-		for _, name := range slices.Sorted(maps.Keys(a.dirty)) {
-			delete(a.dirty, name)
-			a.look(name)
-		}
-		a.tellView()
-		a.setActive(a.active())
-	}
-	a.publisher.kick(a)
+// SetState implements journal.WitnessMembership.
+func (a *agent) SetState(_ context.Context, version uint64) error {
+	a.node.host.SetState(version)
+	return nil
 }
 
-// active says that something runs here or may be started.
-func (a *agent) active() bool {
-	return slices.ContainsFunc(a.sorted(), func(g *group) bool { return g.desired.Run || !g.machine.Down() })
-}
-
-func (a *agent) setActive(active bool) {
-	a.node.lease.Active = active
-	a.node.armWatchdog()
-}
-
-func (a *agent) sorted() []*group {
-	list := make([]*group, 0, len(a.groups))
-	for _, uid := range slices.Sorted(maps.Keys(a.groups)) {
-		list = append(list, a.groups[uid])
+// mayAct is the check of rule O8.
+func (a *agent) mayAct() error {
+	if err := a.reconciler.MayAct(); err != nil {
+		return fmt.Errorf("%w: %w", errDenied, err)
 	}
-	return list
-}
-
-// newLife ends the life before (rule O3) and begins the next.
-func (a *agent) newLife() {
-	a.busy = true
-	if a.begun == 0 {
-		a.begin(true)
-		return
-	}
-	a.generation = 0
-	a.view = model.ViewID{}
-	a.facts.Views = a.facts.Views.Lose()
-	if !enforced(ruleBurn) {
-		a.begin(true)
-		return
-	}
-	burn := lifecycle.BurnBy(a.node.now(), a.node.deadline())
-	for _, g := range a.sorted() {
-		g.step(a.facts)
-		g.step(burn)
-		if a.dead {
-			return
-		}
-	}
-	a.burnt()
-}
-
-// burnt waits until all of the old life is gone.
-func (a *agent) burnt() {
-	if slices.ContainsFunc(a.sorted(), func(g *group) bool { return !g.machine.Down() }) {
-		a.after(2*time.Millisecond, a.burnt)
-		return
-	}
-	for _, g := range a.sorted() {
-		g.closed = true
-		delete(a.node.records, g.uid)
-		delete(a.groups, g.uid)
-	}
-	a.begin(false)
-}
-
-// begin adopts what an earlier process of the same life has left and removes all else.
-func (a *agent) begin(first bool) {
-	n, life := a.node, a.st.Self.Generation
-	a.facts.Self = a.st.Self
-	if first && !n.lock.Burns(life) {
-		a.generation = life
-		for _, uid := range slices.Sorted(maps.Keys(n.records)) {
-			if n.records[uid].life == life {
-				a.groups[uid] = a.restore(uid, n.records[uid])
-			}
-		}
-		for _, g := range a.sorted() {
-			g.step(a.facts)
-			if a.dead {
-				return
-			}
-		}
-	}
-	a.cleanUp(life)
-}
-
-// cleanUp terminates what no group of this life owns, then the life has begun.
-func (a *agent) cleanUp(life model.Generation) {
-	n := a.node
-	left := false
-	wait := 5 * time.Millisecond
-	for _, inst := range n.all() {
-		if a.groups[inst.group] == nil || inst.life != life {
-			left = true
-			wait += n.c.Between(time.Millisecond, 10*time.Millisecond)
-			a.after(wait, func() { n.destroy(inst, "clean-up") })
-		}
-	}
-	if left {
-		a.after(wait+time.Millisecond, func() { a.cleanUp(life) })
-		return
-	}
-	for uid := range n.records {
-		if a.groups[uid] == nil {
-			delete(n.records, uid)
-		}
-	}
-	a.generation, a.begun = life, life
-	if !a.active() {
-		n.lease.Generation, n.lease.Active, n.lease.Stopping = life, false, false
-	}
-	n.lock = nil
-	a.ready(life)
-}
-
-func (a *agent) ready(life model.Generation) {
-	if a.st.Self.Generation == life && !a.journal.said() {
-		a.after(2*time.Millisecond, func() { a.ready(life) })
-		return
-	}
-	if a.st.Self.Generation == life && !a.st.Ready && !a.node.host.SetReady(life) {
-		a.after(2*time.Millisecond, func() { a.ready(life) })
-		return
-	}
-	a.busy = false
-	a.allDirty()
-	a.wake(0)
-}
-
-func (a *agent) allDirty() {
-	for _, g := range a.node.cache.groups() {
-		a.dirty[g.Name] = true
-	}
-	if o := a.journal.machine.Objects(); o != nil {
-		for _, g := range o.Groups {
-			a.dirty[g.Name] = true
-		}
-	}
-	for _, g := range a.groups {
-		a.dirty[g.name] = true
-	}
-}
-
-// tellView tells the machines of each view in which this node acts.
-func (a *agent) tellView() {
-	if !a.st.Acting || a.st.View == nil || a.st.View.ID == a.view {
-		return
-	}
-	a.view = a.st.View.ID
-	a.facts.Views = a.facts.Views.Install(lifecycle.View{At: a.node.now(), ID: a.st.View.ID, Members: a.st.View.Members})
-	for _, g := range a.sorted() {
-		g.step(a.facts)
-	}
-	a.allDirty()
-	a.wake(0)
+	return nil
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"strconv"
 	"time"
@@ -43,20 +44,22 @@ type cache struct {
 	stream int
 }
 
-func refOf(o client.Object) ref {
+func refOf(o client.Object) ref { return ref{kindOf(o), o.GetName()} }
+
+func kindOf(o any) string {
 	switch o.(type) {
 	case *v1alpha1.Cluster:
-		return ref{"Cluster", o.GetName()}
+		return "Cluster"
 	case *v1alpha1.QuorumConfig:
-		return ref{"QuorumConfig", o.GetName()}
+		return "QuorumConfig"
 	case *v1alpha1.Node:
-		return ref{"Node", o.GetName()}
+		return "Node"
 	case *v1alpha1.ResourceGroup:
-		return ref{"ResourceGroup", o.GetName()}
+		return "ResourceGroup"
 	case *v1alpha1.Resource:
-		return ref{"Resource", o.GetName()}
+		return "Resource"
 	}
-	return ref{"Lease", o.GetName()}
+	return "Lease"
 }
 
 // put replaces an object; its resourceVersion is set.
@@ -170,22 +173,9 @@ func listOf[T client.Object](c *cache, kind string) []T {
 	return out
 }
 
-func (c *cache) groups() []*v1alpha1.ResourceGroup {
-	return listOf[*v1alpha1.ResourceGroup](c, "ResourceGroup")
-}
-
-func (c *cache) group(name string) *v1alpha1.ResourceGroup {
-	g, _ := c.objects[ref{"ResourceGroup", name}].(*v1alpha1.ResourceGroup)
-	return g
-}
-
 func (c *cache) node(name string) *v1alpha1.Node {
 	n, _ := c.objects[ref{"Node", name}].(*v1alpha1.Node)
 	return n
-}
-
-func (c *cache) resources(group string) []*v1alpha1.Resource {
-	return slices.DeleteFunc(listOf[*v1alpha1.Resource](c, "Resource"), func(r *v1alpha1.Resource) bool { return r.Spec.GroupName != group })
 }
 
 func (s *api) group(name string) *v1alpha1.ResourceGroup {
@@ -245,7 +235,8 @@ func (s *api) takeBackup() {
 func (s *api) settledAt() time.Duration {
 	at := s.restoredAt
 	for _, n := range s.c.nodes {
-		if a := n.agent; a != nil && a.publisher.at < s.restoredAt {
+		if a := n.agent; a != nil && a.api.wroteAt < s.restoredAt &&
+			!reflect.DeepEqual(s.objects[ref{"Node", n.name}].(*v1alpha1.Node).Status.Agent, a.api.wrote) {
 			return s.c.Now() + time.Second
 		}
 	}

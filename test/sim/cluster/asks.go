@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,9 +23,9 @@ func (c *Cluster) askOnHost(f Fault, a autonomy.Ask) {
 
 func (c *Cluster) askUntil(n *node, a autonomy.Ask, until time.Duration) {
 	agent := n.agent
-	deaf := agent == nil || n.frozen || n.host.Frozen() || agent.busy
+	deaf := agent == nil || n.frozen || n.host.Frozen() || agent.disk.writing
 	if !deaf {
-		hold, _ := agent.journal.machine.Holds(n.now())
+		hold, _ := agent.journal.Machine().Holds(n.now())
 		deaf = hold != "" && hold != autonomy.HoldSession
 	}
 	if deaf {
@@ -35,8 +36,28 @@ func (c *Cluster) askUntil(n *node, a autonomy.Ask, until time.Duration) {
 	}
 	a.ID = fmt.Sprintf("%s%d-%s", replica.RequestPrefix, c.Now().Microseconds(), a.Verb)
 	a.By, a.Time = replica.Asker{User: "sim", Host: n.name}, c.wall()
-	agent.drive(func(m *autonomy.Machine) { m.Ask(n.now(), a) })
-	agent.after(2*time.Second, func() { agent.journal.machine.Withdraw(a.ID) })
+	reply, withdraw := agent.journal.Submit(a)
+	r := &request{reply: reply}
+	agent.asking = append(agent.asking, r)
+	agent.after(2*time.Second, func() {
+		if i := slices.Index(agent.asking, r); i >= 0 {
+			agent.asking = slices.Delete(agent.asking, i, i+1)
+			withdraw()
+		}
+	})
+}
+
+// request is an operator's command that waits for the coordinator's reply.
+type request struct{ reply func() *autonomy.Reply }
+
+func (a *agent) collectReplies() {
+	a.asking = slices.DeleteFunc(a.asking, func(r *request) bool {
+		reply := r.reply()
+		if reply != nil && reply.Entry != nil {
+			a.node.c.check.heard(a.node, reply)
+		}
+		return reply != nil
+	})
 }
 
 func hostMove(c *Cluster, f Fault) {
@@ -65,19 +86,13 @@ func hostOffline(c *Cluster, f Fault) {
 	})
 }
 
-// heard looks at the answers that a host's operator gets.
-func (k *checker) heard(n *node, replies []autonomy.Reply) {
-	for _, r := range replies {
-		if r.Entry == nil {
-			continue
-		}
-		k.c.count("taken", 1)
-		k.c.Trace("asked  %s of %s/%s is taken on %s as %s", r.Entry.Request.Verb, r.Entry.Namespace, r.Entry.Name, n.name, r.Entry.ID)
-		// Whoever is told that it is taken may rely on it: it is on the disk of every member of the view.
-		for _, m := range n.agent.st.View.Members {
-			if kept := k.c.nodes[m.ID-1].kept; kept == nil || !holdsRequest(kept, r.Entry) {
-				k.c.Fail("J10: %s is told that %s is taken, and node %d has it not on its disk", n.name, r.ID, m.ID)
-			}
+// heard checks a request that a host's operator is told was accepted: it is on the disk of every member of the view (J10).
+func (k *checker) heard(n *node, r *autonomy.Reply) {
+	k.c.count("taken", 1)
+	k.c.Trace("asked  %s of %s/%s is taken on %s as %s", r.Entry.Request.Verb, r.Entry.Namespace, r.Entry.Name, n.name, r.Entry.ID)
+	for _, m := range n.agent.gate.Current().View.Members {
+		if kept := k.c.nodes[m.ID-1].kept(); kept == nil || !holdsRequest(kept, r.Entry) {
+			k.c.Fail("J10: %s is told that %s is taken, and node %d has it not on its disk", n.name, r.ID, m.ID)
 		}
 	}
 }

@@ -59,6 +59,7 @@ func (k *checker) event() {
 	}
 	if k.c.Now()-k.sampled >= 100*time.Millisecond {
 		k.sample()
+		k.s1()
 		k.s4()
 	}
 }

@@ -89,7 +89,7 @@ func (c *apiClient) mayWrite() error {
 	case !m.alive:
 		return errKilled
 	case m.c.api.down || m.cut:
-		return apierrors.NewServiceUnavailable("the API server is out of reach")
+		return errUnreachable
 	}
 	if m.dieAfter > 0 {
 		if m.dieAfter--; m.dieAfter == 0 {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/test/sim"
 )
 
@@ -65,18 +66,26 @@ type Cluster struct {
 	// many is how many groups a view must lose for its members to decide although the API server is there (J11); 0 for never.
 	many  int
 	specs map[string]*v1alpha1.ResourceGroupSpec
+	// devices are the disks of resources, by the resource's name.
+	devices  map[string]string
+	journals journalCodec
+	// sysRq says that agents can reset their hosts. watchdogTimeout is that of all watchdog devices.
+	sysRq           bool
+	watchdogTimeout time.Duration
 }
 
 // New makes a cluster that has formed, with groups that have never run.
 func New(opts Options) *Cluster {
 	rng := rand.New(rand.NewPCG(opts.Seed, 0xc1a5))
 	c := &Cluster{opts: opts, begin: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), disks: map[string]*disk{}, counts: map[string]int{}, edited: map[string]time.Duration{},
-		specs: map[string]*v1alpha1.ResourceGroupSpec{}}
+		specs: map[string]*v1alpha1.ResourceGroupSpec{}, devices: map[string]string{}}
 	c.check = newChecker(c)
 	c.api = &api{c: c, objects: map[ref]client.Object{}}
 	// A stream of its own, so that the shape of a cluster does not depend on it.
 	c.autonomy = rand.New(rand.NewPCG(opts.Seed, 0xa070)).IntN(3) > 0
 	c.many = rand.New(rand.NewPCG(opts.Seed, 0x3a57e)).IntN(3)
+	hosts := rand.New(rand.NewPCG(opts.Seed, 0x4057))
+	c.sysRq, c.watchdogTimeout = hosts.IntN(2) == 0, time.Duration(1+hosts.IntN(3))*time.Second
 	ptpl := rng.IntN(5) > 0
 	watchdogs := !ptpl || rng.IntN(2) == 0
 	allGuard := rng.IntN(5) > 0
@@ -97,7 +106,7 @@ func New(opts Options) *Cluster {
 		shape.SlowSaves = time.Duration(opts.Seed/5%2) * slowSaves
 	}
 	c.World = sim.NewWorld(shape)
-	c.World.SetObserver(c.check.event)
+	c.World.SetObserver(c.event)
 	c.makeObjects(rng, ptpl)
 	for i := range 2 {
 		m := &manager{c: c, name: string(rune('A' + i)), cache: c.api.newCache()}
@@ -105,10 +114,10 @@ func New(opts Options) *Cluster {
 		m.start()
 	}
 	for _, n := range c.nodes {
-		n.cache.seen = func(o client.Object) { n.seen(o) }
+		n.cache.relist()
+		n.settings, n.cache.seen = n.settingsFrom(n.cache), n.seen
 		n.powerOn()
 		n.startAgent()
-		n.agent.step(n.host.Status())
 	}
 	c.check.sample()
 	return c
@@ -120,26 +129,14 @@ func (s *api) newCache() *cache {
 	return c
 }
 
-// seen is the agent's informers' handler.
-func (n *node) seen(o client.Object) {
-	a := n.agent
-	if a == nil {
-		return
-	}
-	switch o := o.(type) {
-	case *v1alpha1.ResourceGroup:
-		a.dirty[o.Name] = true
-	case *v1alpha1.Resource:
-		a.dirty[o.Spec.GroupName] = true
-	case *v1alpha1.Node:
-		if o.Name == n.name {
-			a.after(echoPatience, func() { a.publisher.kick(a) })
+// event runs after every event of the world.
+func (c *Cluster) event() {
+	for _, n := range c.nodes {
+		if n.agent != nil {
+			n.agent.poll()
 		}
-		return
-	default:
-		return
 	}
-	a.wake(n.c.Between(20*time.Microsecond, 500*time.Microsecond))
+	c.check.event()
 }
 
 // Close ends the threads that are left.
@@ -257,7 +254,11 @@ func (c *Cluster) makeResource(group, name string, t v1alpha1.ResourceType, p v1
 	r := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: group + "-" + name}}
 	r.Spec = v1alpha1.ResourceSpec{
 		GroupName: group, Type: t, ResourceParameters: p, RetryPeriodOnFailure: &metav1.Duration{Duration: 3 * time.Second},
+		// These times fit into a run of half a minute.
+		Timing:  v1alpha1.Timing{PendingTimeout: &metav1.Duration{Duration: 4 * time.Second}, DeadlockTimeout: &metav1.Duration{Duration: 5 * time.Second}},
+		Restart: v1alpha1.Restart{Period: &metav1.Duration{Duration: 15 * time.Second}, Delay: &metav1.Duration{Duration: 100 * time.Millisecond}},
 	}
+	c.devices[r.Name] = snapshot.Disk(r)
 	for _, d := range on {
 		if names := strings.Split(d, alternative); len(names) > 1 {
 			r.Spec.DependsOn = append(r.Spec.DependsOn, v1alpha1.Dependency{AnyOf: names})

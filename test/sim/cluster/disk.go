@@ -43,7 +43,11 @@ type diskWrite struct {
 func nexus(id model.NodeID) string { return string(rune('0' + id)) }
 
 // reach runs f when the command is at the target: after the way there, and not while the disk hangs.
-func (d *disk) reach(f func()) {
+func (d *disk) reach(from *node, f func()) {
+	if from.ioHung {
+		from.queuedIO = append(from.queuedIO, func() { d.reach(from, f) })
+		return
+	}
 	d.c.After(d.c.Between(50*time.Microsecond, 2*time.Millisecond), func() {
 		if d.hung {
 			d.waiting = append(d.waiting, f)
@@ -94,7 +98,7 @@ func (d *disk) write(inst *instance) {
 		return
 	}
 	sent := d.c.Now()
-	d.reach(func() {
+	d.reach(inst.node, func() {
 		w.stuck = d.c.Now()-sent > 2*time.Millisecond
 		if d.attention[id] { // the driver sends it again
 			delete(d.attention, id)
@@ -158,7 +162,7 @@ func (p *path) send(at func() error) error {
 			c.After(c.Between(10*time.Millisecond, time.Second), resume)
 			return
 		}
-		p.d.reach(func() {
+		p.d.reach(p.t.agent.node, func() {
 			if p.d.attention[id] {
 				delete(p.d.attention, id)
 				result = reservation.ErrAttention

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/test/sim"
 )
 
 // Fault is one thing that goes wrong, or that an operator does, at a time; it ends by itself. Its numbers mean what its kind says, so
@@ -28,7 +29,9 @@ type Fault struct {
 type kind struct {
 	weight int
 	// api says that it touches only the API server and the managers.
-	api    bool
+	api bool
+	// action says that it is an operator's action, which the report does not count as a fault.
+	action bool
 	amount int // the bound of Amount
 	do     func(c *Cluster, f Fault)
 }
@@ -45,22 +48,32 @@ var kinds = map[string]kind{
 	"onenetwork": {weight: 4, do: func(c *Cluster, f Fault) {
 		c.cutLinks(f, func(a, b int) bool { return a == f.Node || b == f.Node }, f.Other%c.Networks())
 	}},
-	"degrade": {weight: 6, amount: 50, do: degrade},
-	"witness": {weight: 6, do: func(c *Cluster, f Fault) { c.DisturbWitness(model.NodeID(f.Node)) }},
+	"degrade":  {weight: 6, amount: 50, do: degrade},
+	"witness":  {weight: 6, do: func(c *Cluster, f Fault) { c.DisturbWitness(model.NodeID(f.Node)) }},
+	"blackout": {weight: 4, amount: 3, do: blackout},
+	"tcp":      {weight: 3, amount: 3, do: blockMesh},
+	"tcpall":   {weight: 2, amount: 3, do: func(c *Cluster, f Fault) { c.onAllHosts(f, blockMesh) }},
 	// Hosts and agents.
-	"freeze":   {weight: 8, do: freeze},
-	"stall":    {weight: 6, do: stall},
-	"crash":    {weight: 8, do: func(c *Cluster, f Fault) { crash(c, f, false) }},
-	"forget":   {weight: 2, do: func(c *Cluster, f Fault) { crash(c, f, true) }},
-	"killact":  {weight: 5, do: func(c *Cluster, f Fault) { c.host(f).dieAfterSave = true }},
-	"powerout": {weight: 6, do: powerOut},
-	"exit":     {weight: 6, amount: 1000, do: exit},
+	"stallall":     {weight: 2, do: func(c *Cluster, f Fault) { c.onAllHosts(f, stall) }},
+	"slowdisk":     {weight: 4, amount: 1500, do: slowDisk},
+	"fulldisk":     {weight: 3, do: func(c *Cluster, f Fault) { c.disturbStateDisk(f, sim.DiskFault{Fails: true}) }},
+	"controlplane": {weight: 4, amount: 2, do: controlPlaneDies},
+	"freeze":       {weight: 8, do: freeze},
+	"stall":        {weight: 6, do: stall},
+	"crash":        {weight: 8, do: func(c *Cluster, f Fault) { crash(c, f, false) }},
+	"forget":       {weight: 2, do: func(c *Cluster, f Fault) { crash(c, f, true) }},
+	"killact":      {weight: 5, do: func(c *Cluster, f Fault) { c.host(f).dieAfterSave = true }},
+	"powerout":     {weight: 6, do: powerOut},
+	"exit":         {weight: 6, amount: 1000, do: exit},
 	// The array.
-	"hang":       {weight: 4, do: hang},
-	"path":       {weight: 4, do: cutPath},
-	"reset":      {weight: 3, do: func(c *Cluster, f Fault) { c.withDisk(f, func(d *disk) { d.reset(false) }) }},
-	"arraypower": {weight: 2, do: func(c *Cluster, f Fault) { c.withDisk(f, func(d *disk) { d.reset(true) }) }},
+	"hang":         {weight: 4, do: hang},
+	"path":         {weight: 4, do: cutPath},
+	"reset":        {weight: 3, do: func(c *Cluster, f Fault) { c.withDisk(f, func(d *disk) { d.reset(false) }) }},
+	"arraypower":   {weight: 2, do: func(c *Cluster, f Fault) { c.withDisk(f, func(d *disk) { d.reset(true) }) }},
+	"storagepause": {weight: 2, amount: 3, do: pauseStorage},
+	"iohang":       {weight: 3, amount: 3, do: hangIO},
 	// The API server and the managers.
+	"managersdie": {weight: 2, api: true, do: managersDie},
 	"apidown":     {weight: 4, api: true, do: apiDown},
 	"apigone":     {weight: 4, api: true, do: func(c *Cluster, f Fault) { f.For *= 3; apiDown(c, f) }},
 	"apicutall":   {weight: 3, api: true, do: apiCutAll},
@@ -72,19 +85,19 @@ var kinds = map[string]kind{
 	"twoleaders":  {weight: 4, api: true, do: twoLeaders},
 	"stale":       {weight: 6, api: true, do: stale},
 	"lostanswers": {weight: 3, api: true, amount: 50, do: lostAnswers},
-	"backup":      {weight: 3, api: true, do: func(c *Cluster, _ Fault) { c.api.takeBackup() }},
+	"backup":      {weight: 3, action: true, api: true, do: func(c *Cluster, _ Fault) { c.api.takeBackup() }},
 	"restore":     {weight: 2, api: true, do: restore},
 	// Operators.
-	"move":     {weight: 6, do: move},
-	"drain":    {weight: 3, do: func(c *Cluster, f Fault) { availability(c, f, v1alpha1.AvailabilityDrained) }},
-	"pause":    {weight: 2, do: func(c *Cluster, f Fault) { availability(c, f, v1alpha1.AvailabilityPaused) }},
-	"offline":  {weight: 3, do: offline},
-	"recreate": {weight: 2, do: recreate},
-	"owners":   {weight: 2, amount: 128, do: owners},
+	"move":     {weight: 6, action: true, do: move},
+	"drain":    {weight: 3, action: true, do: func(c *Cluster, f Fault) { availability(c, f, v1alpha1.AvailabilityDrained) }},
+	"pause":    {weight: 2, action: true, do: func(c *Cluster, f Fault) { availability(c, f, v1alpha1.AvailabilityPaused) }},
+	"offline":  {weight: 3, action: true, do: offline},
+	"recreate": {weight: 2, action: true, do: recreate},
+	"owners":   {weight: 2, action: true, amount: 128, do: owners},
 	// Operators on hosts, while no API server is reached.
-	"hostmove":    {weight: 6, amount: 12, do: hostMove},
-	"hostdrain":   {weight: 4, amount: 12, do: hostDrain},
-	"hostoffline": {weight: 4, do: hostOffline},
+	"hostmove":    {weight: 6, action: true, amount: 12, do: hostMove},
+	"hostdrain":   {weight: 4, action: true, amount: 12, do: hostDrain},
+	"hostoffline": {weight: 4, action: true, do: hostOffline},
 }
 
 func side(f Fault, id int) bool { return f.Amount&(1<<id) != 0 }
@@ -292,7 +305,9 @@ func (c *Cluster) Calm() {
 		m.start()
 	}
 	for _, n := range c.nodes {
-		n.apiCut, n.dieAfterSave, n.cache.lag = false, false, 0
+		n.apiCut, n.meshBlocked, n.dieAfterSave, n.cache.lag = false, false, false, 0
+		n.releaseIO()
+		n.setStateDisk(sim.DiskFault{})
 		if n.frozen {
 			n.thaw()
 		}

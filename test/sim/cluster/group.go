@@ -2,11 +2,12 @@ package cluster
 
 import (
 	"encoding/json"
+	"reflect"
 	"time"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/lifecycle"
-	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/monitor"
+	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
 // group is one group in one process: its machine, what the monitor keeps beside it, and the operations under way.
@@ -21,38 +22,16 @@ type group struct {
 	// ops are the operations under way by serial, watches the health checks by resource.
 	ops     map[uint64]*thread
 	watches map[string]*watching
-	report  lifecycle.Report
-}
-
-// timing has times that fit into a run of half a minute.
-var timing = lifecycle.Timing{
-	Pending: 4 * time.Second, Deadlock: 5 * time.Second, RetryPeriod: 3 * time.Second,
-	Restart: lifecycle.Restart{Policy: lifecycle.RestartAlways, Threshold: 3, Period: 15 * time.Second, Delay: 100 * time.Millisecond},
-}.WithDefaults()
-
-func resourceOf(r *v1alpha1.Resource) lifecycle.Resource {
-	out := lifecycle.Resource{
-		UID: string(r.UID), Name: r.Name, Kind: lifecycle.KindProcess, Timing: timing, Fingerprint: "1",
-		Online: r.Spec.DesiredState != v1alpha1.DesiredOffline && r.DeletionTimestamp == nil,
-	}
-	switch {
-	case snapshot.Disk(r) != "":
-		out.Kind, out.Device = lifecycle.KindDisk, snapshot.Disk(r)
-	case r.Spec.IPAddress != nil:
-		out.Kind = lifecycle.KindAddress
-	}
-	for _, d := range r.Spec.DependsOn {
-		if d.Name != "" {
-			out.DependsOn = append(out.DependsOn, lifecycle.On(d.Name))
-			continue
-		}
-		out.DependsOn = append(out.DependsOn, lifecycle.Dependency{AnyOf: d.AnyOf})
-	}
-	return out
+	report  monitor.GroupReport
+	// announced is true once a report was published.
+	announced bool
 }
 
 func (a *agent) newGroup(uid, name string, m *lifecycle.Machine) *group {
-	return &group{agent: a, uid: uid, name: name, machine: m, ops: map[uint64]*thread{}, watches: map[string]*watching{}}
+	g := &group{agent: a, uid: uid, name: name, machine: m, ops: map[uint64]*thread{}, watches: map[string]*watching{}}
+	g.report = monitor.GroupReport{Group: resourcetype.Identity{UID: uid, Namespace: namespace, Name: name}, Generation: a.facts.Self.Generation}
+	a.groups[uid] = g
+	return g
 }
 
 // restore makes the group anew from its record, which passes through its encoding as in a real run directory.
@@ -60,7 +39,7 @@ func (a *agent) restore(uid string, r groupRecord) *group {
 	var saved groupRecord
 	copyJSON(a, r.group, &saved.group)
 	copyJSON(a, r.resources, &saved.resources)
-	saved.group.Floor = max(saved.group.Floor, a.node.floors[uid])
+	saved.group.Floor = max(saved.group.Floor, a.floors.known[uid])
 	g := a.newGroup(uid, r.name, lifecycle.Restore(saved.group, saved.resources))
 	g.desired = saved.group.Desired
 	return g
@@ -77,18 +56,21 @@ func copyJSON(a *agent, from, into any) {
 }
 
 // step feeds the machine, writes the run state, and only then acts (rule O8).
-func (g *group) step(in lifecycle.Input) {
+func (g *group) step(inputs ...lifecycle.Input) {
 	a, n := g.agent, g.agent.node
 	if g.closed || a.dead {
 		return
 	}
-	actions := g.machine.Step(n.now(), in)
+	var actions []lifecycle.Action
+	for _, in := range inputs {
+		actions = append(actions, g.machine.Step(n.now(), in)...)
+	}
 	saved, resources := g.machine.Saved()
-	n.records[g.uid] = groupRecord{name: g.name, life: a.facts.Self.Generation, group: saved, resources: resources}
+	n.records[g.uid] = groupRecord{name: g.name, life: g.report.Generation, group: saved, resources: resources}
 	if n.dieAfterSave && len(actions) > 0 {
 		n.dieAfterSave = false
 		n.c.Trace("node %d agent dies between its record and its act", n.id)
-		n.c.After(0, n.host.Crash) // nothing of this step is done
+		a.after(0, n.host.Crash) // nothing of this step is done
 		n.c.restartLater(n, n.c.Between(5*time.Millisecond, time.Second))
 		g.closed = true
 		return
@@ -116,17 +98,24 @@ func (g *group) arm() {
 	})
 }
 
-// tell notes the report, and drops a forgotten group that is down.
+// tell publishes a changed report, and drops a forgotten group that is down.
 func (g *group) tell() {
-	a := g.agent
-	g.report = g.machine.Report()
-	a.publisher.kick(a)
-	if g.forgotten && g.machine.Down() {
-		g.closed = true
-		delete(a.groups, g.uid)
-		delete(a.node.records, g.uid)
-		a.wake(0)
+	report := g.report
+	report.Report, report.Gone = g.machine.Report(), g.forgotten && g.machine.Down()
+	if !g.announced || !reflect.DeepEqual(&report, &g.report) {
+		g.report, g.announced = report, true
+		g.agent.groupReported(report)
 	}
+	if report.Gone {
+		g.drop()
+	}
+}
+
+// drop removes a group that is down, with its record.
+func (g *group) drop() {
+	g.closed = true
+	delete(g.agent.groups, g.uid)
+	delete(g.agent.node.records, g.uid)
 }
 
 func (g *group) act(act lifecycle.Action) {

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -115,35 +114,4 @@ func (k *checker) settledEverywhere(g *v1alpha1.ResourceGroup) string {
 		return fmt.Sprintf("%s is online on %s, and its status says %s %s", g.Name, all, g.Status.State, g.Status.MembersOnline)
 	}
 	return ""
-}
-
-// writeEntry writes what this node says of a resource that several have at once, into its own entry.
-func (p *publisher) writeEntry(a *agent, g *group, r *lifecycle.ResourceReport, object *v1alpha1.Resource) {
-	n := a.node
-	before := v1alpha1.ResourceMember{}
-	if shown := snapshot.OnNode(object, n.name); shown != nil {
-		before = *shown
-	}
-	last, wrote := p.entries[r.UID]
-	epoch := int64(g.report.Running)
-	if epoch == 0 {
-		epoch = before.Epoch
-	}
-	if epoch == 0 || epoch < before.Epoch {
-		return
-	}
-	entry := v1alpha1.ResourceMember{Node: n.name, Epoch: epoch, State: v1alpha1.ResourceState(r.State), Reason: string(r.Reason), Message: r.Message}
-	if wrote && last == entry && before.Epoch > 0 {
-		return
-	}
-	p.entries[r.UID] = entry
-	change(n.c.api, ref{"Resource", r.Name}, func(o *v1alpha1.Resource) {
-		i := slices.IndexFunc(o.Status.Members, func(m v1alpha1.ResourceMember) bool { return m.Node == n.name })
-		switch {
-		case i < 0:
-			o.Status.Members = append(o.Status.Members, entry)
-		case entry.Epoch >= o.Status.Members[i].Epoch: // the API's own rule refuses any other
-			o.Status.Members[i] = entry
-		}
-	})
 }

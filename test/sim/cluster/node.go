@@ -4,10 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/guardian"
 	"github.com/quorate/quorate/pkg/lifecycle"
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/agentsim"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/runstate"
 	"github.com/quorate/quorate/test/sim"
@@ -63,8 +64,9 @@ type node struct {
 	// guards says that the kernel silences addresses; addressUntil is until when they are served, by the host's clock.
 	guards       bool
 	addressUntil time.Duration
-	watchdog     bool
-	dogArmed     bool
+	// watchdog says that a device is armed; it fires at resetAt, in true time.
+	watchdog bool
+	resetAt  time.Duration
 
 	instances map[string]*instance // by resource uid
 	// The run directory: gone after a reboot.
@@ -72,21 +74,42 @@ type node struct {
 	lock    *runstate.Lock
 	records map[string]groupRecord
 	disks   map[string]diskRecord
-	// floors are on the host's own disk.
-	floors map[string]model.Epoch
-	// kept is the journal, on the host's own disk.
-	kept *autonomy.State
+	// The state directory, and the fault of its disk.
+	floors      map[string]model.Epoch
+	journalFile []byte
+	settings    *agentsim.Settings
+	stateDisk   sim.DiskFault
 
 	agent *agent
 	cache *cache
 	// apiCut says that the host does not reach the API server.
 	apiCut bool
+	// meshBlocked says that it has no TCP connection to other agents.
+	meshBlocked bool
+	// ioHung says that its disk commands wait in queuedIO.
+	ioHung   bool
+	queuedIO []func()
 	// dieAfterSave kills the agent after the next write of run state, before it acts on it.
 	dieAfterSave bool
 	guarding     int
 }
 
 func (n *node) now() time.Duration { return n.host.Local() }
+
+// wall converts a time of the host's clock.
+func (n *node) wall(local time.Duration) time.Time { return n.c.begin.Add(n.host.Truly(local)) }
+
+// renewAddresses renews or ends the kernel's lease of the guarded addresses.
+func (n *node) renewAddresses(st *membership.Status) {
+	until := time.Duration(0)
+	if st.Keeping {
+		until = st.KeepingUntil
+	}
+	if until > n.addressUntil && n.now() >= n.addressUntil {
+		n.c.dirty = true
+	}
+	n.addressUntil = until
+}
 
 // powerOn is the beginning of a boot.
 func (n *node) powerOn() {
@@ -95,6 +118,10 @@ func (n *node) powerOn() {
 	n.instances, n.records, n.disks = map[string]*instance{}, map[string]groupRecord{}, map[string]diskRecord{}
 	n.lease = runstate.Lease{SelfFence: selfFence}
 	n.watch()
+	if n.watchdog {
+		n.feedWatchdog()
+		n.runWatchdog(n.boot)
+	}
 }
 
 // powerOff is the end of everything on the host; writes that the array has accepted remain.
@@ -102,7 +129,7 @@ func (n *node) powerOff() {
 	if !n.up {
 		return
 	}
-	n.up, n.frozen, n.thawed = false, false, nil
+	n.up, n.frozen, n.thawed, n.queuedIO = false, false, nil, nil
 	n.instances = map[string]*instance{}
 	n.c.dirty = true
 }
@@ -265,28 +292,6 @@ func (n *node) destroy(inst *instance, why string) {
 		return
 	}
 	n.later(2*time.Millisecond, func() { n.destroy(inst, why) })
-}
-
-// armWatchdog resets the host by hardware when something of a life outlasts its lease by the self-fence timeout.
-func (n *node) armWatchdog() {
-	if !n.watchdog || n.dogArmed || !n.lease.Active {
-		return
-	}
-	n.dogArmed = true
-	boot, life, until := n.boot, n.lease.Generation, n.deadline()
-	n.c.After(n.host.Truly(until)-n.c.Now(), func() {
-		n.dogArmed = false
-		switch {
-		case n.boot != boot || !n.up:
-		case n.lease.Generation != life || n.deadline() != until:
-			n.armWatchdog()
-		case slices.ContainsFunc(n.all(), func(i *instance) bool { return i.life <= life && !i.shutDown }):
-			n.c.Trace("node %d watchdog resets the host", n.id)
-			n.c.count("watchdog", 1)
-			n.host.PowerOff()
-			n.c.powerOnLater(n, time.Second)
-		}
-	})
 }
 
 // all are the instances, in a fixed order.

@@ -62,7 +62,7 @@ func (g *group) finish(act lifecycle.Action, result lifecycle.Result, err error)
 		g.agent.node.c.Trace("node %d %s of %s: %v", g.agent.node.id, act.Op, g.spec(act.UID).Name, err)
 	}
 	if result.Floor > 0 {
-		g.agent.node.floors[g.uid] = max(g.agent.node.floors[g.uid], result.Floor)
+		g.agent.note(g.agent.floors.RaiseFloor(g.uid, result.Floor))
 	}
 	g.step(result)
 }

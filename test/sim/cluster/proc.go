@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 	"iter"
+	"runtime/debug"
 	"time"
 )
 
@@ -21,6 +23,8 @@ type thread struct {
 	next  func() (wait, bool)
 	stop  func()
 	yield func(wait) bool
+	// resume continues it, once its process runs.
+	resume func()
 	// killed says that the process is gone: the code runs to its end and has no effect.
 	killed bool
 	// cancelled is a context that has ended.
@@ -32,23 +36,36 @@ func (a *agent) spawn(body func(t *thread)) *thread {
 	t := &thread{agent: a}
 	t.next, t.stop = iter.Pull(func(yield func(wait) bool) {
 		t.yield = yield
+		defer t.recoverKill()
 		body(t)
 	})
 	a.threads[t] = true
-	a.node.c.After(0, func() { a.whenRunning(t.advance) })
+	advance := t.advance
+	t.resume = func() { a.whenRunning(advance) }
+	a.node.c.After(0, t.resume)
 	return t
+}
+
+// recoverKill ends the unwinding that agent.await has begun.
+func (t *thread) recoverKill() {
+	p := recover()
+	if err, _ := p.(error); p != nil && !errors.Is(err, errKilled) {
+		panic(fmt.Sprintf("%v\n%s", p, debug.Stack()))
+	}
 }
 
 func (t *thread) advance() {
 	if t.killed {
 		return
 	}
+	t.agent.current = t
 	w, more := t.next()
+	t.agent.current = nil
 	if !more {
 		delete(t.agent.threads, t)
 		return
 	}
-	w(func() { t.agent.whenRunning(t.advance) })
+	w(t.resume)
 }
 
 // block waits; false means that the process has ended.

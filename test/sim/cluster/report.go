@@ -49,14 +49,10 @@ func (r *report) String() string {
 	if r.samples > 0 {
 		fmt.Fprintf(&b, "groups that were wanted were served for %.1f%% of the time\n", 100*float64(r.online)/float64(r.samples))
 	}
-	total := 0
+	r.writeCounts(&b, "injected faults", func(k kind, injected bool) bool { return injected && !k.action })
+	r.writeCounts(&b, "operator actions", func(k kind, _ bool) bool { return k.action })
+	r.writeCounts(&b, "outcomes", func(_ kind, injected bool) bool { return !injected })
 	var list []string
-	for _, name := range slices.Sorted(maps.Keys(r.counts)) {
-		total += r.counts[name]
-		list = append(list, fmt.Sprintf("%s %d", name, r.counts[name]))
-	}
-	fmt.Fprintf(&b, "%d faults: %s\n", total, strings.Join(list, ", "))
-	list = nil
 	for _, name := range slices.Sorted(maps.Keys(r.violations)) {
 		list = append(list, fmt.Sprintf("%s %d", name, r.violations[name]))
 	}
@@ -65,4 +61,17 @@ func (r *report) String() string {
 	}
 	fmt.Fprintf(&b, "violations: %s", strings.Join(list, ", "))
 	return b.String()
+}
+
+// writeCounts writes one line with the total and the counts of one class.
+func (r *report) writeCounts(b *strings.Builder, class string, belongs func(k kind, injected bool) bool) {
+	total := 0
+	var list []string
+	for _, name := range slices.Sorted(maps.Keys(r.counts)) {
+		if k, injected := kinds[name]; belongs(k, injected) {
+			total += r.counts[name]
+			list = append(list, fmt.Sprintf("%s %d", name, r.counts[name]))
+		}
+	}
+	fmt.Fprintf(b, "%d %s: %s\n", total, class, strings.Join(list, ", "))
 }

@@ -1,93 +1,70 @@
 package cluster
 
 import (
+	"context"
+	"errors"
 	"time"
 
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/witness"
 )
 
-// keeping is nodeagent's WitnessStore, as far as a journal needs it: what the holder of the witness has put there.
-type keeping struct {
-	keep    *autonomy.Keep
-	version uint64
-	// telling says that the membership machine is to be told of a new version.
-	telling bool
-}
-
-// viewInVersion and afterRead are nodeagent's: versions of a later view are higher than all of an earlier one, and those of a later holder
-// than those of an earlier one.
-const (
-	viewInVersion = 24
-	afterRead     = 1 << 12
-)
-
-// keepOnWitness has the next save carry a state.
-func (a *agent) keepOnWitness(k *autonomy.Keep) {
-	if k == nil {
-		return
-	}
-	w := &a.keeping
-	w.keep, w.version = k, max(a.st.View.ID.Number<<viewInVersion, w.version, a.st.Witness.State)+1
-	a.tellState()
-}
-
-func (a *agent) tellState() {
-	w := &a.keeping
-	if w.telling || a.node.host.SetState(w.version) {
-		return
-	}
-	w.telling = true
-	a.after(2*time.Millisecond, func() { w.telling = false; a.tellState() })
-}
+// loadTimeout bounds the wait for the journal to adopt what the witness holds.
+const loadTimeout = 750 * time.Millisecond
 
 // Keeps implements sim.Keeper.
 func (h agentOf) Keeps() (version uint64, state any) {
-	if a := h.n.agent; a != nil && a.keeping.keep != nil {
-		return a.keeping.version, a.keeping.keep
+	if a := h.n.agent; a != nil {
+		if raw, version := a.witness.State(); len(raw) > 0 {
+			return version, raw
+		}
 	}
 	return 0, nil
 }
 
 // Saved implements sim.Keeper.
 func (h agentOf) Saved(version uint64) {
-	a := h.n.agent
-	if a == nil {
-		return
+	if a := h.n.agent; a != nil && version > 0 {
+		a.whenRunning(func() { a.witness.Saved(version) })
 	}
-	a.whenRunning(func() {
-		if k := a.keeping.keep; k != nil && version > 0 && version == a.keeping.version {
-			a.node.c.count("kept", 1)
-			a.drive(func(m *autonomy.Machine) { m.Kept(a.node.now(), k.Serial, "") })
-		}
-	})
 }
 
-// Loaded implements sim.Keeper: the load ends when the journal has taken over what it found, and heartbeats say so.
+// Loaded implements sim.Keeper. A load that fails is never answered, so it times out.
 func (h agentOf) Loaded(version uint64, state any, done func()) {
 	a := h.n.agent
 	if a == nil {
 		return
 	}
-	a.whenRunning(func() {
-		a.keeping.keep, a.keeping.version = nil, max(version, a.keeping.version)+afterRead
-		a.drive(func(m *autonomy.Machine) {
-			var s *autonomy.State
-			if k, ok := state.(*autonomy.Keep); ok {
-				s = k.State
-			}
-			if s != nil && s.Pending && !m.Pending() {
-				a.beforeJournal(m)
-			}
-			m.WitnessRead(a.node.now(), s, "")
-		})
-		a.loaded(done)
+	raw, _ := state.([]byte)
+	a.spawn(func(*thread) {
+		if a.witness.Read(context.Background(), &witness.Content{State: raw, StateVersion: version}) == nil {
+			a.after(0, done)
+		}
 	})
 }
 
-func (a *agent) loaded(done func()) {
-	if a.journal.said() {
-		done()
-		return
+// Keep implements journal.Witness.
+func (j journalNode) Keep(k *autonomy.Keep) { j.a.witness.Keep(k) }
+
+// WitnessSaved implements journal.WitnessJournal.
+func (j journalNode) WitnessSaved(serial uint64, refused string) {
+	j.a.node.c.count("kept", 1)
+	j.a.journal.WitnessSaved(serial, refused)
+}
+
+// WitnessLoaded implements journal.WitnessJournal. It blocks the thread where the real method would block on a channel.
+func (j journalNode) WitnessLoaded(_ context.Context, loaded *autonomy.State, unread string) error {
+	done := j.a.journal.BeginLoad(loaded, unread)
+	adopted := func() bool {
+		select {
+		case <-done:
+			return true
+		default:
+			return false
+		}
 	}
-	a.after(2*time.Millisecond, func() { a.loaded(done) })
+	if j.a.waitUntil(j.a.node.now()+loadTimeout, adopted); !adopted() {
+		return errors.New("the journal on the witness has not been adopted yet")
+	}
+	return nil
 }
