@@ -56,6 +56,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.AgentShutdownApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentStatus"):
 		return &apiv1alpha1.AgentStatusApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("AgentStorageTest"):
+		return &apiv1alpha1.AgentStorageTestApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentUnusedDisk"):
 		return &apiv1alpha1.AgentUnusedDiskApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentView"):

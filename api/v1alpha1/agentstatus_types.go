@@ -149,6 +149,9 @@ type AgentStatus struct {
 	// +listMapKey=uid
 	// +kubebuilder:validation:MaxItems=64
 	Clearings []AgentClearing `json:"clearings,omitempty"`
+	// storageTest is this agent's result for the latest step of `kubectl quorate validate --storage`.
+	// +optional
+	StorageTest *AgentStorageTest `json:"storageTest,omitempty"`
 	// forcing is the result of the latest request to force quorum on this node.
 	// +optional
 	Forcing *AgentForcing `json:"forcing,omitempty"`

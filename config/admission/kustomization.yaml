@@ -10,3 +10,4 @@ resources:
 - confirm_off.yaml
 - clear_foreign.yaml
 - force_quorum.yaml
+- storage_test.yaml

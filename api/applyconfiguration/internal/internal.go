@@ -551,6 +551,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: shutdown
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.AgentShutdown
+    - name: storageTest
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.AgentStorageTest
     - name: unusedDisks
       type:
         list:
@@ -577,6 +580,30 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: witnessVotes
       type:
         scalar: boolean
+- name: com.github.quorate.quorate.api.v1alpha1.AgentStorageTest
+  map:
+    fields:
+    - name: active
+      type:
+        scalar: boolean
+    - name: id
+      type:
+        scalar: numeric
+    - name: identity
+      type:
+        scalar: string
+    - name: message
+      type:
+        scalar: string
+    - name: result
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ValidationResult
+    - name: sequence
+      type:
+        scalar: numeric
+    - name: sizeBytes
+      type:
+        scalar: numeric
 - name: com.github.quorate.quorate.api.v1alpha1.AgentUnusedDisk
   map:
     fields:

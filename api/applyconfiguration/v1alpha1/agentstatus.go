@@ -71,6 +71,8 @@ type AgentStatusApplyConfiguration struct {
 	Confirmations []AgentConfirmationApplyConfiguration `json:"confirmations,omitempty"`
 	// clearings are this agent's latest attempts to remove foreign reservations from disks.
 	Clearings []AgentClearingApplyConfiguration `json:"clearings,omitempty"`
+	// storageTest is this agent's result for the latest step of `kubectl quorate validate --storage`.
+	StorageTest *AgentStorageTestApplyConfiguration `json:"storageTest,omitempty"`
 	// forcing is the result of the latest request to force quorum on this node.
 	Forcing *AgentForcingApplyConfiguration `json:"forcing,omitempty"`
 	// shutdown reports planned shutdowns of this host and of its peers.
@@ -379,6 +381,14 @@ func (b *AgentStatusApplyConfiguration) WithClearings(values ...*AgentClearingAp
 		}
 		b.Clearings = append(b.Clearings, *values[i])
 	}
+	return b
+}
+
+// WithStorageTest sets the StorageTest field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the StorageTest field is set to the value of the last call.
+func (b *AgentStatusApplyConfiguration) WithStorageTest(value *AgentStorageTestApplyConfiguration) *AgentStatusApplyConfiguration {
+	b.StorageTest = value
 	return b
 }
 

@@ -40,7 +40,7 @@ rules:
   verbs: [get]
 ---
 # An administrator of Quorate runs whole clusters, makes the namespaces that groups live in, and may say that a host is off,
-# that the owner of a foreign reservation is gone, or that a node goes on without a majority.
+# that the owner of a foreign reservation is gone, or that a node goes on without a majority. They may also test a free disk.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -51,7 +51,7 @@ rules:
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 - apiGroups: [quorate.io]
   resources: [nodes]
-  verbs: [confirm-off]
+  verbs: [confirm-off, test-storage]
 - apiGroups: [quorate.io]
   resources: [resources]
   verbs: [clear-foreign-reservation]

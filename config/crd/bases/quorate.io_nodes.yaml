@@ -1149,6 +1149,53 @@ spec:
                           no other node can take go offline.
                         type: boolean
                     type: object
+                  storageTest:
+                    description: storageTest is this agent's result for the latest
+                      step of `kubectl quorate validate --storage`.
+                    properties:
+                      active:
+                        description: active is true until the agent has removed the
+                          test's keys and data from the disk and closed it.
+                        type: boolean
+                      id:
+                        description: id identifies the run of the command.
+                        format: int32
+                        minimum: 1
+                        type: integer
+                      identity:
+                        description: identity is the disk's unique identifier, if
+                          it has one.
+                        maxLength: 256
+                        type: string
+                      message:
+                        description: message says what the step did, or why it failed.
+                        maxLength: 1024
+                        type: string
+                      result:
+                        description: result of the step. Unknown means that an error
+                          kept the step from testing the disk.
+                        enum:
+                        - Pass
+                        - Warning
+                        - Fail
+                        - Unknown
+                        type: string
+                      sequence:
+                        description: sequence is the number of the step within the
+                          run.
+                        format: int32
+                        minimum: 1
+                        type: integer
+                      sizeBytes:
+                        description: sizeBytes is the size of the disk.
+                        format: int64
+                        minimum: 0
+                        type: integer
+                    required:
+                    - id
+                    - result
+                    - sequence
+                    type: object
                   unusedDisks:
                     description: unusedDisks are the disks that the host sees but
                       does not use, and that no resource names. `kubectl quorate disks`
