@@ -312,6 +312,9 @@ type AgentDisk struct {
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Paths int32 `json:"paths,omitempty"`
+	// queuesForever is true if the host's multipath device holds I/O without a time limit when it has no path.
+	// +optional
+	QueuesForever bool `json:"queuesForever,omitempty"`
 	// size of the disk, or of the part that the resource uses. For a backing file, the size that its resource requests.
 	// +optional
 	Size *resource.Quantity `json:"size,omitempty"`

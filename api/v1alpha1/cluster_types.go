@@ -268,6 +268,7 @@ type Quarantine struct {
 }
 
 // ResourceTypeDefaults are a cluster's defaults for the resources of one type.
+// +kubebuilder:validation:XValidation:rule="!has(self.storagePauseTimeout) || self.type in ['PhysicalDisk', 'LoopbackDisk']",message="storagePauseTimeout applies only to PhysicalDisk and LoopbackDisk: set it on the disk",fieldPath=".storagePauseTimeout"
 type ResourceTypeDefaults struct {
 	// type of resource.
 	// +required

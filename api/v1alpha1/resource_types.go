@@ -49,6 +49,7 @@ const (
 // +kubebuilder:validation:XValidation:rule="(self.type == 'Custom') == has(self.custom)",message="custom must be set for type Custom, and for no other",fieldPath=".custom"
 // +kubebuilder:validation:XValidation:rule="!has(self.retryPeriodOnFailure) || duration(self.retryPeriodOnFailure) == duration('0s') || !has(self.restart) || !has(self.restart.period) || duration(self.retryPeriodOnFailure) >= duration(self.restart.period)",message="retryPeriodOnFailure must be 0s (never) or at least restart.period",fieldPath=".retryPeriodOnFailure"
 // +kubebuilder:validation:XValidation:rule="!has(self.separateMonitor) || !self.separateMonitor || !(self.type in ['PhysicalDisk', 'LoopbackDisk'])",message="a disk's reservation is held by the agent itself: separateMonitor must not be set for it",fieldPath=".separateMonitor"
+// +kubebuilder:validation:XValidation:rule="!has(self.storagePauseTimeout) || self.type in ['PhysicalDisk', 'LoopbackDisk']",message="storagePauseTimeout applies only to PhysicalDisk and LoopbackDisk: set it on the disk",fieldPath=".storagePauseTimeout"
 type ResourceSpec struct {
 	// description is free-form text. Quorate does not interpret it.
 	// +optional
@@ -238,6 +239,15 @@ type Timing struct {
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s')",message="deadlockTimeout must be at least 1s"
 	DeadlockTimeout *metav1.Duration `json:"deadlockTimeout,omitempty"`
+	// storagePauseTimeout is how long a disk may leave I/O or reservation commands unanswered, as during an array's controller
+	// failover, before its group moves to a node that reaches the disk. Nothing restarts during the pause. Only for PhysicalDisk
+	// and LoopbackDisk; built-in default 60s, or deadlockTimeout if that is shorter.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s')",message="storagePauseTimeout must be at least 1s"
+	StoragePauseTimeout *metav1.Duration `json:"storagePauseTimeout,omitempty"`
 }
 
 // Checkpoint is a file of the host that follows a resource.

@@ -14,7 +14,7 @@ import (
 // nothing. Whatever is not listed here counts as a parameter.
 var policyFields = []string{
 	"description", "groupName", "desiredState", "dependsOn", "possibleOwners", "restart", "retryPeriodOnFailure",
-	"looksAliveInterval", "isAliveInterval", "pendingTimeout", "deadlockTimeout", "separateMonitor", "checkpoints",
+	"looksAliveInterval", "isAliveInterval", "pendingTimeout", "deadlockTimeout", "storagePauseTimeout", "separateMonitor", "checkpoints",
 }
 
 // tunable are the parameters, by the path of the object that has them, that a resource which is online takes over as it is: the type's Maintain does what

@@ -44,6 +44,8 @@ type Timing struct {
 	// Pending bounds the time between two progress reports of a pending resource (A07); min(Pending, Deadlock) counts (A08).
 	Pending  time.Duration `json:"pending"`
 	Deadlock time.Duration `json:"deadlock"`
+	// Pause is how long a disk may be unresponsive before its group asks for a failover (O27); 0 selects the default.
+	Pause time.Duration `json:"pause,omitempty"`
 	// RetryPeriod after a resource was given up its cycle of restarts begins again (A16); 0 means never.
 	RetryPeriod time.Duration `json:"retryPeriod"`
 	Restart     Restart       `json:"restart"`
@@ -110,6 +112,8 @@ type Desired struct {
 	// Departing says that a resource was moved out of the group, and that its new group waits until no earlier owner of this one can have it.
 	// What fences the resources that are left says nothing of that one.
 	Departing bool `json:"departing,omitempty"`
+	// Awaited says of a withdrawal that another node is waiting to take the group (O28).
+	Awaited bool `json:"awaited,omitempty"`
 }
 
 // Op is what an Action asks for.
@@ -338,6 +342,8 @@ type ResourceReport struct {
 	// Device, Reserved and Enforced tell of a disk whether it is reserved, and how.
 	Device             string
 	Reserved, Enforced bool
+	// Unreachable says that the disk has been paused for longer than its timeout (O28).
+	Unreachable bool
 }
 
 // Report is what there is to tell of the group.

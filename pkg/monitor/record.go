@@ -18,6 +18,7 @@ import (
 func (g *group) translate(d GroupDesired) (lifecycle.Desired, error) {
 	wants := lifecycle.Desired{Run: d.Run, Epoch: d.Epoch, View: d.View, Unproven: d.Unproven, Frozen: d.Frozen, Departing: d.Departing}
 	if !d.Run {
+		wants.Awaited = d.Awaited
 		return wants, nil
 	}
 	types := g.monitor.opts.Types

@@ -67,6 +67,8 @@ type GroupDesired struct {
 	View     model.ViewID  `json:"view"`
 	Unproven []model.Owner `json:"unproven,omitempty"`
 	Frozen   bool          `json:"frozen,omitempty"`
+	// Awaited says of a withdrawal that another node is waiting to take the group.
+	Awaited bool `json:"awaited,omitempty"`
 	// Departing is lifecycle.Desired's.
 	Departing bool              `json:"departing,omitempty"`
 	Resources []ResourceDesired `json:"resources"`

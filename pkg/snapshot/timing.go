@@ -25,6 +25,7 @@ func Timing(r *v1alpha1.Resource, cluster *v1alpha1.Cluster) lifecycle.Timing {
 		IsAlive:    first(own.IsAliveInterval, inherited.IsAliveInterval),
 		Pending:    first(own.PendingTimeout, inherited.PendingTimeout),
 		Deadlock:   first(own.DeadlockTimeout, inherited.DeadlockTimeout),
+		Pause:      first(own.StoragePauseTimeout, inherited.StoragePauseTimeout),
 		Restart: lifecycle.Restart{
 			Policy: lifecycle.RestartAlways, Threshold: 3, Period: first(r.Spec.Restart.Period), Delay: 500 * time.Millisecond,
 		},

@@ -152,6 +152,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: paths
       type:
         scalar: numeric
+    - name: queuesForever
+      type:
+        scalar: boolean
     - name: reservation
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ReservationKind
@@ -2655,6 +2658,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: separateMonitor
       type:
         scalar: boolean
+    - name: storagePauseTimeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
     - name: type
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ResourceType
@@ -2733,6 +2739,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
     - name: pendingTimeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: storagePauseTimeout
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
     - name: type

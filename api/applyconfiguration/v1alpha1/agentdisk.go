@@ -26,6 +26,8 @@ type AgentDiskApplyConfiguration struct {
 	Identity *string `json:"identity,omitempty"`
 	// paths is the number of paths from the host to the disk; 0 if unknown.
 	Paths *int32 `json:"paths,omitempty"`
+	// queuesForever is true if the host's multipath device holds I/O without a time limit when it has no path.
+	QueuesForever *bool `json:"queuesForever,omitempty"`
 	// size of the disk, or of the part that the resource uses. For a backing file, the size that its resource requests.
 	Size *resource.Quantity `json:"size,omitempty"`
 	// message describes any problem with the disk.
@@ -91,6 +93,14 @@ func (b *AgentDiskApplyConfiguration) WithIdentity(value string) *AgentDiskApply
 // If called multiple times, the Paths field is set to the value of the last call.
 func (b *AgentDiskApplyConfiguration) WithPaths(value int32) *AgentDiskApplyConfiguration {
 	b.Paths = &value
+	return b
+}
+
+// WithQueuesForever sets the QueuesForever field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the QueuesForever field is set to the value of the last call.
+func (b *AgentDiskApplyConfiguration) WithQueuesForever(value bool) *AgentDiskApplyConfiguration {
+	b.QueuesForever = &value
 	return b
 }
 

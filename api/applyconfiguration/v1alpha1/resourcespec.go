@@ -146,6 +146,14 @@ func (b *ResourceSpecApplyConfiguration) WithDeadlockTimeout(value v1.Duration) 
 	return b
 }
 
+// WithStoragePauseTimeout sets the StoragePauseTimeout field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the StoragePauseTimeout field is set to the value of the last call.
+func (b *ResourceSpecApplyConfiguration) WithStoragePauseTimeout(value v1.Duration) *ResourceSpecApplyConfiguration {
+	b.TimingApplyConfiguration.StoragePauseTimeout = &value
+	return b
+}
+
 // WithSeparateMonitor sets the SeparateMonitor field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the SeparateMonitor field is set to the value of the last call.

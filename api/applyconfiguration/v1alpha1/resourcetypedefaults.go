@@ -63,3 +63,11 @@ func (b *ResourceTypeDefaultsApplyConfiguration) WithDeadlockTimeout(value v1.Du
 	b.TimingApplyConfiguration.DeadlockTimeout = &value
 	return b
 }
+
+// WithStoragePauseTimeout sets the StoragePauseTimeout field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the StoragePauseTimeout field is set to the value of the last call.
+func (b *ResourceTypeDefaultsApplyConfiguration) WithStoragePauseTimeout(value v1.Duration) *ResourceTypeDefaultsApplyConfiguration {
+	b.TimingApplyConfiguration.StoragePauseTimeout = &value
+	return b
+}

@@ -22,6 +22,10 @@ type TimingApplyConfiguration struct {
 	// deadlockTimeout is the time limit for any single start, stop or health check call; built-in default 5m. If a resource must
 	// leave a host and cannot be stopped, even by force, within this time, the host is reset.
 	DeadlockTimeout *v1.Duration `json:"deadlockTimeout,omitempty"`
+	// storagePauseTimeout is how long a disk may leave I/O or reservation commands unanswered, as during an array's controller
+	// failover, before its group moves to a node that reaches the disk. Nothing restarts during the pause. Only for PhysicalDisk
+	// and LoopbackDisk; built-in default 60s, or deadlockTimeout if that is shorter.
+	StoragePauseTimeout *v1.Duration `json:"storagePauseTimeout,omitempty"`
 }
 
 // TimingApplyConfiguration constructs a declarative configuration of the Timing type for use with
@@ -59,5 +63,13 @@ func (b *TimingApplyConfiguration) WithPendingTimeout(value v1.Duration) *Timing
 // If called multiple times, the DeadlockTimeout field is set to the value of the last call.
 func (b *TimingApplyConfiguration) WithDeadlockTimeout(value v1.Duration) *TimingApplyConfiguration {
 	b.DeadlockTimeout = &value
+	return b
+}
+
+// WithStoragePauseTimeout sets the StoragePauseTimeout field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the StoragePauseTimeout field is set to the value of the last call.
+func (b *TimingApplyConfiguration) WithStoragePauseTimeout(value v1.Duration) *TimingApplyConfiguration {
+	b.StoragePauseTimeout = &value
 	return b
 }

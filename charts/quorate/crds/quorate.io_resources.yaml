@@ -1859,6 +1859,17 @@ spec:
                   run in the agent until one hangs, and in a separate process from then on. It is not allowed for disks, whose reservations
                   the agent holds, and has no effect on network names, IP addresses and load balancers.
                 type: boolean
+              storagePauseTimeout:
+                description: |-
+                  storagePauseTimeout is how long a disk may leave I/O or reservation commands unanswered, as during an array's controller
+                  failover, before its group moves to a node that reaches the disk. Nothing restarts during the pause. Only for PhysicalDisk
+                  and LoopbackDisk; built-in default 60s, or deadlockTimeout if that is shorter.
+                maxLength: 32
+                pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                type: string
+                x-kubernetes-validations:
+                - message: storagePauseTimeout must be at least 1s
+                  rule: duration(self) >= duration('1s')
               type:
                 description: type of the resource. The parameter field of the same
                   name must be set, and no other. It is immutable.
@@ -1931,6 +1942,11 @@ spec:
                 must not be set for it'
               rule: '!has(self.separateMonitor) || !self.separateMonitor || !(self.type
                 in [''PhysicalDisk'', ''LoopbackDisk''])'
+            - fieldPath: .storagePauseTimeout
+              message: 'storagePauseTimeout applies only to PhysicalDisk and LoopbackDisk:
+                set it on the disk'
+              rule: '!has(self.storagePauseTimeout) || self.type in [''PhysicalDisk'',
+                ''LoopbackDisk'']'
           status:
             description: status is the observed state.
             properties:

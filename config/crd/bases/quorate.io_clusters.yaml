@@ -572,6 +572,17 @@ spec:
                       x-kubernetes-validations:
                       - message: pendingTimeout must be greater than 0s
                         rule: duration(self) > duration('0s')
+                    storagePauseTimeout:
+                      description: |-
+                        storagePauseTimeout is how long a disk may leave I/O or reservation commands unanswered, as during an array's controller
+                        failover, before its group moves to a node that reaches the disk. Nothing restarts during the pause. Only for PhysicalDisk
+                        and LoopbackDisk; built-in default 60s, or deadlockTimeout if that is shorter.
+                      maxLength: 32
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: storagePauseTimeout must be at least 1s
+                        rule: duration(self) >= duration('1s')
                     type:
                       description: type of resource.
                       enum:
@@ -590,6 +601,12 @@ spec:
                   required:
                   - type
                   type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .storagePauseTimeout
+                    message: 'storagePauseTimeout applies only to PhysicalDisk and
+                      LoopbackDisk: set it on the disk'
+                    rule: '!has(self.storagePauseTimeout) || self.type in [''PhysicalDisk'',
+                      ''LoopbackDisk'']'
                 maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:

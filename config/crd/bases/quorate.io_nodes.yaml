@@ -515,6 +515,10 @@ spec:
                           format: int32
                           minimum: 0
                           type: integer
+                        queuesForever:
+                          description: queuesForever is true if the host's multipath
+                            device holds I/O without a time limit when it has no path.
+                          type: boolean
                         reservation:
                           description: reservation is how the disk prevents other
                             hosts from writing.

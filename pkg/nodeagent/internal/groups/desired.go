@@ -117,6 +117,8 @@ func withdrawnOf(g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment) monitor.Grou
 		Group: resourcetype.Identity{UID: g.Identity(), Namespace: g.Namespace, Name: g.Name},
 		Epoch: model.Epoch(a.Epoch),
 		View:  model.ViewID{Number: uint64(a.ViewID.Number), Coordinator: model.NodeID(a.ViewID.Coordinator)},
+
+		Awaited: a.Target != "",
 	}
 }
 

@@ -179,11 +179,15 @@ func Disks(o *Observation) []v1alpha1.AgentDisk {
 			if resource.Device == "" || !resource.Reserved {
 				continue
 			}
-			byDevice[resource.Device] = v1alpha1.AgentDisk{
-				Device: resource.Device, Visible: true, Holder: int32(o.Snapshot.Self.ID), Epoch: int64(r.Floor),
-				Reservation: v1alpha1.ReservationKind(monitor.Reservation(resource)),
-				Identity:    byDevice[resource.Device].Identity, Paths: byDevice[resource.Device].Paths,
+			// For a reserved disk the health checks decide whether it is visible: they wait out a pause (O27).
+			d := byDevice[resource.Device]
+			d.Device, d.Visible, d.Message = resource.Device, !resource.Unreachable, ""
+			d.Holder, d.Epoch = int32(o.Snapshot.Self.ID), int64(r.Floor)
+			d.Reservation = v1alpha1.ReservationKind(monitor.Reservation(resource))
+			if resource.Unreachable {
+				d.Message = state.Truncate(resource.Message, state.MaxProblemText)
 			}
+			byDevice[resource.Device] = d
 		}
 	}
 	disks := make([]v1alpha1.AgentDisk, 0, len(byDevice))
