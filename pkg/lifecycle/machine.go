@@ -70,6 +70,12 @@ type resource struct {
 	watch       uint64
 	watchTiming Timing
 	watchTuning string
+	watchedAt   time.Duration
+	// recoveredAt is when the users of a disk should have caught up after its last pause.
+	recoveredAt time.Duration
+	// excused counts the failed checks that were attributed to a pause; checksSuspended lasts until recoveredAt.
+	excused         int
+	checksSuspended bool
 	// note is for operators, as long as the resource is online.
 	note string
 	// doomed says that it is to be terminated as soon as what uses it is down, or at once when urgent.
@@ -234,6 +240,10 @@ func (m *Machine) Step(now time.Duration, in Input) []Action {
 		m.unhealthy(in)
 	case Noted:
 		m.noted(in)
+	case Paused:
+		m.onPaused(in)
+	case Resumed:
+		m.onResumed(in)
 	case Simulate:
 		if r := m.find(in.UID); r != nil {
 			m.unhealthy(Unhealthy{UID: in.UID, Serial: r.watch, Reason: ReasonSimulated, Message: in.Message})
@@ -285,6 +295,7 @@ func (m *Machine) apply(d Desired) {
 	if !d.Run {
 		// What is here is stopped as it was started: a withdrawal need not say how.
 		m.saved.Desired.Run, m.saved.Desired.Epoch, m.saved.Desired.View = false, d.Epoch, d.View
+		m.saved.Desired.Awaited = d.Awaited
 		return
 	}
 	m.saved.RunEpoch = d.Epoch
@@ -300,7 +311,7 @@ func (m *Machine) newEpoch(d Desired) {
 	if !d.Run {
 		return
 	}
-	m.saved.Forced = false
+	m.saved.Forced, m.saved.AbandonedAt = false, 0
 	for _, r := range m.resources {
 		r.Restarts, r.Failed, r.FailedAt, r.RestartAt = nil, false, 0, 0
 		r.Unmet, r.UnmetCount = "", 0

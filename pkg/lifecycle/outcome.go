@@ -21,6 +21,9 @@ func (m *Machine) result(in Result) {
 	}
 	f := r.op
 	r.op = nil
+	if m.waitOut(r, f, in) {
+		return
+	}
 	switch f.op {
 	case OpReserve:
 		m.reserveDone(r, f, in)
@@ -124,7 +127,7 @@ func (m *Machine) onlineDone(r *resource, f *flight, in Result) {
 
 func (m *Machine) becomeOnline(r *resource) {
 	r.Phase = PhaseOnline
-	r.OnlineSince = m.now
+	r.OnlineSince, r.excused = m.now, 0
 	r.FailReason, r.FailMessage, r.RestartAt = ReasonNone, "", 0
 	m.clearUnmet(r)
 }
@@ -194,6 +197,9 @@ func (m *Machine) unhealthy(in Unhealthy) {
 	}
 	m.found(in.Floor, in.Stale)
 	m.unwatch(r)
+	if m.excuseCheck(r, in.Reason) {
+		return
+	}
 	if in.Stale {
 		m.saved.Stale = true
 	}
@@ -222,7 +228,8 @@ func (m *Machine) fail(r *resource, f failure) {
 		f.reason = ReasonNetworkLost
 	}
 	r.FailReason, r.FailMessage = f.reason, f.message
-	if !m.running() || !r.inSpec || r.Stopping || m.providerUnmet(r) {
+	m.endPause(r)
+	if !m.running() || !r.inSpec || r.Stopping || m.providerUnmet(r) || m.onPausedDisk(r) {
 		return
 	}
 	policy := r.spec.Timing.Restart

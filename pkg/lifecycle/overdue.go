@@ -21,7 +21,8 @@ type Overdue struct {
 // found. O10: what was withdrawn from this node is still there deadlockTimeout after the first failed attempt to take it away by force,
 // or after the withdrawal if that came later; until then nobody else may start it.
 func (m *Machine) fenceAt(r *resource) (time.Duration, bool) {
-	if m.burn != nil || r.StuckSince == 0 || r.Phase == PhaseIdle {
+	since := r.stuckSince()
+	if m.burn != nil || since == 0 {
 		return 0, false
 	}
 	at := forever
@@ -29,17 +30,17 @@ func (m *Machine) fenceAt(r *resource) (time.Duration, bool) {
 		at = r.LostSince + m.facts.Fencing.SelfFence + lostPatience
 	}
 	if !m.saved.Desired.Run {
-		at = min(at, max(r.StuckSince, m.saved.AppliedAt)+r.spec.Timing.Deadlock)
+		at = min(at, max(since, m.saved.AppliedAt)+m.stopTimeout(r))
 	}
 	return at, at < forever
 }
 
 // reportStuck tells what does not stop, and what of it has not stopped by its bound.
 func (m *Machine) reportStuck(report *Report, r *resource) {
-	if r.stuck != "" {
-		report.Stuck = append(report.Stuck, fmt.Sprintf("%s: %s", r.spec.Name, r.stuck))
-	}
 	at, fences := m.fenceAt(r)
+	if r.stuck != "" || fences {
+		report.Stuck = append(report.Stuck, fmt.Sprintf("%s: %s", r.spec.Name, r.whyStuck()))
+	}
 	switch {
 	case !fences:
 	case m.now >= at:
@@ -47,7 +48,7 @@ func (m *Machine) reportStuck(report *Report, r *resource) {
 		if r.LostSince != 0 {
 			why = "the group's disk reservation is lost"
 		}
-		report.Overdue = append(report.Overdue, Overdue{Resource: r.spec.Name, Message: why + ", and the resource cannot be stopped: " + r.stuck})
+		report.Overdue = append(report.Overdue, Overdue{Resource: r.spec.Name, Message: why + ", and the resource cannot be stopped: " + r.whyStuck()})
 	case report.FenceAt == 0 || at < report.FenceAt:
 		report.FenceAt = at
 	}

@@ -23,6 +23,10 @@ func (m *Machine) shown(r *resource) (model.ResourceState, Reason, string) {
 		// The state stays the same across retries, so that they cause no API writes.
 		return model.ResourceFailed, r.FailReason, r.FailMessage
 	}
+	if r.paused() && r.verdict.wants && r.stuck == "" {
+		state, _, _ := m.shownQuiet(r)
+		return state, m.pauseReason(r), m.pauseMessage(r)
+	}
 	if r.op != nil && r.op.message != "" && r.Phase != PhaseOnline {
 		state, reason, _ := m.shownQuiet(r)
 		return state, reason, r.op.message
@@ -126,6 +130,9 @@ func (m *Machine) waitsFor(r *resource) (Reason, string) {
 	if disk := m.nextDisk(); disk != nil && disk != r {
 		return ReasonWaitingForDisks, "waiting until disk " + disk.spec.Name + " is reserved"
 	}
+	if m.onPausedDisk(r) {
+		return ReasonStoragePaused, "waiting for a disk that does not respond"
+	}
 	if !r.verdict.ready {
 		for _, d := range r.spec.DependsOn {
 			if !slices.ContainsFunc(d.AnyOf, func(name string) bool {
@@ -169,7 +176,7 @@ func (m *Machine) Report() Report {
 		report.Resources = append(report.Resources, ResourceReport{
 			UID: r.spec.UID, Name: r.spec.Name, State: r.State, Reason: r.reason, Message: r.message,
 			Restarts: len(r.Restarts), RestartedAt: latest(r.Restarts), Since: r.Since, OnlineSince: r.OnlineSince,
-			Device: r.spec.Device, Reserved: r.Reserved > 0, Enforced: r.Reservation.Enforced,
+			Device: r.spec.Device, Reserved: r.Reserved > 0, Enforced: r.Reservation.Enforced, Unreachable: m.unreachable(r),
 		})
 	}
 	return report

@@ -53,6 +53,9 @@ type SavedResource struct {
 	// recent failures that a missing precondition caused; they are not among Restarts.
 	Unmet      model.Precondition `json:"unmet,omitempty"`
 	UnmetCount int                `json:"unmetCount,omitempty"`
+	// PausedSince is when the disk stopped responding, 0 while it responds. PauseMessage is the first symptom.
+	PausedSince  time.Duration `json:"pausedSince,omitempty"`
+	PauseMessage string        `json:"pauseMessage,omitempty"`
 }
 
 // Empty reports whether there is nothing worth a record.
@@ -75,6 +78,8 @@ type SavedGroup struct {
 	AppliedAt   time.Duration   `json:"appliedAt,omitempty"`
 	FencedAt    time.Duration   `json:"fencedAt,omitempty"`
 	OnlineAt    time.Duration   `json:"onlineAt,omitempty"`
+	// AbandonedAt is when the forced stop of a group that has lost its storage began; 0 if there is none (O28).
+	AbandonedAt time.Duration `json:"abandonedAt,omitempty"`
 	// Queued are the failover requests that wait for their turn behind Failover.
 	Queued []FailoverWanted `json:"queued,omitempty"`
 }

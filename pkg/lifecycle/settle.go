@@ -13,7 +13,9 @@ func (m *Machine) settle() {
 	for _, r := range m.resources {
 		m.timeouts(r)
 		m.retryFailed(r)
+		m.checkPause(r)
 	}
+	m.abandon()
 	for range 4 * (len(m.resources) + 1) {
 		m.evaluateAll()
 		if !slices.ContainsFunc(m.resources, m.advance) {
@@ -24,6 +26,7 @@ func (m *Machine) settle() {
 		return !r.inSpec && r.gone() && len(r.zombies) == 0
 	})
 	m.evaluateAll()
+	m.escalateStuck()
 	m.account()
 	m.release()
 	for _, r := range m.resources {
@@ -81,6 +84,9 @@ func (m *Machine) advance(r *resource) bool {
 	}
 	switch r.Phase {
 	case PhaseAdopting:
+		if m.suspended(r) {
+			return false
+		}
 		m.launch(OpAdopt, r)
 		return true
 	case PhaseIdle:
@@ -145,7 +151,7 @@ func (m *Machine) start(r *resource) bool {
 		m.launch(OpReserve, r)
 		return true
 	}
-	if !r.verdict.ready || !m.allReserved() {
+	if !r.verdict.ready || !m.allReserved() || m.onPausedDisk(r) {
 		return false
 	}
 	if proven, _ := m.prove(r); !proven {
@@ -174,6 +180,9 @@ func (m *Machine) tend(r *resource) bool {
 		if !m.usersDown(r) {
 			return false
 		}
+		if m.stopWaits(r) {
+			return m.watch(r)
+		}
 		m.unwatch(r)
 		r.Phase, r.Stopping = PhaseOfflining, true
 		m.launch(OpOffline, r)
@@ -189,11 +198,12 @@ func (m *Machine) tend(r *resource) bool {
 
 // watch begins the health checks, anew when their intervals, or what is taken over while it is online, have changed.
 func (m *Machine) watch(r *resource) bool {
-	if r.doomed || (r.watch != 0 && r.watchTiming == r.spec.Timing && r.watchTuning == r.spec.Tuning) {
+	if r.doomed || m.suspended(r) || (r.watch != 0 && r.watchTiming == r.spec.Timing && r.watchTuning == r.spec.Tuning) {
 		return false
 	}
 	m.unwatch(r)
 	r.watch, r.watchTiming, r.watchTuning = m.emit(OpWatch, r), r.spec.Timing, r.spec.Tuning
+	r.watchedAt = m.now
 	return true
 }
 
@@ -219,7 +229,7 @@ func (m *Machine) release() {
 	if m.saved.Forced {
 		m.saved.ReleasedHow = ReleasedForced
 	}
-	m.saved.Forced, m.saved.Stale = false, false
+	m.saved.Forced, m.saved.Stale, m.saved.AbandonedAt = false, false, 0
 	m.setRequests(nil)
 	for _, r := range m.resources {
 		// A disk stays parked under the key of the old epoch (O15); it is no longer this machine's.
@@ -297,6 +307,8 @@ func (m *Machine) opDeadline(r *resource) time.Duration {
 		return r.op.cancelledAt + cancelGrace
 	case r.op.op == OpTerminate:
 		return r.op.started + terminateTimeout
+	case m.waitsForStorage(r):
+		return forever
 	default:
 		t := r.spec.Timing
 		limit := r.op.progress + min(t.Pending, t.Deadlock)

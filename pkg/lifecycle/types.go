@@ -158,6 +158,8 @@ type Result struct {
 	Network string
 	// Unmet is the missing precondition that caused the failure, if any.
 	Unmet model.Precondition
+	// Paused says that it failed because the disk did not respond, and may be repeated (O27).
+	Paused bool
 	// Reservation is the result of a successful OpReserve.
 	Reservation Reservation
 	// Stale says that the disk carries a higher epoch, found in Floor (rules O7, O20).
@@ -281,6 +283,7 @@ const (
 	ReasonReservationLost   Reason = "ReservationLost"
 	ReasonNotAdopted        Reason = "NotAdopted"
 	ReasonNetworkLost       Reason = "NetworkLost"
+	ReasonStoragePaused     Reason = "StoragePaused"
 	ReasonStale             Reason = "StaleEpoch"
 	ReasonFrozen            Reason = "Maintenance"
 )
@@ -325,6 +328,8 @@ type FailoverWanted struct {
 	At      time.Duration `json:"at"`
 	// Unmet is the missing precondition that caused the failure, if any.
 	Unmet model.Precondition `json:"unmet,omitempty"`
+	// Stuck says that the resource cannot be stopped for its restart. The request ends when it has stopped.
+	Stuck bool `json:"stuck,omitempty"`
 }
 
 // ResourceReport is the state of one resource.

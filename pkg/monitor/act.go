@@ -86,7 +86,9 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 			if err = isolated(); err != nil {
 				break
 			}
+			stop := g.pauseIfSlow(t, a)
 			err = g.call(ctx, t, a, inst, unfinished, &result)
+			stop()
 		}
 		g.finish(a, began, result, err)
 	})
@@ -104,6 +106,7 @@ func (g *group) finish(a lifecycle.Action, began time.Duration, result lifecycle
 		result.Stale, result.Floor, result.Err = true, stale.Epoch, err.Error()
 	default:
 		result.Err, result.Network, result.Unmet = err.Error(), lostNetwork(err), resourcetype.PreconditionOf(err)
+		result.Paused = unresponsive(err)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -168,7 +171,9 @@ func (g *group) online(ctx context.Context, t resourcetype.Type, inst *resourcet
 	if err := inst.MayStart(); err != nil {
 		return err
 	}
-	return g.checkProviders(ctx, inst.Resource.UID, t.Online(ctx, inst))
+	err = t.Online(ctx, inst)
+	g.checkProviders(ctx, inst.Resource.UID, err)
+	return err
 }
 
 func (g *group) reserve(ctx context.Context, t resourcetype.Type, inst *resourcetype.Instance, result *lifecycle.Result) error {

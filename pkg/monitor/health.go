@@ -211,10 +211,8 @@ func lost(err error) bool {
 	return errors.Is(err, resourcetype.ErrReservationLost) || errors.As(err, &stale)
 }
 
-// bounded gives a check the deadlockTimeout; one that hangs is left behind.
-func (c *checker) bounded(ctx context.Context, f func(context.Context, *resourcetype.Instance) error) (hung bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timing.Deadlock)
-	defer cancel() // a check that hangs is asked to end, and left behind
+// start runs a check on its own goroutine, and returns the channel of its result.
+func (c *checker) start(ctx context.Context, f func(context.Context, *resourcetype.Instance) error) <-chan error {
 	done := make(chan error, 1)
 	go func() {
 		defer func() {
@@ -224,6 +222,17 @@ func (c *checker) bounded(ctx context.Context, f func(context.Context, *resource
 		}()
 		done <- f(ctx, c.inst)
 	}()
+	return done
+}
+
+// bounded gives a check the deadlockTimeout; one that hangs is left behind. A disk's check has no time limit: see awaitDisk.
+func (c *checker) bounded(ctx context.Context, f func(context.Context, *resourcetype.Instance) error) (hung bool, err error) {
+	if c.isDisk() {
+		return false, c.awaitDisk(ctx, f)
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.timing.Deadlock)
+	defer cancel() // a check that hangs is asked to end, and left behind
+	done := c.start(ctx, f)
 	select {
 	case err = <-done:
 		return errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil, err
@@ -244,7 +253,7 @@ func (c *checker) bounded(ctx context.Context, f func(context.Context, *resource
 
 // fail tells the machine, unless the checks were ended in the meantime.
 func (c *checker) fail(ctx context.Context, reason lifecycle.Reason, err error) {
-	err = c.group.checkProviders(ctx, c.uid, err)
+	c.group.checkProviders(ctx, c.uid, err)
 	if ctx.Err() != nil {
 		return
 	}

@@ -3,12 +3,10 @@ package monitor
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pkg/lifecycle"
-	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -16,19 +14,16 @@ import (
 const providerTimeout = 2 * time.Second
 
 // checkProviders checks the disks and addresses that a failed application depends on, before its failure is reported.
-// Otherwise an application could spend all its restarts between two polls of a dead disk. A provider that fails reports that
-// itself, and the machine then does not count the application's failure. The result is the error to report.
-func (g *group) checkProviders(ctx context.Context, uid string, failure error) error {
+// Otherwise an application could spend all its restarts between two polls of a dead disk. A provider that fails or is paused
+// reports that itself, and the machine then does not count the application's failure.
+func (g *group) checkProviders(ctx context.Context, uid string, failure error) {
 	var denied *deniedError
 	if failure == nil || errors.As(failure, &denied) || resourcetype.PreconditionOf(failure) != "" {
-		return failure
+		return
 	}
 	for _, c := range g.providers(uid) {
-		if !c.requestCheck(ctx) && ctx.Err() == nil && c.isDisk() {
-			return resourcetype.Unmet(model.PreconditionStorage, fmt.Errorf("%w; disk %s is not responding", failure, c.inst.Resource.Name))
-		}
+		c.requestCheck(ctx)
 	}
-	return failure
 }
 
 // providers returns the checkers of the online disks and addresses that an application depends on, directly or not.
@@ -54,21 +49,24 @@ func (g *group) providers(uid string) []*checker {
 	return found
 }
 
-// requestCheck has the checker's goroutine run a check, and reports whether it ended in time, passed or not.
-func (c *checker) requestCheck(ctx context.Context) bool {
+// requestCheck has the checker's goroutine run a check, and waits for its end up to providerTimeout.
+func (c *checker) requestCheck(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, providerTimeout)
 	defer cancel()
+	if c.isDisk() {
+		defer c.group.pauseAfter(suspectAfter, c.uid, c.serial)()
+	}
 	request, passed := c.recheck, make(chan struct{})
 	for {
 		select {
 		case request <- passed:
 			request = nil
 		case <-passed:
-			return true
+			return
 		case <-c.ended:
-			return true
+			return
 		case <-ctx.Done():
-			return false
+			return
 		}
 	}
 }

@@ -35,8 +35,18 @@ var commands = map[string]command{
 	"run": func(w *World, _ []string) ([]string, error) { w.epoch++; return refusal(w.apply(true)), nil },
 	// edit: the changed specs reach the node at the same epoch.
 	"edit": func(w *World, _ []string) ([]string, error) { return refusal(w.apply(true)), nil },
-	// withdraw: the group is taken from this node.
-	"withdraw": func(w *World, _ []string) ([]string, error) { w.epoch++; return nil, w.apply(false) },
+	// withdraw [awaited]: the group is taken from this node; with "awaited", for another node that waits for it.
+	"withdraw": func(w *World, args []string) ([]string, error) {
+		w.epoch++
+		w.awaited = slices.Contains(args, "awaited")
+		return nil, w.apply(false)
+	},
+	// pause NAME, resume NAME: the disk's health checks, or its call under way, find that it is unresponsive, or responds again.
+	// A call that fails with the word "paused" has met an unresponsive disk too.
+	"pause":  func(w *World, args []string) ([]string, error) { return nil, w.pause(args[0]) },
+	"resume": func(w *World, args []string) ([]string, error) { return nil, w.resume(args[0]) },
+	// reset: when the host is reset because a resource does not stop.
+	"reset": func(w *World, _ []string) ([]string, error) { return []string{w.reset()}, nil },
 	// maintenance on|off
 	"maintenance": func(w *World, args []string) ([]string, error) { w.frozen = args[0] == "on"; return nil, w.apply(true) },
 	// call OP NAME [takes=D] [fails=WORD] [times=N]: how calls go from now on; OP is reserve, start, stop or kill, takes=ever hangs.
@@ -167,7 +177,9 @@ func (w *World) fail(name string, reason lifecycle.Reason) error {
 		return fmt.Errorf("%s is not online", name)
 	}
 	w.say("%s fails: %s", name, reason)
-	w.up[name] = false
+	if reason != lifecycle.ReasonHealthCheckFailed && reason != lifecycle.ReasonDeadlocked {
+		w.up[name] = false
+	}
 	missing, network := unmet(string(reason))
 	w.step(lifecycle.Unhealthy{UID: name, Serial: serial, Reason: reason, Message: "as the scenario says", Unmet: missing, Network: network})
 	w.settle()
@@ -219,7 +231,7 @@ func settings(r *lifecycle.Resource, args []string) error {
 func setting(r *lifecycle.Resource, k, v string) (err error) {
 	durations := map[string]*time.Duration{
 		"pending": &r.Timing.Pending, "deadlock": &r.Timing.Deadlock, "retry": &r.Timing.RetryPeriod, "period": &r.Timing.Restart.Period,
-		"delay": &r.Timing.Restart.Delay,
+		"delay": &r.Timing.Restart.Delay, "pause": &r.Timing.Pause,
 	}
 	if d := durations[k]; d != nil {
 		*d, err = time.ParseDuration(v)

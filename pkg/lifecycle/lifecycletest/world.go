@@ -23,7 +23,9 @@ type World struct {
 	epoch model.Epoch
 	// frozen is maintenance.
 	frozen bool
-	jobs   []*job
+	// awaited says that another node waits for the withdrawn group.
+	awaited bool
+	jobs    []*job
 	// up is what is on the host and works, held what is reserved, checked what is being looked after; by name.
 	up      map[string]bool
 	held    map[string]bool
@@ -192,6 +194,9 @@ func (w *World) settle() {
 func (w *World) finish(j *job) {
 	r := lifecycle.Result{UID: j.UID, Serial: j.Serial, Err: j.err}
 	r.Unmet, r.Network = unmet(j.err)
+	if j.err == "paused" {
+		r.Paused, r.Unmet = true, model.PreconditionStorage
+	}
 	if j.err != "" {
 		w.say("%s %s fails: %s", words[j.Op], j.UID, j.err)
 		w.step(r)
@@ -228,7 +233,7 @@ func (w *World) pass(d time.Duration) {
 
 // apply gives the machine the assignment as it is now.
 func (w *World) apply(run bool) error {
-	d := lifecycle.Desired{Run: run, Epoch: w.epoch, Resources: slices.Clone(w.specs), Frozen: w.frozen}
+	d := lifecycle.Desired{Run: run, Epoch: w.epoch, Resources: slices.Clone(w.specs), Frozen: w.frozen, Awaited: w.awaited && !run}
 	if err := w.m.Refuses(d); err != nil {
 		return err
 	}
