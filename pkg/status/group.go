@@ -196,6 +196,8 @@ func readiness(st *v1alpha1.ResourceGroupStatus, f *GroupFacts, reached bool) (m
 		return metav1.ConditionUnknown, v1alpha1.GroupReasonNoQuorum, "no agent reports a view with quorum"
 	case f.Group.DeletionTimestamp != nil:
 		return metav1.ConditionFalse, v1alpha1.GroupReasonDeleting, "the group is being taken offline before deletion"
+	case reached && f.Note.Reason == model.Reason(model.PreconditionStorage): // it keeps running, but its I/O hangs
+		return metav1.ConditionFalse, string(f.Note.Reason), f.Note.Message
 	case reached && wantedOnline(f.Group):
 		return metav1.ConditionTrue, v1alpha1.ReasonReady, stateSentence(st)
 	case reached:

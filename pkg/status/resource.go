@@ -77,7 +77,7 @@ func resourceReadiness(f *ResourceFacts) (metav1.ConditionStatus, string, string
 		return metav1.ConditionUnknown, v1alpha1.ReasonUnknown, sentence
 	case shared && f.View != nil && !everywhere(f, wanted):
 		return metav1.ConditionFalse, string(state), sentence
-	case state == wanted:
+	case state == wanted && st.Reason != string(model.PreconditionStorage):
 		return metav1.ConditionTrue, v1alpha1.ReasonReady, sentence
 	case st.Reason != "":
 		return metav1.ConditionFalse, st.Reason, sentence

@@ -31,6 +31,7 @@ var gatedFields = []gatedField{
 	{"spec.container.dropCapabilities", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.Container != nil && len(s.Container.DropCapabilities) > 0
 	}},
+	{"spec.storagePauseTimeout", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.StoragePauseTimeout != nil }},
 	// Older agents never kill the holders of a mount, so Report is safe at every level.
 	{"spec.physicalDisk.mountHolders", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.PhysicalDisk != nil && s.PhysicalDisk.MountHolders == v1alpha1.MountHoldersKill
