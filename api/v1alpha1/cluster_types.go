@@ -237,6 +237,17 @@ type SelfFence struct {
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:Pattern=`^/dev/[A-Za-z0-9/_.-]+$`
 	WatchdogDevice string `json:"watchdogDevice,omitempty"`
+	// freezeTimeout is how long a node without quorum keeps protected groups frozen instead of stopping them, up to 10m. They
+	// resume without a restart if quorum returns in that time and no other node has taken over. A group is protected if all its
+	// processes depend on a disk with enforced reservations or on a virtual IP. 0s disables freezing. It applies from functional
+	// level 2.
+	// +optional
+	// +kubebuilder:default="45s"
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) <= duration('10m')",message="freezeTimeout must be at most 10m"
+	FreezeTimeout *metav1.Duration `json:"freezeTimeout,omitempty"`
 }
 
 // Quarantine configures when a node that repeatedly leaves the view unexpectedly is temporarily excluded from placement. The

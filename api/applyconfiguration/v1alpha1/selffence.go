@@ -17,6 +17,11 @@ type SelfFenceApplyConfiguration struct {
 	// cannot stop its groups in time. The guardian sends its keepalives. If the device's minimum timeout is longer than timeout,
 	// other nodes wait for that longer time.
 	WatchdogDevice *string `json:"watchdogDevice,omitempty"`
+	// freezeTimeout is how long a node without quorum keeps protected groups frozen instead of stopping them, up to 10m. They
+	// resume without a restart if quorum returns in that time and no other node has taken over. A group is protected if all its
+	// processes depend on a disk with enforced reservations or on a virtual IP. 0s disables freezing. It applies from functional
+	// level 2.
+	FreezeTimeout *v1.Duration `json:"freezeTimeout,omitempty"`
 }
 
 // SelfFenceApplyConfiguration constructs a declarative configuration of the SelfFence type for use with
@@ -38,5 +43,13 @@ func (b *SelfFenceApplyConfiguration) WithTimeout(value v1.Duration) *SelfFenceA
 // If called multiple times, the WatchdogDevice field is set to the value of the last call.
 func (b *SelfFenceApplyConfiguration) WithWatchdogDevice(value string) *SelfFenceApplyConfiguration {
 	b.WatchdogDevice = &value
+	return b
+}
+
+// WithFreezeTimeout sets the FreezeTimeout field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the FreezeTimeout field is set to the value of the last call.
+func (b *SelfFenceApplyConfiguration) WithFreezeTimeout(value v1.Duration) *SelfFenceApplyConfiguration {
+	b.FreezeTimeout = &value
 	return b
 }

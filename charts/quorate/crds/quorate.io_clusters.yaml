@@ -619,6 +619,19 @@ spec:
                 description: selfFence limits how long a node may keep running resources
                   after it loses quorum.
                 properties:
+                  freezeTimeout:
+                    default: 45s
+                    description: |-
+                      freezeTimeout is how long a node without quorum keeps protected groups frozen instead of stopping them, up to 10m. They
+                      resume without a restart if quorum returns in that time and no other node has taken over. A group is protected if all its
+                      processes depend on a disk with enforced reservations or on a virtual IP. 0s disables freezing. It applies from functional
+                      level 2.
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: freezeTimeout must be at most 10m
+                      rule: duration(self) <= duration('10m')
                   timeout:
                     default: 1s
                     description: timeout is the time within which a node must take
