@@ -59,7 +59,7 @@ type Identified interface {
 func Identity(ctx context.Context, dev Device) (string, error) {
 	d, ok := dev.(Identified)
 	if !ok {
-		return "", fmt.Errorf("%s has no unique identifier", dev.Name())
+		return "", fmt.Errorf("%s: %w", dev.Name(), ErrNoIdentity)
 	}
 	name, err := d.Identity(ctx)
 	if err != nil {
@@ -68,18 +68,8 @@ func Identity(ctx context.Context, dev Device) (string, error) {
 	return name, nil
 }
 
-// pathKeeper is a Device with several paths, which come and go while the disk is held (O18).
-type pathKeeper interface {
-	// KeepPaths is called whenever the disk was found to be me's alone.
-	KeepPaths(ctx context.Context, me Key) error
-}
-
-func keepPaths(ctx context.Context, dev Device, me Key) error {
-	if k, ok := dev.(pathKeeper); ok {
-		return k.KeepPaths(ctx, me)
-	}
-	return nil
-}
+// ErrNoIdentity says that the disk answered, but has no unique identifier.
+var ErrNoIdentity = errors.New("the disk has no unique identifier")
 
 // ErrConflict is RESERVATION CONFLICT: the state on the disk is not what the command assumed.
 var ErrConflict = errors.New("reservation conflict")
@@ -120,5 +110,6 @@ func (e *ForeignError) Error() string {
 // ErrUnsupported says that the disk has no persistent reservations of the type that is needed.
 var ErrUnsupported = errors.New("the disk has no persistent reservations that Quorate can use")
 
-// ErrPath says that the disk does not answer on this path, or not in time. A command that was sent may still have its effect.
+// ErrPath says that the disk's state could not be determined: the path is dead or blocked, the array is busy or in an ALUA or ANA
+// transition, or the command timed out. A command that was sent may still have its effect. The call may be repeated.
 var ErrPath = errors.New("the path to the disk has failed")

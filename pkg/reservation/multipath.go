@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/pkg/bounded"
 )
 
 // straggler is how long the other paths are waited for when one has answered; one that takes longer counts as dead.
@@ -21,34 +24,39 @@ type Map interface {
 }
 
 // multipath is a disk with several paths (O18): every live path is registered with the same key, and a path that comes back is
-// registered, and the holder read back through it, before it is used again. Dead paths stay out.
+// registered, and the holder read back, before it is used again. Dead paths stay out.
 type multipath struct {
 	name string
 	m    Map
+	gate ioGate
 
+	// mu is held during each method. Commands on slow paths may outlive the method that started them.
 	mu sync.Mutex
-	// live has the paths that answered last; admitted those that are known to be registered, and with which key.
-	live     []Device
-	admitted map[string]Key
-	// out has the paths that were taken out of use.
-	out map[string]bool
+	// wait is how much longer than the fastest path the others may take.
+	wait time.Duration
+	// paths are those of the last read.
+	paths []*path
 }
 
 // NewMultipath returns the disk of a map; name is the map's own device, for messages.
 func NewMultipath(name string, m Map) Device {
-	return &multipath{name: name, m: m, admitted: map[string]Key{}, out: map[string]bool{}}
+	gate, ok := m.(ioGate)
+	if !ok {
+		gate = noGate{}
+	}
+	return &multipath{name: name, m: m, gate: gate, wait: straggler}
 }
 
 func (d *multipath) Name() string { return d.name }
 
-// answer is what one path says.
-type answer struct {
-	path   Device
-	status Status
-	err    error
+// SetPathWait changes how much longer than the fastest path the others may take before they count as dead.
+func (d *multipath) SetPathWait(wait time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.wait = wait
 }
 
-// ReadStatus asks all paths at once, and takes the word of the first in order that answers: it is one disk.
+// ReadStatus asks all paths at once and returns the first good answer. The other paths finish in the background.
 func (d *multipath) ReadStatus(ctx context.Context) (Status, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -56,135 +64,182 @@ func (d *multipath) ReadStatus(ctx context.Context) (Status, error) {
 }
 
 func (d *multipath) read(ctx context.Context) (Status, error) {
-	paths, err := d.m.Paths()
-	if err != nil {
+	if err := errors.Join(ctx.Err(), d.refresh()); err != nil {
 		return Status{}, err
 	}
-	answers := ask(ctx, paths, func(ctx context.Context, p Device) (st Status, err error) {
-		err = retryAttention(func() error {
-			st, err = p.ReadStatus(ctx)
-			return err
-		})
-		return st, err
-	})
-	d.live = d.live[:0]
-	var found *Status
+	answers, returned := make(chan answer, len(d.paths)), make(chan struct{})
+	defer close(returned)
+	defer d.startWait()
+	for _, p := range d.paths {
+		p.probe(context.WithoutCancel(ctx), answers, returned)
+	}
 	var failures []error
-	for i, a := range answers {
-		if a.err != nil {
-			delete(d.admitted, paths[i].Name())
-			failures = append(failures, fmt.Errorf("path %s: %w", paths[i].Name(), a.err))
-			continue
-		}
-		d.live = append(d.live, a.path)
-		if found == nil {
-			found = &answers[i].status
-		}
-	}
-	if found == nil {
-		return Status{}, fmt.Errorf("%w: none of the %d paths of %s responds: %w", ErrPath, len(paths), d.name, errors.Join(failures...))
-	}
-	return *found, nil
-}
-
-// ask calls f on all paths at once. When one has succeeded the others get a moment more; those that take longer are left behind.
-func ask(ctx context.Context, paths []Device, f func(context.Context, Device) (Status, error)) []answer {
-	answers := make([]answer, len(paths))
-	arrived := make(chan int, len(paths))
-	results := make([]chan answer, len(paths))
-	for i, p := range paths {
-		answers[i] = answer{path: p, err: fmt.Errorf("%w: no response", ErrPath)}
-		results[i] = make(chan answer, 1)
-		go func() {
-			st, err := f(ctx, p)
-			results[i] <- answer{path: p, status: st, err: err}
-			arrived <- i
-		}()
-	}
-	var late <-chan time.Time
-	for range paths {
+	for range d.paths {
 		select {
-		case i := <-arrived:
-			answers[i] = <-results[i]
-			if answers[i].err == nil && late == nil {
-				late = time.After(straggler)
+		case a := <-answers:
+			if a.err == nil {
+				return a.status, nil
 			}
-		case <-late:
-			return answers
+			failures = append(failures, fmt.Errorf("path %s: %w", a.path.name, a.err))
+		case <-ctx.Done():
+			return Status{}, fmt.Errorf("%w: no path of %s has responded: %w", ErrPath, d.name, ctx.Err())
 		}
 	}
-	return answers
+	return Status{}, fmt.Errorf("%w: none of the %d paths of %s responds: %w", ErrPath, len(d.paths), d.name, errors.Join(failures...))
 }
 
-// everywhere sends a registration on each live path. It is carried out if one path took it; paths that failed are taken out of use.
-func (d *multipath) everywhere(ctx context.Context, key Key, f func(context.Context, Device) error) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if err := d.known(ctx); err != nil {
+// refresh takes over the map's current paths, and keeps what is known of each.
+func (d *multipath) refresh() error {
+	devices, err := d.m.Paths()
+	if err != nil {
 		return err
 	}
-	answers := ask(ctx, d.live, func(ctx context.Context, p Device) (Status, error) { return Status{}, f(ctx, p) })
-	var failures []error
-	taken := 0
-	for i, a := range answers {
-		name := d.live[i].Name()
-		if a.err == nil {
-			taken++
-			d.admitted[name] = key
-			continue
+	paths := make([]*path, 0, len(devices))
+	for _, dev := range devices {
+		p := newPath(dev.Name())
+		if i := slices.IndexFunc(d.paths, func(known *path) bool { return known.name == p.name }); i >= 0 {
+			p = d.paths[i]
 		}
-		was, admitted := d.admitted[name]
-		delete(d.admitted, name)
-		failures = append(failures, fmt.Errorf("path %s: %w", name, a.err))
-		if errors.Is(a.err, ErrConflict) && admitted && was != key {
-			return fmt.Errorf("path %s, which was registered: %w", name, a.err)
-		}
+		p.dev = dev
+		paths = append(paths, p)
 	}
-	if taken == 0 {
-		return errors.Join(failures...)
-	}
+	d.paths = paths
 	return nil
 }
 
-// known sees to it that the live paths are known.
-func (d *multipath) known(ctx context.Context) error {
-	if len(d.live) > 0 {
-		return nil
+// startWait gives the commands that are still running their deadline.
+func (d *multipath) startWait() {
+	for _, p := range d.paths {
+		p.startWait(d.wait)
 	}
-	_, err := d.read(ctx)
-	return err
 }
 
-// once sends a command on one live path that has the key, and on the next one if the path fails: each is harmless to repeat, since
+// live returns the paths that answered their last read in time.
+func (d *multipath) live(ctx context.Context) ([]*path, error) {
+	responsive := func() []*path {
+		return slices.DeleteFunc(slices.Clone(d.paths), func(p *path) bool { return !p.responsive() })
+	}
+	if live := responsive(); len(live) > 0 {
+		return live, nil
+	}
+	if _, err := d.read(ctx); err != nil {
+		return nil, err
+	}
+	if live := responsive(); len(live) > 0 {
+		return live, nil
+	}
+	return nil, fmt.Errorf("%w: no path of %s responds in time", ErrPath, d.name)
+}
+
+// everywhere sends a command on all live paths at once, and returns each path's outcome. Once one path has succeeded, it waits only
+// d.wait for the others.
+func (d *multipath) everywhere(ctx context.Context, f func(Device) error) (map[*path]error, error) {
+	live, err := d.live(ctx)
+	if err != nil {
+		return nil, err
+	}
+	answers, outcomes := make(chan answer, len(live)), make(map[*path]error, len(live))
+	for _, p := range live {
+		outcomes[p] = fmt.Errorf("%w: no response", ErrPath)
+		p.send(f, answers)
+	}
+	var late <-chan time.Time
+	for range live {
+		select {
+		case a := <-answers:
+			if outcomes[a.path] = a.err; a.err == nil && late == nil {
+				late = time.After(d.wait)
+			}
+		case <-late:
+			for _, p := range live {
+				p.startWait(0)
+			}
+			return outcomes, nil
+		}
+	}
+	return outcomes, nil
+}
+
+// anySuccess returns nil if one path carried the command out, and otherwise the errors of all.
+func (d *multipath) anySuccess(outcomes map[*path]error) error {
+	var failures []error
+	for _, p := range d.paths {
+		if err, sent := outcomes[p]; sent && err == nil {
+			return nil
+		} else if sent {
+			failures = append(failures, fmt.Errorf("path %s: %w", p.name, err))
+		}
+	}
+	return errors.Join(failures...)
+}
+
+// register sends a registration on each live path. It succeeds if one path took it, and no registered path lost its key.
+func (d *multipath) register(ctx context.Context, key Key, f func(Device) error) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	outcomes, err := d.everywhere(ctx, f)
+	if err != nil {
+		return err
+	}
+	var lost error
+	for p, err := range outcomes {
+		conflict := errors.Is(err, ErrConflict)
+		if conflict && p.key != 0 && p.key != key {
+			lost = fmt.Errorf("path %s, which was registered: %w", p.name, err)
+		}
+		p.key, p.doubtful = 0, err != nil && !conflict
+		if err == nil {
+			p.key = key
+		}
+	}
+	if lost != nil {
+		return lost
+	}
+	return d.anySuccess(outcomes)
+}
+
+// once sends a command on one live path, and on the next one if that path fails or lacks the key. Each command is harmless to repeat:
 // a preempt whose victim is gone and a second reserve change nothing.
+//
+// Paths whose registration may have arrived late are skipped. Such a registration can outlive a preempt that removed the key from the
+// other paths, so that a witness challenger would appear to have waited (R8a). A conflict makes the caller start again, and ends the doubt.
 func (d *multipath) once(ctx context.Context, key Key, f func(Device) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.known(ctx); err != nil {
+	live, err := d.live(ctx)
+	if err != nil {
 		return err
 	}
-	candidates := make([]Device, 0, len(d.live))
-	for _, p := range d.live {
-		if key == 0 || d.admitted[p.Name()] == key {
-			candidates = append(candidates, p)
+	var registered, others []*path
+	for _, p := range live {
+		switch {
+		case p.key == key:
+			registered = append(registered, p)
+		case !p.doubtful:
+			others = append(others, p)
 		}
 	}
-	if len(candidates) == 0 {
-		// After a restart of the agent it is not known which path has the key: the disk says so by a conflict.
-		candidates = d.live
-	}
-	var err error
-	for _, p := range candidates {
-		if err = f(p); err == nil || !errors.Is(err, ErrPath) && !errors.Is(err, ErrConflict) {
+	result := ErrConflict
+	for _, p := range slices.Concat(registered, others) {
+		switch err := retryAttention(func() error { return f(p.dev) }); {
+		case errors.Is(err, ErrConflict):
+		case errors.Is(err, ErrPath) && !errors.Is(err, bounded.ErrHung): // the caller must learn of a command that may still arrive
+			result = err
+		default:
 			return err
 		}
 	}
-	return err
+	if errors.Is(result, ErrConflict) {
+		for _, p := range live {
+			p.doubtful = false
+		}
+	}
+	return result
 }
 
 // Register changes the key on each live path. A path that has the new one already, from an attempt that was cut short, is well.
 func (d *multipath) Register(ctx context.Context, old, key Key) error {
-	return d.everywhere(ctx, key, func(ctx context.Context, p Device) error {
+	return d.register(ctx, key, func(p Device) error {
 		err := retryAttention(func() error { return p.Register(ctx, old, key) })
 		if errors.Is(err, ErrConflict) && key != 0 && old != key {
 			err = retryAttention(func() error { return p.Register(ctx, key, key) })
@@ -194,7 +249,7 @@ func (d *multipath) Register(ctx context.Context, old, key Key) error {
 }
 
 func (d *multipath) RegisterIgnore(ctx context.Context, key Key) error {
-	return d.everywhere(ctx, key, func(ctx context.Context, p Device) error {
+	return d.register(ctx, key, func(p Device) error {
 		return retryAttention(func() error { return p.RegisterIgnore(ctx, key) })
 	})
 }
@@ -207,19 +262,13 @@ func (d *multipath) Reserve(ctx context.Context, key Key) error {
 func (d *multipath) Release(ctx context.Context, key Key) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.known(ctx); err != nil {
+	outcomes, err := d.everywhere(ctx, func(p Device) error {
+		return retryAttention(func() error { return p.Release(ctx, key) })
+	})
+	if err != nil {
 		return err
 	}
-	var failures []error
-	for _, p := range d.live {
-		if err := retryAttention(func() error { return p.Release(ctx, key) }); err != nil {
-			failures = append(failures, fmt.Errorf("path %s: %w", p.Name(), err))
-		}
-	}
-	if len(failures) == len(d.live) {
-		return errors.Join(failures...)
-	}
-	return nil
+	return d.anySuccess(outcomes)
 }
 
 func (d *multipath) PreemptAbort(ctx context.Context, key, victim Key) error {
@@ -230,77 +279,43 @@ func (d *multipath) Clear(ctx context.Context, key Key) error {
 	return d.once(ctx, key, func(p Device) error { return p.Clear(ctx, key) })
 }
 
+// LUNReset tries each live path until one resets the disk. It reports ErrUnsupported if none does and at least one has refused.
 func (d *multipath) LUNReset(ctx context.Context) error {
-	return d.once(ctx, 0, func(p Device) error { return p.LUNReset(ctx) })
+	return d.inTurn(ctx, func(p Device) error { return p.LUNReset(ctx) })
 }
 
 // Identity asks the first path that answers.
-func (d *multipath) Identity(ctx context.Context) (string, error) {
+func (d *multipath) Identity(ctx context.Context) (name string, err error) {
+	err = d.inTurn(ctx, func(p Device) (err error) {
+		name, err = Identity(ctx, p)
+		return err
+	})
+	return name, err
+}
+
+// inTurn calls f on one live path after another until it succeeds. A disk's own answer takes precedence over a path's failure.
+func (d *multipath) inTurn(ctx context.Context, f func(Device) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.known(ctx); err != nil {
-		return "", err
+	live, result := d.live(ctx)
+	for _, p := range live {
+		err := f(p.dev)
+		if err == nil {
+			return nil
+		}
+		if result == nil || !errors.Is(err, ErrPath) {
+			result = err
+		}
 	}
-	return Identity(ctx, d.live[0])
+	return result
 }
 
-// KeepPaths registers paths that came back, and takes dead ones out of use (O18). The status has just been found to be me's alone.
-func (d *multipath) KeepPaths(ctx context.Context, me Key) error {
+// Pending reports whether a command may still be in the kernel on any path.
+func (d *multipath) Pending() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	paths, err := d.m.Paths()
-	if err != nil {
-		return err
-	}
-	live := map[string]bool{}
-	for _, p := range d.live {
-		live[p.Name()] = true
-	}
-	for _, p := range paths {
-		name := p.Name()
-		switch {
-		case live[name] && d.admitted[name] == me:
-			err = d.reinstate(ctx, name)
-		case live[name]:
-			err = d.admit(ctx, p, me)
-		case !d.out[name]:
-			if err = d.m.Fail(ctx, name); err == nil {
-				d.out[name] = true
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// admit registers one path. That it is registered already is found out by registering the same key again, which changes nothing.
-func (d *multipath) admit(ctx context.Context, p Device, me Key) error {
-	err := retryAttention(func() error { return p.Register(ctx, me, me) })
-	if errors.Is(err, ErrConflict) {
-		err = retryAttention(func() error { return p.Register(ctx, 0, me) })
-	}
-	if errors.Is(err, ErrPath) || errors.Is(err, ErrConflict) {
-		return nil // it has died again, or is not ours to have; the next look tells
-	}
-	if err != nil {
-		return fmt.Errorf("registering path %s of %s: %w", p.Name(), d.name, err)
-	}
-	if err := Holds(ctx, p, me); err != nil {
-		return errors.Join(err, p.Register(ctx, me, 0))
-	}
-	d.admitted[p.Name()] = me
-	return d.reinstate(ctx, p.Name())
-}
-
-func (d *multipath) reinstate(ctx context.Context, name string) error {
-	if !d.out[name] {
-		return nil
-	}
-	if err := d.m.Reinstate(ctx, name); err != nil {
-		return err
-	}
-	delete(d.out, name)
-	return nil
+	return slices.ContainsFunc(d.paths, func(p *path) bool {
+		tracked, ok := p.dev.(interface{ Pending() bool })
+		return !ok || tracked.Pending()
+	})
 }

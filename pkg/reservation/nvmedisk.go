@@ -21,7 +21,11 @@ type nvmeDisk struct {
 func (d *nvmeDisk) Name() string { return d.name }
 
 func (d *nvmeDisk) ReadStatus(ctx context.Context) (Status, error) {
-	r, err := nvme.ReadReport(ctx, d.transport)
+	var r nvme.Report
+	err := whileBusy(ctx, nvme.ErrAgain, func() (err error) {
+		r, err = nvme.ReadReport(ctx, d.transport)
+		return err
+	})
 	if err != nil {
 		return Status{}, nvmeError(err)
 	}
@@ -48,19 +52,34 @@ func nvmeError(err error) error {
 	switch {
 	case errors.Is(err, nvme.ErrConflict):
 		return fmt.Errorf("%w (%w)", ErrConflict, err)
-	case errors.Is(err, nvme.ErrAgain):
-		return fmt.Errorf("%w (%w)", ErrAttention, err)
 	case errors.Is(err, nvme.ErrUnsupported):
 		return fmt.Errorf("%w (%w)", ErrUnsupported, err)
-	case errors.Is(err, nvme.ErrPath), errors.Is(err, bounded.ErrHung):
+	case errors.Is(err, nvme.ErrPath), errors.Is(err, nvme.ErrAgain), errors.Is(err, bounded.ErrHung):
 		return fmt.Errorf("%w: %w", ErrPath, err)
 	default:
 		return err
 	}
 }
 
+// send waits between retries, because the kernel neither retries a passthrough command nor holds it during an ANA transition.
 func (d *nvmeDisk) send(ctx context.Context, c nvme.Command) error {
-	return nvmeError(nvme.Send(ctx, d.transport, c))
+	return nvmeError(whileBusy(ctx, nvme.ErrAgain, func() error { return nvme.Send(ctx, d.transport, c) }))
+}
+
+// register asks for persistence through a power loss, and registers without it if the namespace refuses. The report then says that
+// the namespace forgets, so its reservation proves nothing (O19).
+func (d *nvmeDisk) register(ctx context.Context, c nvme.Command) error {
+	err := d.send(ctx, c)
+	if errors.Is(err, ErrUnsupported) {
+		return d.send(ctx, nvme.WithoutPersistence(c))
+	}
+	return err
+}
+
+// Pending reports whether a command is still in the kernel.
+func (d *nvmeDisk) Pending() bool {
+	tracked, ok := d.transport.(interface{ Pending() bool })
+	return !ok || tracked.Pending()
 }
 
 func (d *nvmeDisk) Register(ctx context.Context, old, key Key) error {
@@ -68,16 +87,23 @@ func (d *nvmeDisk) Register(ctx context.Context, old, key Key) error {
 	case key == 0:
 		return d.send(ctx, nvme.Unregister(uint64(old)))
 	case old == 0:
-		return d.send(ctx, nvme.Register(uint64(key)))
+		return d.register(ctx, nvme.Register(uint64(key)))
 	default:
-		return d.send(ctx, nvme.Replace(uint64(old), uint64(key)))
+		return d.register(ctx, nvme.Replace(uint64(old), uint64(key)))
 	}
 }
 
 func (d *nvmeDisk) RegisterIgnore(ctx context.Context, key Key) error {
-	err := d.send(ctx, nvme.RegisterIgnore(uint64(key)))
+	if key == 0 {
+		// Unlike SCSI, NVMe does not unregister by registering key 0. A conflict means that this host had no registration.
+		if err := d.send(ctx, nvme.UnregisterIgnore()); !errors.Is(err, ErrConflict) {
+			return err
+		}
+		return nil
+	}
+	err := d.register(ctx, nvme.RegisterIgnore(uint64(key)))
 	if errors.Is(err, ErrConflict) {
-		return d.send(ctx, nvme.ReplaceIgnore(uint64(key)))
+		return d.register(ctx, nvme.ReplaceIgnore(uint64(key)))
 	}
 	return err
 }
@@ -107,7 +133,7 @@ func (d *nvmeDisk) LUNReset(context.Context) error {
 // identity has changed.
 func (d *nvmeDisk) Identity(context.Context) (string, error) {
 	if d.wwid == "" {
-		return "", errors.New("the namespace has no unique identifier")
+		return "", ErrNoIdentity
 	}
 	return d.wwid, nil
 }

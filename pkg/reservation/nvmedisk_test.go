@@ -34,6 +34,10 @@ func (c controller) Do(ctx context.Context, cmd nvme.Command) (uint16, []byte, e
 	switch action := cmd.CDW10 & 7; {
 	case cmd.Opcode == 0x0e:
 		return 0, c.report(), nil
+	case cmd.Opcode == 0x0d && (action != 1 && second == 0 || cmd.CDW10>>30 == 3 && !c.disk.PTPL):
+		return 0x4002, nil, nil // Invalid Field, as SPDK answers a new key of 0 and a request for persistence that it lacks
+	case cmd.Opcode == 0x0d && action == 1 && mine != 0 && ignore:
+		err = host.RegisterIgnore(ctx, 0)
 	case cmd.Opcode == 0x0d && action == 0 && (mine == 0 || mine == second):
 		err = host.RegisterIgnore(ctx, second)
 	case cmd.Opcode == 0x0d && action == 1 && mine != 0:

@@ -63,7 +63,7 @@ func (a *acquisition) run(ctx context.Context) (Result, error) {
 			continue
 		}
 		if err != nil {
-			return a.result, fmt.Errorf("reading the reservation of %s: %w", a.dev.Name(), err)
+			return a.result, fmt.Errorf("reading the reservation of %s: %w", a.dev.Name(), undetermined(err))
 		}
 		if first {
 			a.look(st)
@@ -74,13 +74,13 @@ func (a *acquisition) run(ctx context.Context) (Result, error) {
 			return a.result, err
 		}
 		if act == nil {
-			return a.result, keepPaths(ctx, a.dev, a.me)
+			return a.result, keepPaths(ctx, a.dev, a.me, a.mayAct)
 		}
 		if err := a.allowed(); err != nil {
 			return a.result, fmt.Errorf("reserving %s: %w", a.dev.Name(), err)
 		}
 		if err := act(ctx); err != nil && !errors.Is(err, ErrConflict) && !a.tryAgain(err) {
-			return a.result, fmt.Errorf("reserving %s: %w", a.dev.Name(), err)
+			return a.result, fmt.Errorf("reserving %s: %w", a.dev.Name(), undetermined(err))
 		}
 	}
 	return a.result, fmt.Errorf("reserving %s: %w", a.dev.Name(), ErrContended)
@@ -140,6 +140,9 @@ func (a *acquisition) next(st Status) (func(context.Context) error, error) {
 
 func (a *acquisition) register(ctx context.Context) error {
 	err := a.dev.RegisterIgnore(ctx, a.me)
+	if d, ok := a.dev.(*multipath); ok && err == nil {
+		err = d.awaitRegistrations(ctx)
+	}
 	a.registered = err == nil
 	return err
 }
@@ -171,13 +174,17 @@ func (a *acquisition) tryAgain(err error) bool {
 
 // Verify tells whether me still is the only one who may write. ErrLost: not the holder, key gone, or a newer owner's key; the file
 // system must be shut down. *ForeignError: another cluster's host may write. The key of an older epoch of this cluster is removed.
-// Any other error means that it could not be told.
-func Verify(ctx context.Context, dev Device, me Key) error {
+// Any other error, usually ErrPath, means that it could not be determined. A caller that has a lease uses VerifyWithLease.
+func Verify(ctx context.Context, dev Device, me Key) error { return VerifyWithLease(ctx, dev, me, nil) }
+
+// VerifyWithLease is Verify, but registers a new path of a multipath disk only while mayAct returns nil (O18). A refusal is no error:
+// the path stays out of use until a later call.
+func VerifyWithLease(ctx context.Context, dev Device, me Key, mayAct func() error) error {
 	if !enforced(RulePreempt) {
 		return nil
 	}
 	for range maxRounds {
-		st, err := readStatus(ctx, dev)
+		st, err := ownerStatus(ctx, dev, me)
 		if err != nil {
 			return err
 		}
@@ -201,9 +208,9 @@ func Verify(ctx context.Context, dev Device, me Key) error {
 		case !mine:
 			return fmt.Errorf("%w: the key of this node is not registered on %s", ErrLost, dev.Name())
 		case st.Holder != me:
-			return fmt.Errorf("%w: %s is held by %s, not by this node", ErrLost, dev.Name(), holderName(st))
+			return heldBy(dev.Name(), st, me)
 		case other == 0:
-			return keepPaths(ctx, dev, me)
+			return keepPaths(ctx, dev, me, mayAct)
 		}
 		if err := dev.PreemptAbort(ctx, me, other); err != nil && !errors.Is(err, ErrConflict) && !errors.Is(err, ErrAttention) {
 			return fmt.Errorf("removing the old key %s from %s: %w", other, dev.Name(), err)
@@ -214,19 +221,18 @@ func Verify(ctx context.Context, dev Device, me Key) error {
 
 // Holds reads, without a command, whether me holds the disk; the check at an adoption.
 func Holds(ctx context.Context, dev Device, me Key) error {
-	st, err := readStatus(ctx, dev)
+	st, err := ownerStatus(ctx, dev, me)
 	if err != nil {
 		return err
 	}
-	if st.Holder != me {
-		return fmt.Errorf("%w: %s is held by %s, not by this node", ErrLost, dev.Name(), holderName(st))
-	}
-	return nil
+	return heldBy(dev.Name(), st, me)
 }
 
 // Advance changes the epoch of a disk that is held and in use: REGISTER with the old key, never 'ignore existing', since a conflict
-// means that the disk was taken (O9, O17). Errors as of Verify.
+// means that the disk was taken (O9, O17). Errors as of Verify; after ErrPath the call may be repeated.
 func Advance(ctx context.Context, dev Device, old, me Key) error {
+	// Advance has no lease to ask, so it leaves unregistered paths to the next check.
+	verify := func() error { return VerifyWithLease(ctx, dev, me, func() error { return errors.ErrUnsupported }) }
 	st, err := readStatus(ctx, dev)
 	if err != nil {
 		return err
@@ -235,14 +241,23 @@ func Advance(ctx context.Context, dev Device, old, me Key) error {
 		return err
 	}
 	if st.Holder == me {
-		return Verify(ctx, dev, me)
+		return verify()
 	}
-	if st.Holder != old {
-		return fmt.Errorf("%w: %s is held by %s, not by this node", ErrLost, dev.Name(), holderName(st))
+	if err := heldBy(dev.Name(), st, old); err != nil {
+		return err
 	}
 	err = retryAttention(func() error { return dev.Register(ctx, old, me) })
 	if errors.Is(err, ErrConflict) {
-		return fmt.Errorf("%w: the key of this node on %s was changed", ErrLost, dev.Name())
+		// An attempt that was aborted and repeated may have changed the key already. Only a read can tell that from a preemption.
+		if st, err = readStatus(ctx, dev); err != nil {
+			return err
+		}
+		if st.Holder == old {
+			return fmt.Errorf("%w: %s is held by this node, but no registered path accepted the new key", ErrPath, dev.Name())
+		}
+		if st.Holder != me {
+			return fmt.Errorf("%w: the key of this node on %s was changed", ErrLost, dev.Name())
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("changing the epoch on %s: %w", dev.Name(), err)
@@ -250,7 +265,7 @@ func Advance(ctx context.Context, dev Device, old, me Key) error {
 	if err := inherit(ctx, dev, old, me); err != nil {
 		return err
 	}
-	return Verify(ctx, dev, me)
+	return verify()
 }
 
 // inherit takes the reservation from this host's own old key. A path that holds it and died kept the old key when the others got the

@@ -55,7 +55,41 @@ func retryAttention(f func() error) error {
 			return err
 		}
 	}
+	return undetermined(err)
+}
+
+// undetermined marks a unit attention that outlasted its retries as ErrPath.
+func undetermined(err error) error {
+	if errors.Is(err, ErrAttention) && !errors.Is(err, ErrPath) {
+		return fmt.Errorf("%w: %w", ErrPath, err)
+	}
 	return err
+}
+
+// ownerStatus is readStatus for a node that believes me to hold the disk. It first finishes an interrupted admission of a path (O18).
+func ownerStatus(ctx context.Context, dev Device, me Key) (Status, error) {
+	if d, ok := dev.(*multipath); ok {
+		if err := d.resumeAdmission(ctx, me); err != nil {
+			return Status{}, err
+		}
+	}
+	return readStatus(ctx, dev)
+}
+
+// keepPaths is called whenever the disk was found to be me's alone.
+func keepPaths(ctx context.Context, dev Device, me Key, mayAct func() error) error {
+	if d, ok := dev.(*multipath); ok {
+		return d.keepPaths(ctx, me, mayAct)
+	}
+	return nil
+}
+
+// heldBy returns ErrLost unless me holds the disk.
+func heldBy(device string, st Status, me Key) error {
+	if st.Holder != me {
+		return fmt.Errorf("%w: %s is held by %s, not by this node", ErrLost, device, holderName(st))
+	}
+	return nil
 }
 
 func holderName(st Status) string {

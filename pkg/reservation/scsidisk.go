@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/reservation/scsi"
 )
@@ -70,11 +72,11 @@ func (d *scsiDisk) ReadStatus(ctx context.Context) (Status, error) {
 	return Status{}, fmt.Errorf("%w: the disk's registrations keep changing", ErrAttention)
 }
 
-// patiently repeats a command that found the disk busy, and translates its error. What was busy has not carried it out.
-func (d *scsiDisk) patiently(ctx context.Context, f func() error) error {
+// whileBusy repeats f, with pauses, while it returns busy.
+func whileBusy(ctx context.Context, busy error, f func() error) error {
 	var err error
 	for range busyTries {
-		if err = f(); !errors.Is(err, scsi.ErrBusy) {
+		if err = f(); !errors.Is(err, busy) {
 			break
 		}
 		select {
@@ -83,6 +85,12 @@ func (d *scsiDisk) patiently(ctx context.Context, f func() error) error {
 		case <-time.After(busyPause):
 		}
 	}
+	return err
+}
+
+// patiently repeats a command that found the disk busy, and translates its error. What was busy has not carried it out.
+func (d *scsiDisk) patiently(ctx context.Context, f func() error) error {
+	err := whileBusy(ctx, scsi.ErrBusy, f)
 	switch {
 	case errors.Is(err, scsi.ErrConflict):
 		return fmt.Errorf("%w (%w)", ErrConflict, err)
@@ -90,7 +98,7 @@ func (d *scsiDisk) patiently(ctx context.Context, f func() error) error {
 		return fmt.Errorf("%w (%w)", ErrAttention, err)
 	case errors.Is(err, scsi.ErrUnsupported):
 		return fmt.Errorf("%w (%w)", ErrUnsupported, err)
-	case errors.Is(err, scsi.ErrPath), errors.Is(err, scsi.ErrNotReady), errors.Is(err, bounded.ErrHung):
+	case errors.Is(err, scsi.ErrPath), errors.Is(err, scsi.ErrNotReady), errors.Is(err, scsi.ErrBusy), errors.Is(err, bounded.ErrHung):
 		return fmt.Errorf("%w: %w", ErrPath, err)
 	default:
 		return err
@@ -141,8 +149,21 @@ func (d *scsiDisk) Clear(ctx context.Context, key Key) error {
 	return d.out(ctx, scsi.Clear, key, 0, false)
 }
 
+// LUNReset translates the kernel's two errors: EAGAIN while the adapter is busy with another reset or with error recovery, and EIO for
+// every reset that the driver or the target did not carry out.
 func (d *scsiDisk) LUNReset(ctx context.Context) error {
-	return d.patiently(ctx, func() error { return d.transport.Reset(ctx) })
+	return d.patiently(ctx, func() error {
+		switch err := d.transport.Reset(ctx); {
+		case errors.Is(err, scsi.ErrPath):
+			return err
+		case errors.Is(err, unix.EAGAIN):
+			return fmt.Errorf("%w: %w", scsi.ErrBusy, err)
+		case errors.Is(err, unix.EIO):
+			return fmt.Errorf("%w: %w", scsi.ErrUnsupported, err)
+		default:
+			return err
+		}
+	})
 }
 
 // Identity asks the disk for its name, see Identified.
@@ -156,5 +177,8 @@ func (d *scsiDisk) Identity(ctx context.Context) (name string, err error) {
 			break
 		}
 	}
-	return name, err
+	if errors.Is(err, scsi.ErrNoIdentifier) || errors.Is(err, ErrUnsupported) {
+		return "", fmt.Errorf("%w: %w", ErrNoIdentity, err)
+	}
+	return name, undetermined(err)
 }

@@ -4,6 +4,7 @@ package ioctl
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +21,8 @@ const grace = 2 * time.Second
 // is left behind (bounded.ErrHung). A node that cannot be opened is wrapped in dead, the caller's word for a path that does not work.
 func Do[T any](ctx context.Context, node blockdev.Node, limit time.Duration, dead error, f func(fd int) (T, error)) (T, error) {
 	return bounded.Do(ctx, node.Path(), limit+grace, func() (T, error) {
+		countCall(node, 1)
+		defer countCall(node, -1)
 		fd, err := node.Open()
 		if err != nil {
 			var none T
@@ -28,4 +31,25 @@ func Do[T any](ctx context.Context, node blockdev.Node, limit time.Duration, dea
 		defer func() { _ = unix.Close(fd) }()
 		return f(fd)
 	})
+}
+
+// running counts the calls that have not returned from the kernel, by the node's path.
+var running = struct {
+	sync.Mutex
+	calls map[string]int
+}{calls: map[string]int{}}
+
+func countCall(node blockdev.Node, delta int) {
+	running.Lock()
+	defer running.Unlock()
+	if running.calls[node.Path()] += delta; running.calls[node.Path()] == 0 {
+		delete(running.calls, node.Path())
+	}
+}
+
+// Pending reports whether a call on the node is still in the kernel, even if Do has abandoned it.
+func Pending(node blockdev.Node) bool {
+	running.Lock()
+	defer running.Unlock()
+	return running.calls[node.Path()] > 0
 }

@@ -73,6 +73,15 @@ func ReplaceIgnore(key uint64) Command { return register(registerReplace, persis
 // Unregister removes this host's key, which must be old.
 func Unregister(old uint64) Command { return register(registerRemove, 0, old, 0) }
 
+// UnregisterIgnore removes this host's key, whatever it is. A host without one gets a conflict.
+func UnregisterIgnore() Command { return register(registerRemove, ignoreKey, 0, 0) }
+
+// WithoutPersistence returns a registration that leaves the namespace's behaviour at a power loss unchanged.
+func WithoutPersistence(c Command) Command {
+	c.CDW10 &^= persist
+	return c
+}
+
 // Reserve takes a free reservation.
 func Reserve(key uint64) Command {
 	return Command{Name: "Reservation Acquire", Opcode: opAcquire, CDW10: acquireReserve | TypeRegistrantsOnly<<typeShift, Out: pair(key, 0)}

@@ -55,6 +55,9 @@ func (p *Passthrough) Do(ctx context.Context, c Command) (uint16, []byte, error)
 	return r.status, r.data, err
 }
 
+// Pending reports whether a command on this namespace, possibly an abandoned one, is still in the kernel.
+func (p *Passthrough) Pending() bool { return ioctl.Pending(p.node) }
+
 // reply is a status and what came with it.
 type reply struct {
 	status uint16

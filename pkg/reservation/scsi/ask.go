@@ -2,6 +2,7 @@ package scsi
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 )
 
@@ -9,6 +10,7 @@ import (
 const (
 	keysLength         = 4 + 4 + 8*32
 	maxLength          = 0xfff8
+	pageHeader         = 4
 	identifyLength     = 252
 	reservationLength  = 24
 	capabilitiesLength = 8
@@ -93,7 +95,13 @@ func ReadFullStatus(ctx context.Context, t Transport) ([]Registrant, error) {
 
 // Identify asks the disk itself for its name, which the kernel has read only once.
 func Identify(ctx context.Context, t Transport) (string, error) {
-	raw, err := ask(ctx, t, identification())
+	// Older disks reject an allocation length above 255, so a longer page is requested only from a disk that has one.
+	raw, err := ask(ctx, t, identification(identifyLength))
+	if err == nil && len(raw) >= pageHeader {
+		if length := pageHeader + int(binary.BigEndian.Uint16(raw[2:])); length > identifyLength {
+			raw, err = ask(ctx, t, identification(min(length, maxLength)))
+		}
+	}
 	if err != nil {
 		return "", err
 	}

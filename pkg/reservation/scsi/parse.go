@@ -152,6 +152,9 @@ const (
 	codeBinary         = 1
 )
 
+// ErrNoIdentifier says that a well-formed identification page does not name the logical unit.
+var ErrNoIdentifier = errors.New("the disk has no unique identifier (VPD page 0x83 names no logical unit)")
+
 // ParseIdentification reads VPD page 0x83 and returns the name of the logical unit that is unique in the world, in the kernel's
 // notation such as naa.600140512345678: an NAA designator before an EUI-64, a SCSI name and a vendor's own.
 func ParseIdentification(raw []byte) (string, error) {
@@ -171,7 +174,7 @@ func ParseIdentification(raw []byte) (string, error) {
 		list = list[4+length:]
 	}
 	if best == "" {
-		return "", errors.New("the disk has no unique identifier (VPD page 0x83 names no logical unit)")
+		return "", ErrNoIdentifier
 	}
 	return best, nil
 }

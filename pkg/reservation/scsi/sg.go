@@ -68,7 +68,12 @@ func (s *SG) Do(ctx context.Context, c Command) (Reply, error) {
 
 // Reset implements Transport. It does not escalate to a reset of the target or the bus, which would hit other disks.
 func (s *SG) Reset(ctx context.Context) error {
-	_, err := ioctl.Do(ctx, s.node, writeTimeout, ErrPath, func(fd int) (struct{}, error) {
+	release, err := awaitResetTurn(ctx, adapterOf(s.node.Path()))
+	if err != nil {
+		return fmt.Errorf("LOGICAL UNIT RESET: %w", err)
+	}
+	defer release()
+	_, err = ioctl.Do(ctx, s.node, writeTimeout, ErrPath, func(fd int) (struct{}, error) {
 		return struct{}{}, unix.IoctlSetPointerInt(fd, sgReset, sgResetDevice|sgResetNoEscalate)
 	})
 	if err != nil {
@@ -103,8 +108,10 @@ func issue(fd int, c Command) (Reply, error) {
 	switch {
 	case errors.Is(errno, unix.ENOTTY), errors.Is(errno, unix.EINVAL):
 		return Reply{}, fmt.Errorf("%w: the device is not a SCSI device: %w", ErrUnsupported, errno)
-	case errno != 0:
+	case errors.Is(errno, unix.EPERM), errors.Is(errno, unix.EACCES):
 		return Reply{}, fmt.Errorf("SG_IO: %w", errno)
+	case errno != 0: // such as ENODEV for a device that the kernel has taken offline
+		return Reply{}, fmt.Errorf("%w: SG_IO: %w", ErrPath, errno)
 	}
 	r := Reply{Status: h.status, Host: h.hostStatus, Sense: sense[:min(int(h.senseWritten), senseLength)]}
 	if h.direction == sgFromDevice {

@@ -37,6 +37,7 @@ type stateHeader struct {
 // Load merges all slots that are in use, and finds the newest state.
 func (d *Device) Load(ctx context.Context) (witness.Content, error) {
 	out := witness.Content{ClusterID: d.cluster}
+	d.avoidSlowPaths(ctx)
 	if err := d.lookAtHeader(); err != nil || d.id == 0 {
 		return out, err
 	}
@@ -111,6 +112,7 @@ func (d *Device) Save(ctx context.Context, me reservation.Key, c witness.Content
 	if st.Holder != me {
 		return d.conflict(st, me)
 	}
+	d.avoidSlowPaths(ctx)
 	return d.whileHeld(ctx, me, func() error {
 		if err := d.ensureHeader(ctx); err != nil {
 			return err

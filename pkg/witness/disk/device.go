@@ -44,6 +44,9 @@ var _ witness.Device = (*Device)(nil)
 // reservations. A blank disk is accepted; the first node that takes it makes it a witness. When it fails, data is left open.
 func New(ctx context.Context, name string, pr reservation.Device, data Storage, cluster uint64) (*Device, error) {
 	d := &Device{name: name, cluster: cluster, pr: pr, data: data, marked: map[int]bool{}}
+	if paths, ok := pr.(multipath); ok {
+		paths.SetPathWait(pathWait)
+	}
 	size, err := data.Size()
 	if err != nil {
 		return nil, d.unreachable("size", err)
@@ -145,6 +148,11 @@ func (d *Device) Register(ctx context.Context, me reservation.Key) error {
 // not waited.
 func (d *Device) settle(ctx context.Context) error {
 	if !d.unsettled {
+		return nil
+	}
+	// NVMe has no reset. Once the kernel has returned the command, it has completed or was aborted.
+	if tracked, ok := d.pr.(interface{ Pending() bool }); ok && !tracked.Pending() {
+		d.unsettled = false
 		return nil
 	}
 	if err := d.send("reset", func() error { return d.pr.LUNReset(context.WithoutCancel(ctx)) }); err != nil {
