@@ -67,6 +67,10 @@ func (r *Reconciler) catchUp(ctx context.Context, o *snapshot.Objects) error {
 // writePage writes the entries of each group in their order, and the groups side by side: after the death of a large host there are a thousand. What
 // operators asked for may concern several objects; then all keep their order.
 func (r *Reconciler) writePage(ctx context.Context, o *snapshot.Objects, entries []replica.Entry) error {
+	entries, err := r.writeProofs(ctx, o, entries)
+	if err != nil {
+		return err
+	}
 	done, places := writtenAlready(o.Groups, entries), make(map[string]int, len(o.Groups))
 	for i, g := range o.Groups {
 		places[g.Identity()] = i

@@ -177,8 +177,9 @@ func (l *lead) aboutGroup(e *replica.Entry, c *replica.Copy, a *Ask) error {
 	uid := g.Identity()
 	start, known := l.starts[uid]
 	switch {
-	case snapshot.Balanced(g):
-		return fmt.Errorf("group %s/%s has mode LoadBalanced and cannot be changed until the API server is back", g.Namespace, g.Name)
+	case snapshot.Balanced(g) && !replica.Extended(c.Cluster):
+		return fmt.Errorf("group %s/%s has mode LoadBalanced and cannot be changed until the API server is back: the cluster is below "+
+			"functional level 2", g.Namespace, g.Name)
 	case g.DeletionTimestamp != nil:
 		return fmt.Errorf("group %s/%s is being deleted", g.Namespace, g.Name)
 	case known && replica.EpochOf(g) > start+epochsEach-movesLeft:

@@ -313,7 +313,7 @@ func TestNobodyKnowsAnything(t *testing.T) {
 	}
 }
 
-// TestMembersStay: a group of mode LoadBalanced is not decided about: the journal knows one assignment of a group.
+// TestMembersStay: a group of mode LoadBalanced is not decided about below functional level 2.
 func TestMembersStay(t *testing.T) {
 	w := newWorld(t, 3, 4)
 	g := w.objects.Groups[0].DeepCopy()

@@ -58,7 +58,7 @@ func ofNode(e *replica.Entry, n *v1alpha1.Node, o *snapshot.Objects) Progress {
 	}
 	var left []string
 	for _, g := range o.Groups {
-		if !snapshot.Balanced(g) && snapshot.Holds(g, n.Name) {
+		if (!snapshot.Balanced(g) || replica.Extended(o.Cluster)) && snapshot.Holds(g, n.Name) {
 			left = append(left, g.Namespace+"/"+g.Name)
 		}
 	}
@@ -134,7 +134,7 @@ func ofState(e *replica.Entry, g *v1alpha1.ResourceGroup) Progress {
 		return Progress{Done: g.Status.State == v1alpha1.GroupOnline, Message: Where(g)}
 	}
 	a := g.Status.Assignment
-	gone := a == nil || a.Node == "" && len(a.Unproven) == 0
+	gone := a == nil || a.Node == "" && len(a.Unproven) == 0 && len(g.Status.Members) == 0
 	return Progress{Done: gone && g.Status.State == v1alpha1.GroupOffline, Message: Where(g)}
 }
 
@@ -146,6 +146,8 @@ func Where(g *v1alpha1.ResourceGroup) string {
 	}
 	a := g.Status.Assignment
 	switch {
+	case len(g.Status.Members) > 0:
+		return fmt.Sprintf("%s/%s is %s (%s members online)", g.Namespace, g.Name, state, g.Status.MembersOnline)
 	case a != nil && a.Node != "":
 		return fmt.Sprintf("%s/%s is %s on %s", g.Namespace, g.Name, state, a.Node)
 	case a != nil && len(a.Unproven) > 0:

@@ -66,12 +66,12 @@ func (m *Machine) decide(now time.Duration) bool {
 	if !enforced(ruleUnreported) {
 		highest = 0
 	}
-	round := decision.NewAutonomousRound(o, highest, wall)
+	round := decision.NewSessionRound(o, highest, wall, m.departed(o))
 	l.look = 0
 	if next := round.Next(); next > 0 {
 		l.look = now + next
 	}
-	var entries []replica.Entry
+	entries := m.fencingEntries(o, wall)
 	add := func(i int, decided bool) {
 		if e := m.entry(round, i, wall); e != nil && e.Decided == decided {
 			entries = append(entries, *e)
@@ -102,8 +102,8 @@ func (m *Machine) decide(now time.Duration) bool {
 // entry is what the round makes of the i-th group; nil for nothing.
 func (m *Machine) entry(round *decision.Round, i int, wall time.Time) *replica.Entry {
 	g := round.Objects.Groups[i]
-	if snapshot.Balanced(g) {
-		return nil // the journal knows one assignment of a group, not those of its members: it stays as it is
+	if snapshot.Balanced(g) && !replica.Extended(round.Objects.Cluster) {
+		return nil // an older agent or manager would mistake the epochs of its members (J15)
 	}
 	d := round.Decision(snapshot.Key(g))
 	after := round.Status(g, i, d)
@@ -116,7 +116,7 @@ func (m *Machine) entry(round *decision.Round, i int, wall time.Time) *replica.E
 	}
 	e := &replica.Entry{
 		Time: wall, Namespace: g.Namespace, Name: g.Name, UID: uid, Status: after, Decided: d != nil,
-		Events: status.GroupEvents(&g.Status, after, d),
+		Events: status.GroupEvents(&g.Status, after, d), Dropped: droppedEpochs(g.Status.Members, after.Members),
 	}
 	if d != nil && d.Move != nil {
 		e.Move = g.Annotations[v1alpha1.MoveToAnnotation]
@@ -137,7 +137,7 @@ func (m *Machine) objects() *snapshot.Objects {
 	l := m.lead
 	o := l.base.Objects(m.cfg.Cluster)
 	o.Fresh, o.Reporter = true, m.cfg.Node
-	said := map[string]*v1alpha1.ResourceStatus{}
+	said := map[string][]*v1alpha1.ResourceStatus{}
 	for i, n := range o.Nodes {
 		member := l.members[model.NodeID(n.Status.ID)]
 		c := *n
@@ -156,21 +156,15 @@ func (m *Machine) objects() *snapshot.Objects {
 			c.Status.Agent = &agent
 			for j := range member.report.Resources {
 				r := &member.report.Resources[j]
-				if best := said[r.UID]; best == nil || best.Epoch < r.Status.Epoch {
-					said[r.UID] = &r.Status
-				}
+				said[r.UID] = append(said[r.UID], &r.Status)
 			}
+		}
+		if at := slices.IndexFunc(m.st.View.Members, func(v model.Member) bool { return v.ID == model.NodeID(n.Status.ID) }); at >= 0 {
+			c.Status.Generation = max(c.Status.Generation, int64(m.st.View.Members[at].Generation))
 		}
 		o.Nodes[i] = &c
 	}
-	for i, r := range o.Resources {
-		if now := said[r.Identity()]; now != nil && now.Epoch >= r.Status.Epoch {
-			c := *r
-			c.Status = *now
-			c.Status.Conditions, c.Status.Accepted, c.Status.OriginalUID = r.Status.Conditions, r.Status.Accepted, r.Status.OriginalUID
-			o.Resources[i] = &c
-		}
-	}
+	o.Resources = withReports(o, said)
 	for i, g := range o.Groups {
 		if start := l.starts[g.Identity()]; start > g.Status.EpochFloor {
 			c := *g

@@ -15,4 +15,7 @@ const (
 	// and what is decided is on it before it is obeyed.
 	ruleRead rule = "J9 read"
 	ruleKept rule = "J9 kept"
+	// ruleClaim makes a fencing wait until the journal has its claim, and ruleProof puts the proof into the journal.
+	ruleClaim rule = "J16"
+	ruleProof rule = "J17"
 )

@@ -12,6 +12,8 @@ const (
 	RuleUnreported = ruleUnreported
 	RuleRead       = ruleRead
 	RuleKept       = ruleKept
+	RuleClaim      = ruleClaim
+	RuleProof      = ruleProof
 )
 
 // Disabled is the rule that the mutation check has switched off; empty for none.

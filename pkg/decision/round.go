@@ -48,11 +48,19 @@ func NewAutonomousRound(o *snapshot.Objects, highestView uint64, now time.Time) 
 	return newRound(o, highestView, now, true)
 }
 
-func newRound(o *snapshot.Objects, highestView uint64, now time.Time, autonomous bool) *Round {
+// NewSessionRound is NewAutonomousRound with the absent nodes that are known to run nothing.
+func NewSessionRound(o *snapshot.Objects, highestView uint64, now time.Time, departed []model.NodeID) *Round {
+	return newRound(o, highestView, now, true, departed...)
+}
+
+func newRound(o *snapshot.Objects, highestView uint64, now time.Time, autonomous bool, departed ...model.NodeID) *Round {
 	written, resolution := o, validation.Resolve(o)
 	o, findings := resolution.Objects(o), resolution.Findings
 	s := snapshot.Build(o, snapshot.Options{Invalid: findings.InvalidGroups(o), HighestView: highestView})
 	s.Autonomous = autonomous
+	for i := range s.Nodes {
+		s.Nodes[i].Reported = s.Nodes[i].Reported || slices.Contains(departed, s.Nodes[i].ID)
+	}
 	r := &Round{
 		written: written, resolution: resolution,
 		Objects: o, Findings: findings, Snapshot: s, byGroup: o.ResourcesByGroup(), leaving: o.Leaving(), Now: now,

@@ -146,6 +146,9 @@ func (p *planner) running() int {
 
 // fencer is the member that fences the node: each works it out for itself and comes to the same.
 func (p *planner) fencer(n *Node) (model.NodeID, []int) {
+	if running := p.runningOn(n); running != 0 {
+		return running, n.Fencers[running]
+	}
 	best, fewest := model.NodeID(0), 0
 	for _, m := range p.f.View {
 		if len(n.Fencers[m.ID]) == 0 || !m.ReachesAPI {
@@ -162,6 +165,18 @@ func (p *planner) fencer(n *Node) (model.NodeID, []int) {
 		}
 	}
 	return best, n.Fencers[best]
+}
+
+// runningOn returns the member that is fencing the node's generation now, or 0. It keeps the job until it reports the result,
+// or a second member would cut the power again while the host boots.
+func (p *planner) runningOn(n *Node) model.NodeID {
+	for _, m := range p.f.View {
+		running := func(r Record) bool { return r.By == m.ID && r.Generation == n.Generation && r.State == Running }
+		if m.ReachesAPI && slices.ContainsFunc(n.Records, running) {
+			return m.ID
+		}
+	}
+	return 0
 }
 
 // history is what has been done about a node.

@@ -55,7 +55,8 @@ type Facts struct {
 // Member is a member of the view.
 type Member struct {
 	model.Member
-	// ReachesAPI says that the member can learn who is to be fenced, and tell that it was done.
+	// ReachesAPI says that the member can learn who is to be fenced, and tell that it was done: through the API server,
+	// or through the journal.
 	ReachesAPI bool
 }
 

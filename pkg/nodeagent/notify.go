@@ -46,6 +46,7 @@ func (a *agent) nodeChanged() {
 func (a *agent) assignmentsChanged(changed []*v1alpha1.ResourceGroup) {
 	if changed == nil {
 		a.groups.Touch(nil)
+		a.balancers.ObjectChanged(nil)
 	}
 	for _, g := range changed {
 		a.groups.Touch(g)

@@ -60,7 +60,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 		Membership: a.member, Lease: a.lease, Node: journalNode{a}, Epochs: &a.store, Witness: &a.witness, Server: &a.client,
 	})
 	a.balancers = nlb.New(nlb.Config{
-		Log: a.log.WithName("balancers"), Now: now, Snapshot: a.member.Snapshot, Groups: &a.groups, Objects: a.cachedObjects,
+		Log: a.log.WithName("balancers"), Now: now, Snapshot: a.member.Snapshot, Groups: &a.groups, Objects: a.objects,
 		Reports: func() []monitor.GroupReport { return a.monitor.Reports() }, Send: a.links.SendBalancerMessage,
 		InUse: stored != nil && stored.Balancers, OnStatusChange: a.publisher.ResourceChanged,
 	})

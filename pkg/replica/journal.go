@@ -49,10 +49,14 @@ type Entry struct {
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
 	UID       string    `json:"uid"`
-	// Status is the group's whole status after the change; nil with a Request. Nothing changes what it points to.
+	// Status is the group's whole status after the change; nil with a Request or Fencing. Nothing changes what it points to.
 	Status *v1alpha1.ResourceGroupStatus `json:"status,omitempty"`
 	// Request is what an operator asked for of the object, a Node or a group; nil for a change of status.
 	Request *Request `json:"request,omitempty"`
+	// Fencing is the fencing state of a Node; nil for the other kinds of entry. Nothing changes what it points to.
+	Fencing *Fencing `json:"fencing,omitempty"`
+	// Dropped are the epochs of the members that this change removes from a LoadBalanced group.
+	Dropped []int64 `json:"dropped,omitempty"`
 	// Decided says that policy decided it; otherwise it only tells what was seen.
 	Decided bool `json:"decided,omitempty"`
 	// Move is the value of quorate.io/move-to that this change answers; empty for none.
@@ -65,8 +69,10 @@ type Entry struct {
 func (e *Entry) Check() error {
 	var err error
 	switch {
-	case (e.Status == nil) == (e.Request == nil):
-		err = errors.New("exactly one of status and request must be set")
+	case e.Fencing != nil && e.Status == nil && e.Request == nil:
+		err = e.Fencing.check()
+	case e.Fencing != nil || (e.Status == nil) == (e.Request == nil):
+		err = errors.New("exactly one of status, request and fencing must be set")
 	case e.Request != nil:
 		err = e.Request.check()
 	case e.epoch() < 0 || e.epoch() > int64(model.MaxEpoch):
@@ -135,6 +141,10 @@ func (c *Copy) Apply(entries []Entry) *Copy {
 		e := &entries[i]
 		if e.Request != nil {
 			out.carry(e)
+			continue
+		}
+		if e.Fencing != nil {
+			out.applyFencing(e)
 			continue
 		}
 		n, found := at[e.UID]
@@ -322,6 +332,16 @@ func (e *Entry) Written(shown *v1alpha1.ResourceGroupStatus) *v1alpha1.ResourceG
 		passed := *shown
 		passed.EpochFloor = e.epoch()
 		return &passed
+	case e.hasMembers(shown):
+		return e.mergedWith(shown)
+	}
+	return e.assignedOver(shown)
+}
+
+// assignedOver is Written for a failover group whose assignment in the API server is not from a newer view.
+func (e *Entry) assignedOver(shown *v1alpha1.ResourceGroupStatus) *v1alpha1.ResourceGroupStatus {
+	theirs, ours := shown.Assignment, e.Status.Assignment
+	switch {
 	case ours == nil || theirs == nil || ours.Epoch > theirs.Epoch:
 		return e.StatusOver(shown)
 	case ours.Epoch == theirs.Epoch && ours.Node == theirs.Node && ours.NodeID == theirs.NodeID && ours.Generation == theirs.Generation:

@@ -22,20 +22,20 @@ type LocalDecision struct {
 	What string `json:"what"`
 }
 
-// Decisions returns the last journal entries that are decisions or operator requests, oldest first.
+// Decisions returns the last journal entries that are decisions, operator requests or fencing proofs, oldest first.
 func Decisions(entries []replica.Entry) []LocalDecision {
 	var list []LocalDecision
 	for i := len(entries) - 1; i >= 0 && len(list) < mostDecided; i-- {
 		e := &entries[i]
-		if !e.Decided && e.Request == nil {
+		if !e.Decided && e.Request == nil && (e.Fencing == nil || len(e.Events) == 0) {
 			continue
 		}
 		d := LocalDecision{Time: e.Time, Object: e.Namespace + "/" + e.Name}
 		if e.Request != nil {
 			d.By = e.Request.By.String()
-			if e.Request.Verb.AboutNode() {
-				d.Object = "node/" + e.Name
-			}
+		}
+		if e.Fencing != nil || e.Request != nil && e.Request.Verb.AboutNode() {
+			d.Object = "node/" + e.Name
 		}
 		switch a := e.Status; {
 		case len(e.Events) > 0:

@@ -94,16 +94,20 @@ func (f *Fencer) namedGeneration(s *state.Snapshot, id model.NodeID, request *Co
 // newestGeneration is the newest generation of a node that is known here; 0 for none.
 func (f *Fencer) newestGeneration(s *state.Snapshot, id model.NodeID) (model.Generation, error) {
 	var nodes []*v1alpha1.Node
+	var groups []*v1alpha1.ResourceGroup
 	if w := f.cfg.Objects(); w != nil {
 		var err error
 		if nodes, err = w.Nodes(); err != nil {
 			return 0, err
 		}
+		if groups, err = w.Groups(f.cfg.Cluster); err != nil {
+			return 0, err
+		}
 	}
-	var newest model.Generation
+	newest := ownerGenerations(groups)[id]
 	for _, n := range nodes {
 		if n.Spec.ClusterName == f.cfg.Cluster && n.Status.ID == int32(id) {
-			newest = model.Generation(max(0, n.Status.Generation))
+			newest = max(newest, model.Generation(max(0, n.Status.Generation)))
 		}
 	}
 	if p, found := s.Peer(id); found {

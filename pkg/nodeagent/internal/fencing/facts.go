@@ -40,20 +40,25 @@ func (f *Fencer) facts(w *apicache.Reader, s *state.Snapshot) (*fenceplan.Facts,
 	if objects.Resources, err = w.AllResources(); err != nil {
 		return nil, err
 	}
-	return f.factsFrom(objects, s), nil
+	return f.factsFrom(objects, s, f.inSession(w)), nil
 }
 
-func (f *Fencer) factsFrom(o *snapshot.Objects, s *state.Snapshot) *fenceplan.Facts {
+// factsFrom translates the objects. In a session every member can fence, because the journal carries the reports.
+func (f *Fencer) factsFrom(o *snapshot.Objects, s *state.Snapshot, session bool) *fenceplan.Facts {
 	facts := &fenceplan.Facts{Self: s.Self.ID, Acting: s.Acting, Maintenance: o.Cluster.Spec.Maintenance}
 	for _, m := range s.View.Members {
 		member := fenceplan.Member{Member: m, ReachesAPI: s.ReachesAPI}
 		if p, found := s.Peer(m.ID); found {
 			member.ReachesAPI = p.ReachesAPI && !p.Silent
 		}
+		member.ReachesAPI = member.ReachesAPI || session
 		facts.View = append(facts.View, member)
 	}
 	newest := newestGenerations(o.Nodes, s)
-	can, fencings, confirmations := f.Report()
+	for id, generation := range ownerGenerations(o.Groups) {
+		newest[id] = max(newest[id], generation)
+	}
+	can, fencings, confirmations := f.report(false)
 	can = slices.DeleteFunc(can, func(target v1alpha1.AgentFenceTarget) bool { return f.outdated(o.Node(target.Node)) })
 	for _, n := range o.Nodes {
 		facts.Nodes = append(facts.Nodes, f.nodeFacts(n, o.Nodes, newest[model.NodeID(n.Status.ID)], s, can, fencings, confirmations))
@@ -93,6 +98,20 @@ func newestGenerations(nodes []*v1alpha1.Node, s *state.Snapshot) map[model.Node
 	for _, p := range s.Peers {
 		if _, known := newest[p.ID]; known {
 			newest[p.ID] = max(newest[p.ID], p.Generation)
+		}
+	}
+	return newest
+}
+
+// ownerGenerations returns the highest generation of each node that an assignment names. A Node's status lacks a generation
+// that began and ended while no manager was running.
+func ownerGenerations(groups []*v1alpha1.ResourceGroup) map[model.NodeID]model.Generation {
+	newest := map[model.NodeID]model.Generation{}
+	for _, g := range groups {
+		a := snapshot.Assignment(g.Status.Assignment)
+		newest[a.ID] = max(newest[a.ID], a.Generation)
+		for _, o := range a.Unproven {
+			newest[o.ID] = max(newest[o.ID], o.Generation)
 		}
 	}
 	return newest
@@ -181,7 +200,7 @@ func (f *Fencer) Proofs(ctx context.Context) (fenced, confirmed map[model.Member
 			confirmed[memberOf(c.NodeID, c.Generation)] = true
 		}
 	}
-	_, fencings, confirmations := f.Report()
+	_, fencings, confirmations := f.report(false)
 	add(fencings, confirmations)
 	w := f.cfg.Objects()
 	if w == nil {

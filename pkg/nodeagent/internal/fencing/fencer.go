@@ -66,6 +66,8 @@ type Fencer struct {
 	// checked are the generations of the Nodes' specs that usable was made from.
 	checked  map[string]int64
 	verdicts []fenceplan.Verdict
+	// claims are the orders that wait for the journal, by node (J16).
+	claims map[string]v1alpha1.AgentFencing
 }
 
 // New returns a fencer. Call Load next.
@@ -130,6 +132,7 @@ func (f *Fencer) pass(ctx context.Context) time.Duration {
 	const otherwise = 5 * time.Second
 	w, s := f.cfg.Objects(), f.cfg.Snapshot()
 	if w == nil || s.Settings == nil || s.View == nil {
+		f.setClaims(nil)
 		return otherwise
 	}
 	facts, err := f.facts(w, s)
@@ -139,14 +142,13 @@ func (f *Fencer) pass(ctx context.Context) time.Duration {
 	}
 	if facts == nil {
 		f.setVerdicts(nil)
+		f.setClaims(nil)
 		return otherwise
 	}
 	now := f.cfg.Now()
 	plan := fenceplan.Plan(facts, now)
 	f.setVerdicts(plan.Verdicts)
-	for _, order := range plan.Orders {
-		f.begin(ctx, order)
-	}
+	f.execute(ctx, w, plan.Orders)
 	if !plan.Next.IsZero() {
 		return min(otherwise, max(plan.Next.Sub(now), 10*time.Millisecond))
 	}
@@ -230,12 +232,8 @@ func (f *Fencer) still(target model.Member) error {
 // record changes what is kept of a node's fencing, on disk first, and has it published.
 func (f *Fencer) record(order fenceplan.Order, change func(*v1alpha1.AgentFencing)) {
 	f.mu.Lock()
-	r := f.history.Fencings[order.Node]
-	if r.Generation != int64(order.Target.Generation) || r.NodeID != int32(order.Target.ID) {
-		r = v1alpha1.AgentFencing{
-			Node: order.Node, NodeID: int32(order.Target.ID), Generation: int64(order.Target.Generation), Attempts: r.Attempts, Cycles: r.Cycles,
-		}
-	}
+	r := f.recordOf(order)
+	delete(f.claims, order.Node)
 	at := metav1.NewMicroTime(f.cfg.Now().Truncate(time.Microsecond))
 	state := r.State
 	r.Time = &at
@@ -249,6 +247,17 @@ func (f *Fencer) record(order fenceplan.Order, change func(*v1alpha1.AgentFencin
 	f.mu.Unlock()
 	f.cfg.OnChange()
 	f.WakeUp()
+}
+
+// recordOf returns the record about the order's generation, which is new if there is none. The caller holds the lock.
+func (f *Fencer) recordOf(order fenceplan.Order) v1alpha1.AgentFencing {
+	r := f.history.Fencings[order.Node]
+	if memberOf(r.NodeID, r.Generation) == order.Target {
+		return r
+	}
+	return v1alpha1.AgentFencing{
+		Node: order.Node, NodeID: int32(order.Target.ID), Generation: int64(order.Target.Generation), Attempts: r.Attempts, Cycles: r.Cycles,
+	}
 }
 
 // save writes the memory; the caller holds the lock. A proof that is not on disk is still a proof.
@@ -282,10 +291,21 @@ func (f *Fencer) forget(newest map[model.NodeID]model.Generation) {
 	}
 }
 
-// Report returns the fencer's part of status.agent.
+// Report returns the fencer's part of status.agent. A claim appears as a running fencing.
 func (f *Fencer) Report() (can []v1alpha1.AgentFenceTarget, fencings []v1alpha1.AgentFencing, confirmations []v1alpha1.AgentConfirmation) {
+	return f.report(true)
+}
+
+func (f *Fencer) report(
+	withClaims bool,
+) (can []v1alpha1.AgentFenceTarget, fencings []v1alpha1.AgentFencing, confirmations []v1alpha1.AgentConfirmation) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	records := map[string]v1alpha1.AgentFencing{}
+	maps.Copy(records, f.history.Fencings)
+	if withClaims {
+		maps.Copy(records, f.claims)
+	}
 	for _, node := range slices.Sorted(maps.Keys(f.usable)) {
 		target := v1alpha1.AgentFenceTarget{Node: node}
 		for _, l := range f.usable[node] {
@@ -295,8 +315,8 @@ func (f *Fencer) Report() (can []v1alpha1.AgentFenceTarget, fencings []v1alpha1.
 			can = append(can, target)
 		}
 	}
-	for _, node := range slices.Sorted(maps.Keys(f.history.Fencings)) {
-		fencings = append(fencings, f.history.Fencings[node])
+	for _, node := range slices.Sorted(maps.Keys(records)) {
+		fencings = append(fencings, records[node])
 	}
 	for _, node := range slices.Sorted(maps.Keys(f.history.Confirmations)) {
 		confirmations = append(confirmations, f.history.Confirmations[node])

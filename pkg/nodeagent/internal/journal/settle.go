@@ -62,7 +62,7 @@ func (j *Journal) write() error {
 	}
 	if j.loop.unsaved.Pending && j.loop.unsaved.Copy != nil {
 		for _, g := range j.loop.unsaved.Copy.Groups {
-			uid, epoch := g.Identity(), model.Epoch(max(0, replica.EpochOf(g)))
+			uid, epoch := g.Identity(), model.Epoch(max(0, replica.FloorFor(g, j.cfg.NodeName)))
 			if epoch <= j.loop.raised[uid] {
 				continue
 			}

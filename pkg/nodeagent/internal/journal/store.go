@@ -24,6 +24,8 @@ const (
 	unreadableSuffix = ".unreadable"
 	// journalFormat is the version of the file's form.
 	journalFormat = 1
+	// fencingFormat adds entries about power fencing. It is written only while the journal has one, at functional level 2.
+	fencingFormat = 2
 	// maxJournalPlain bounds the file after decompression: 10,000 groups with their resources make some 60 MiB.
 	maxJournalPlain = 256 << 20
 )
@@ -48,6 +50,9 @@ func encodeJournal(s *autonomy.State) ([]byte, error) {
 		return nil, fmt.Errorf("encoding the journal: %w", err)
 	}
 	stored := storedState{Format: journalFormat, Pending: s.Pending, Lost: s.Lost, Copy: s.Copy, Journal: s.Journal}
+	if slices.ContainsFunc(s.Journal, func(e replica.Entry) bool { return e.Fencing != nil }) {
+		stored.Format = fencingFormat
+	}
 	if err := errors.Join(json.NewEncoder(z).Encode(&stored), z.Close()); err != nil {
 		return nil, fmt.Errorf("encoding the journal: %w", err)
 	}
@@ -74,8 +79,8 @@ func decodeState(raw []byte, limit int64) (*autonomy.State, error) {
 	if err := json.Unmarshal(plain, &stored); err != nil {
 		return nil, fmt.Errorf("%w: %w", errCorrupt, err)
 	}
-	if stored.Format != journalFormat {
-		return nil, fmt.Errorf("%w: it has format %d, this agent reads %d", errCorrupt, stored.Format, journalFormat)
+	if stored.Format != journalFormat && stored.Format != fencingFormat {
+		return nil, fmt.Errorf("%w: it has format %d, this agent reads %d", errCorrupt, stored.Format, fencingFormat)
 	}
 	if err := stored.check(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errCorrupt, err)

@@ -43,7 +43,7 @@ type Config struct {
 	Now      func() time.Duration
 	Snapshot func() *state.Snapshot
 	Groups   Groups
-	// Objects returns the API cache, or nil before it was first filled.
+	// Objects returns the cluster's objects, from the API cache or the journal; nil if none are known yet.
 	Objects func() *apicache.Reader
 	// Reports returns the monitor's reports.
 	Reports func() []monitor.GroupReport

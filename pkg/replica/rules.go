@@ -1,0 +1,7 @@
+package replica
+
+// rule is a rule that a mutation can switch off.
+type rule string
+
+// ruleMerge makes the replay merge the members of a LoadBalanced group by epoch, instead of overwriting them.
+const ruleMerge rule = "J15"
