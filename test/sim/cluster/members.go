@@ -66,6 +66,17 @@ func (k *checker) membersWritten(old, now *v1alpha1.ResourceGroup) {
 	}
 }
 
+// membersCommitted checks S5 for the members that a node takes over from the journal: no epoch has two owners.
+func (k *checker) membersCommitted(g *v1alpha1.ResourceGroup) {
+	for _, m := range snapshot.Members(g) {
+		at, owner := epochKey(string(g.UID), m.Epoch), model.Member{ID: m.ID, Generation: m.Generation}
+		if other, ok := k.owners[at]; ok && other != owner {
+			k.c.Fail("S5: epoch %d of %s is given to %v after %v, by the journal", m.Epoch, g.Name, owner, other)
+		}
+		k.owners[at] = owner
+	}
+}
+
 // entriesWritten checks S5 for what agents say of a resource that they have at once.
 func (k *checker) entriesWritten(old, now *v1alpha1.Resource) {
 	for _, m := range now.Status.Members {
