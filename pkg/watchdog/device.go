@@ -14,6 +14,7 @@ import (
 type Device interface {
 	// Identity is how the driver names itself.
 	Identity() string
+	// Timeout is the longest time from a feed to the reset.
 	Timeout() time.Duration
 	// SetTimeout asks for another timeout; Timeout tells what the device has made of it.
 	SetTimeout(timeout time.Duration) error
@@ -68,13 +69,15 @@ func (k *Kernel) Identity() string {
 }
 
 // Timeout implements Device.
-func (k *Kernel) Timeout() time.Duration { return k.timeout }
+func (k *Kernel) Timeout() time.Duration { return latestReset(k.Identity(), k.timeout) }
 
-// SetTimeout implements Device. A device whose timeout is fixed keeps it.
+// SetTimeout implements Device. A device that refuses the timeout gets the shortest longer one that it accepts. If its timeout is
+// fixed, it keeps that.
 func (k *Kernel) SetTimeout(timeout time.Duration) error {
 	fd := int(k.file.Fd())
 	if k.info.Options&unix.WDIOF_SETTIMEOUT != 0 {
-		if err := unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, int(timeout/time.Second)); err != nil {
+		set := func(seconds int) error { return unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, seconds) }
+		if err := negotiate(timeout, set); err != nil {
 			return fmt.Errorf("watchdog device %s: setting its timeout to %s: %w", k.file.Name(), timeout, err)
 		}
 	}

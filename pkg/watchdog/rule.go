@@ -3,7 +3,7 @@ package watchdog
 import "time"
 
 const (
-	// minTimeout is the shortest timeout that every device can do: they count whole seconds.
+	// minTimeout is the shortest timeout that a device can be asked for: they count whole seconds.
 	minTimeout = time.Second
 	// maxTimeout bounds how long a hung host stands still before it comes back, and is within the range of every device.
 	maxTimeout = 10 * time.Second
