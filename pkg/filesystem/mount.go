@@ -136,6 +136,8 @@ var flagsOf = map[string]struct {
 	"nosuid": {set: unix.MS_NOSUID}, "nodev": {set: unix.MS_NODEV}, "noexec": {set: unix.MS_NOEXEC},
 	"suid": {clear: unix.MS_NOSUID}, "dev": {clear: unix.MS_NODEV}, "exec": {clear: unix.MS_NOEXEC},
 	"sync": {set: unix.MS_SYNCHRONOUS}, "async": {clear: unix.MS_SYNCHRONOUS}, "dirsync": {set: unix.MS_DIRSYNC},
+	// These are instructions to mount(8) or systemd, and the kernel would refuse them.
+	"_netdev": {}, "nofail": {}, "auto": {}, "noauto": {}, "nouser": {},
 }
 
 // Mount mounts a device, which an operator calls name; options come after those that the type needs, and win over them.
@@ -206,6 +208,9 @@ func mountOptions(builtIn, spec []string) (flags uintptr, data string) {
 		if f, found := flagsOf[option]; found {
 			flags = flags&^f.clear | f.set
 			continue
+		}
+		if strings.HasPrefix(option, "x-") || strings.HasPrefix(option, "comment=") {
+			continue // notes for programs that read fstab
 		}
 		own = append(own, option)
 	}
