@@ -124,6 +124,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.FailoverRecordApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("FailoverRequest"):
 		return &apiv1alpha1.FailoverRequestApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("FencingDevice"):
+		return &apiv1alpha1.FencingDeviceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("FencingLevel"):
 		return &apiv1alpha1.FencingLevelApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("FileShare"):
@@ -232,6 +234,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.RuleMemberApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SecretKeyReference"):
 		return &apiv1alpha1.SecretKeyReferenceApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("SecretParameter"):
+		return &apiv1alpha1.SecretParameterApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SecretReference"):
 		return &apiv1alpha1.SecretReferenceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SelfFence"):

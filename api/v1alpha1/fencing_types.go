@@ -39,7 +39,10 @@ const (
 	PowerOff PowerState = "Off"
 )
 
-// FencingLevel is one way to power off a node, using one device. It succeeds when the device reports that the power is off.
+// FencingLevel is one way to power off a node: one device (driver), or several that must all be off together (devices). It
+// succeeds when every device reports that the power is off.
+// +kubebuilder:validation:XValidation:rule="has(self.driver) != has(self.devices)",message="set either driver or devices"
+// +kubebuilder:validation:XValidation:rule="!has(self.devices) || !(has(self.parameters) || has(self.secretRef))",message="with devices, set parameters and secretRef on each device"
 type FencingLevel struct {
 	// level sets the order in which the levels are tried, lowest first.
 	// +required
@@ -48,6 +51,50 @@ type FencingLevel struct {
 	Level int32 `json:"level"`
 	// driver is the name of a ClusterLabs fence agent, such as fence_ipmilan. It must be installed on the nodes that will fence
 	// this one. It must switch power: agents that only cut off storage or a network port are refused.
+	// +optional
+	// +kubebuilder:validation:MinLength=7
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^fence_[a-z0-9_]+$`
+	Driver string `json:"driver,omitempty"`
+	// parameters of the driver, named as in its metadata. Do not set action. Put credentials in secretRef.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:XValidation:rule="self.all(p, !(p.name in ['action', 'option', 'debug', 'debug_file', 'verbose', 'verbose_level', 'quiet']))",message="Quorate sets action itself, and refuses parameters that make the driver log its input"
+	// +kubebuilder:validation:XValidation:rule="self.all(p, !has(p.value) || !p.value.contains('\\n'))",message="a value must not contain a line break"
+	Parameters []NameValue `json:"parameters,omitempty"`
+	// secretRef names a Secret whose data are additional parameters, such as password. Agents must be allowed to read it.
+	// +optional
+	SecretRef *SecretReference `json:"secretRef,omitempty"`
+	// devices replaces driver, parameters and secretRef for a host with redundant power supplies. The node counts as fenced only
+	// when all devices report off at the same time, and none is switched on before that. Agents of the first release
+	// report such a level as unusable.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=2
+	// +kubebuilder:validation:MaxItems=4
+	Devices []FencingDevice `json:"devices,omitempty"`
+	// timeout for the level, covering both the power-off and its confirmation; default 60s.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s') && duration(self) <= duration('10m')",message="timeout must be greater than 0s and at most 10m"
+	Timeout *metav1.Duration `json:"timeout,omitempty"`
+}
+
+// AllDevices returns the level's devices, whether it names one in driver or several in devices.
+func (l *FencingLevel) AllDevices() []FencingDevice {
+	if len(l.Devices) > 0 {
+		return l.Devices
+	}
+	return []FencingDevice{{Driver: l.Driver, Parameters: l.Parameters, SecretRef: l.SecretRef}}
+}
+
+// FencingDevice is one of several devices of a fencing level, such as the outlet for one power supply.
+type FencingDevice struct {
+	// driver is the name of a ClusterLabs fence agent that switches power, such as fence_apc_snmp.
 	// +required
 	// +kubebuilder:validation:MinLength=7
 	// +kubebuilder:validation:MaxLength=63
@@ -64,13 +111,6 @@ type FencingLevel struct {
 	// secretRef names a Secret whose data are additional parameters, such as password. Agents must be allowed to read it.
 	// +optional
 	SecretRef *SecretReference `json:"secretRef,omitempty"`
-	// timeout for the level, covering both the power-off and its confirmation; default 60s.
-	// +optional
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
-	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s') && duration(self) <= duration('10m')",message="timeout must be greater than 0s and at most 10m"
-	Timeout *metav1.Duration `json:"timeout,omitempty"`
 }
 
 // NodeFencing is the latest proof that a node generation has ended because the host was powered off.

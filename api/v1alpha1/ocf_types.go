@@ -4,6 +4,7 @@ package v1alpha1
 // package. It must be installed under /usr/lib/ocf/resource.d on every possible owner. Its processes run in their own cgroup
 // and survive a restart of the Quorate agent. Its monitor action determines its health, and the exit of a main process is
 // detected immediately. Roles (promote, demote) are not used.
+// +kubebuilder:validation:XValidation:rule="!has(self.parameters) || !has(self.secretParameters) || self.secretParameters.all(s, !self.parameters.exists(p, p.name == s.name))",message="a parameter must not be in both parameters and secretParameters"
 type OCF struct {
 	// provider of the resource agent, such as heartbeat.
 	// +required
@@ -24,4 +25,25 @@ type OCF struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=64
 	Parameters []NameValue `json:"parameters,omitempty"`
+	// secretParameters are parameters whose values come from Secrets, such as passwords. A change to a Secret takes effect at
+	// the next start. They require functional level 2.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=16
+	SecretParameters []SecretParameter `json:"secretParameters,omitempty"`
+}
+
+// SecretParameter is a parameter whose value comes from a Secret.
+type SecretParameter struct {
+	// name of the parameter. It must not also be in parameters.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=128
+	// +kubebuilder:validation:Pattern=`^[A-Za-z_][A-Za-z0-9_-]*$`
+	Name string `json:"name"`
+	// secretKeyRef selects a key of a Secret in the resource's namespace. A Role in that namespace must allow agents to get the
+	// Secret by name.
+	// +required
+	SecretKeyRef SecretKeyReference `json:"secretKeyRef"`
 }

@@ -32,6 +32,9 @@ var gatedFields = []gatedField{
 		return s.Container != nil && len(s.Container.DropCapabilities) > 0
 	}},
 	{"spec.storagePauseTimeout", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.StoragePauseTimeout != nil }},
+	{"spec.ocf.secretParameters", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.OCF != nil && len(s.OCF.SecretParameters) > 0
+	}},
 	// Older agents never kill the holders of a mount, so Report is safe at every level.
 	{"spec.physicalDisk.mountHolders", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.PhysicalDisk != nil && s.PhysicalDisk.MountHolders == v1alpha1.MountHoldersKill

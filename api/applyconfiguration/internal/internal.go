@@ -1404,9 +1404,32 @@ var schemaYAML = typed.YAMLObject(`types:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
 - name: com.github.quorate.quorate.api.v1alpha1.FailureKind
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.FencingDevice
+  map:
+    fields:
+    - name: driver
+      type:
+        scalar: string
+    - name: parameters
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.NameValue
+          elementRelationship: associative
+          keys:
+          - name
+    - name: secretRef
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.SecretReference
 - name: com.github.quorate.quorate.api.v1alpha1.FencingLevel
   map:
     fields:
+    - name: devices
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.FencingDevice
+          elementRelationship: atomic
     - name: driver
       type:
         scalar: string
@@ -2126,6 +2149,14 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: provider
       type:
         scalar: string
+    - name: secretParameters
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.SecretParameter
+          elementRelationship: associative
+          keys:
+          - name
 - name: com.github.quorate.quorate.api.v1alpha1.PhysicalDisk
   map:
     fields:
@@ -2793,6 +2824,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: name
       type:
         scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.SecretParameter
+  map:
+    fields:
+    - name: name
+      type:
+        scalar: string
+    - name: secretKeyRef
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.SecretKeyReference
 - name: com.github.quorate.quorate.api.v1alpha1.SecretReference
   map:
     fields:

@@ -9,7 +9,8 @@ import (
 // FencingLevelApplyConfiguration represents a declarative configuration of the FencingLevel type for use
 // with apply.
 //
-// FencingLevel is one way to power off a node, using one device. It succeeds when the device reports that the power is off.
+// FencingLevel is one way to power off a node: one device (driver), or several that must all be off together (devices). It
+// succeeds when every device reports that the power is off.
 type FencingLevelApplyConfiguration struct {
 	// level sets the order in which the levels are tried, lowest first.
 	Level *int32 `json:"level,omitempty"`
@@ -20,6 +21,10 @@ type FencingLevelApplyConfiguration struct {
 	Parameters []NameValueApplyConfiguration `json:"parameters,omitempty"`
 	// secretRef names a Secret whose data are additional parameters, such as password. Agents must be allowed to read it.
 	SecretRef *SecretReferenceApplyConfiguration `json:"secretRef,omitempty"`
+	// devices replaces driver, parameters and secretRef for a host with redundant power supplies. The node counts as fenced only
+	// when all devices report off at the same time, and none is switched on before that. Agents of the first release
+	// report such a level as unusable.
+	Devices []FencingDeviceApplyConfiguration `json:"devices,omitempty"`
 	// timeout for the level, covering both the power-off and its confirmation; default 60s.
 	Timeout *v1.Duration `json:"timeout,omitempty"`
 }
@@ -64,6 +69,19 @@ func (b *FencingLevelApplyConfiguration) WithParameters(values ...*NameValueAppl
 // If called multiple times, the SecretRef field is set to the value of the last call.
 func (b *FencingLevelApplyConfiguration) WithSecretRef(value *SecretReferenceApplyConfiguration) *FencingLevelApplyConfiguration {
 	b.SecretRef = value
+	return b
+}
+
+// WithDevices adds the given value to the Devices field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the Devices field.
+func (b *FencingLevelApplyConfiguration) WithDevices(values ...*FencingDeviceApplyConfiguration) *FencingLevelApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithDevices")
+		}
+		b.Devices = append(b.Devices, *values[i])
+	}
 	return b
 }
 

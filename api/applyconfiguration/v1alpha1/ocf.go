@@ -17,6 +17,9 @@ type OCFApplyConfiguration struct {
 	// parameters of the resource agent (OCF_RESKEY_...); `kubectl quorate ocf describe` lists them. OCF_CHECK_LEVEL makes
 	// monitor more thorough if the agent supports check levels.
 	Parameters []NameValueApplyConfiguration `json:"parameters,omitempty"`
+	// secretParameters are parameters whose values come from Secrets, such as passwords. A change to a Secret takes effect at
+	// the next start. They require functional level 2.
+	SecretParameters []SecretParameterApplyConfiguration `json:"secretParameters,omitempty"`
 }
 
 // OCFApplyConfiguration constructs a declarative configuration of the OCF type for use with
@@ -50,6 +53,19 @@ func (b *OCFApplyConfiguration) WithParameters(values ...*NameValueApplyConfigur
 			panic("nil value passed to WithParameters")
 		}
 		b.Parameters = append(b.Parameters, *values[i])
+	}
+	return b
+}
+
+// WithSecretParameters adds the given value to the SecretParameters field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the SecretParameters field.
+func (b *OCFApplyConfiguration) WithSecretParameters(values ...*SecretParameterApplyConfiguration) *OCFApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithSecretParameters")
+		}
+		b.SecretParameters = append(b.SecretParameters, *values[i])
 	}
 	return b
 }

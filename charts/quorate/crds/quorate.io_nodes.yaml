@@ -167,10 +167,82 @@ spec:
                   fencing lists the power fencing levels, which are tried in order until one succeeds. A node without levels is never
                   power-fenced.
                 items:
-                  description: FencingLevel is one way to power off a node, using
-                    one device. It succeeds when the device reports that the power
-                    is off.
+                  description: |-
+                    FencingLevel is one way to power off a node: one device (driver), or several that must all be off together (devices). It
+                    succeeds when every device reports that the power is off.
                   properties:
+                    devices:
+                      description: |-
+                        devices replaces driver, parameters and secretRef for a host with redundant power supplies. The node counts as fenced only
+                        when all devices report off at the same time, and none is switched on before that. Agents of the first release
+                        report such a level as unusable.
+                      items:
+                        description: FencingDevice is one of several devices of a
+                          fencing level, such as the outlet for one power supply.
+                        properties:
+                          driver:
+                            description: driver is the name of a ClusterLabs fence
+                              agent that switches power, such as fence_apc_snmp.
+                            maxLength: 63
+                            minLength: 7
+                            pattern: ^fence_[a-z0-9_]+$
+                            type: string
+                          parameters:
+                            description: parameters of the driver, named as in its
+                              metadata. Do not set action. Put credentials in secretRef.
+                            items:
+                              description: NameValue is a named parameter.
+                              properties:
+                                name:
+                                  description: name of the parameter.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                value:
+                                  description: value of the parameter.
+                                  maxLength: 4096
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            maxItems: 32
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                            x-kubernetes-validations:
+                            - message: Quorate sets action itself, and refuses parameters
+                                that make the driver log its input
+                              rule: self.all(p, !(p.name in ['action', 'option', 'debug',
+                                'debug_file', 'verbose', 'verbose_level', 'quiet']))
+                            - message: a value must not contain a line break
+                              rule: self.all(p, !has(p.value) || !p.value.contains('\n'))
+                          secretRef:
+                            description: secretRef names a Secret whose data are additional
+                              parameters, such as password. Agents must be allowed
+                              to read it.
+                            properties:
+                              name:
+                                description: name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              namespace:
+                                description: namespace of the Secret.
+                                maxLength: 63
+                                minLength: 1
+                                type: string
+                            required:
+                            - name
+                            - namespace
+                            type: object
+                        required:
+                        - driver
+                        type: object
+                      maxItems: 4
+                      minItems: 2
+                      type: array
+                      x-kubernetes-list-type: atomic
                     driver:
                       description: |-
                         driver is the name of a ClusterLabs fence agent, such as fence_ipmilan. It must be installed on the nodes that will fence
@@ -246,9 +318,13 @@ spec:
                         rule: duration(self) > duration('0s') && duration(self) <=
                           duration('10m')
                   required:
-                  - driver
                   - level
                   type: object
+                  x-kubernetes-validations:
+                  - message: set either driver or devices
+                    rule: has(self.driver) != has(self.devices)
+                  - message: with devices, set parameters and secretRef on each device
+                    rule: '!has(self.devices) || !(has(self.parameters) || has(self.secretRef))'
                 maxItems: 9
                 type: array
                 x-kubernetes-list-map-keys:

@@ -1674,10 +1674,57 @@ spec:
                     minLength: 1
                     pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     type: string
+                  secretParameters:
+                    description: |-
+                      secretParameters are parameters whose values come from Secrets, such as passwords. A change to a Secret takes effect at
+                      the next start. They require functional level 2.
+                    items:
+                      description: SecretParameter is a parameter whose value comes
+                        from a Secret.
+                      properties:
+                        name:
+                          description: name of the parameter. It must not also be
+                            in parameters.
+                          maxLength: 128
+                          minLength: 1
+                          pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                          type: string
+                        secretKeyRef:
+                          description: |-
+                            secretKeyRef selects a key of a Secret in the resource's namespace. A Role in that namespace must allow agents to get the
+                            Secret by name.
+                          properties:
+                            key:
+                              description: key in the Secret's data.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            name:
+                              description: name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                      required:
+                      - name
+                      - secretKeyRef
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                 required:
                 - agent
                 - provider
                 type: object
+                x-kubernetes-validations:
+                - message: a parameter must not be in both parameters and secretParameters
+                  rule: '!has(self.parameters) || !has(self.secretParameters) || self.secretParameters.all(s,
+                    !self.parameters.exists(p, p.name == s.name))'
               pendingTimeout:
                 description: |-
                   pendingTimeout is the maximum time between progress reports while the resource comes online or goes offline; built-in
