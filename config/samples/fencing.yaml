@@ -1,4 +1,4 @@
-# Three hosts with power fencing. Each has a management controller (IPMI) and is also connected to a switched PDU. The
+# Three hosts with power fencing. Each has a management controller (IPMI or Redfish), and two are also on switched PDUs. The
 # credentials are in Secrets, which you create yourself:
 #
 #   kubectl -n quorate-system create secret generic demo-fencing --from-literal=username=fencer --from-literal=password=...
@@ -31,7 +31,7 @@ spec:
   clusterName: fenced
   addresses: [{network: hb, address: 10.78.1.11}, {network: lan, address: 10.78.2.11}]
   # Level 1 uses the host's own controller. If that does not respond, because it shares the host's power, level 2 switches
-  # off both outlets.
+  # off the outlets of both power supplies.
   fencing:
   - level: 1
     driver: fence_ipmilan
@@ -39,9 +39,13 @@ spec:
     secretRef: {namespace: quorate-system, name: demo-fencing}
     timeout: 30s
   - level: 2
-    driver: fence_apc_snmp
-    parameters: [{name: ip, value: 10.78.3.200}, {name: plug, value: "1"}]
-    secretRef: {namespace: quorate-system, name: demo-fencing-strip}
+    devices:
+    - driver: fence_apc_snmp
+      parameters: [{name: ip, value: 10.78.3.200}, {name: plug, value: "1"}]
+      secretRef: {namespace: quorate-system, name: demo-fencing-strip}
+    - driver: fence_apc_snmp
+      parameters: [{name: ip, value: 10.78.3.201}, {name: plug, value: "1"}]
+      secretRef: {namespace: quorate-system, name: demo-fencing-strip}
   fencingPolicy: WhenNeeded
   powerAfterFencing: "On"
 ---

@@ -67,6 +67,9 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 	a.fencer = fencing.New(fencing.Config{
 		Log: a.log.WithName("fencer"), NodeName: node, Cluster: cluster, Now: time.Now, Snapshot: a.member.Snapshot, Objects: a.objects,
 		Power: powerfence.New(), Path: a.files.StatePath(fencing.FileName), Problems: a.problems,
+		Secret: func(ctx context.Context, namespace, name string) (map[string][]byte, error) {
+			return a.secrets.Get(ctx, namespace, name) // the cache is built later, but before the fencer runs
+		},
 		OnChange: func() { a.nodeChanged(); a.groups.WakeUp() },
 	})
 	a.enroller = enrol.New(enrol.Config{

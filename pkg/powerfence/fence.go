@@ -44,24 +44,31 @@ func New(dirs ...string) *Fencer {
 // Check says why this host cannot use the level: the agent is not there, does not know a parameter, and so on. It speaks to the agent
 // and not to the device.
 func (f *Fencer) Check(ctx context.Context, l *Level) error {
-	_, err := f.usable(ctx, l)
+	_, err := f.targets(ctx, l)
 	return err
 }
 
-// usable returns the path of the level's agent.
-func (f *Fencer) usable(ctx context.Context, l *Level) (string, error) {
-	if err := l.validate(); err != nil {
-		return "", err
+// resolve finds the agent of a device and checks the parameters against its metadata.
+func (f *Fencer) resolve(ctx context.Context, t *target) (err error) {
+	if err := t.validate(); err != nil {
+		return err
 	}
-	path, err := find(f.dirs, l.Driver)
+	if why, refused := unsuitable[t.Driver]; refused {
+		return fmt.Errorf("driver %s %s", t.Driver, why)
+	}
+	if t.path, err = find(f.dirs, t.Driver); err != nil {
+		return err
+	}
+	m, err := f.describe(ctx, t.Driver, t.path)
 	if err != nil {
-		return "", err
+		return fmt.Errorf("driver %s: %w", t.Driver, err)
 	}
-	m, err := f.describe(ctx, l.Driver, path)
-	if err != nil {
-		return "", fmt.Errorf("driver %s: %w", l.Driver, err)
+	if err := m.check(&t.Level); err != nil {
+		return err
 	}
-	return path, m.check(l)
+	t.Parameters, t.Secrets = m.respell(t.Parameters), m.respell(t.Secrets)
+	t.settings, err = m.settings(&t.Level)
+	return err
 }
 
 func (f *Fencer) describe(ctx context.Context, driver, path string) (*Metadata, error) {
@@ -93,7 +100,8 @@ func (f *Fencer) describe(ctx context.Context, driver, path string) (*Metadata, 
 // Result is how a fencing went.
 type Result struct {
 	// Level is the one that worked, 0 for none.
-	Level  int
+	Level int
+	// Driver is that of the level's first device.
 	Driver string
 	// Failures are what the levels before it, or all of them, failed with.
 	Failures []string
@@ -108,9 +116,9 @@ func (f *Fencer) Off(ctx context.Context, levels []Level, still func() error) (R
 		if err := still(); err != nil {
 			return r, fmt.Errorf("fencing was cancelled before level %d: %w", l.Number, err)
 		}
-		err := f.off(ctx, l)
+		err := f.off(ctx, l, still)
 		if err == nil {
-			r.Level, r.Driver = l.Number, l.Driver
+			r.Level, r.Driver = l.Number, l.devices()[0].Driver
 			return r, nil
 		}
 		r.Failures = append(r.Failures, l.conceal(fmt.Sprintf("level %d: %v", l.Number, err)))
@@ -124,14 +132,9 @@ func (f *Fencer) Off(ctx context.Context, levels []Level, still func() error) (R
 	return r, errors.New(strings.Join(r.Failures, "; "))
 }
 
-// off switches off with one level and waits for a status that says so, within the level's timeout.
-func (f *Fencer) off(ctx context.Context, l *Level) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, l.timeout(), fmt.Errorf("timeout of %s", l.timeout()))
-	defer cancel()
-	path, err := f.usable(ctx, l)
-	if err != nil {
-		return err
-	}
+// switchOff switches one device off and waits, until ctx ends, for a status that says so.
+func (f *Fencer) switchOff(ctx context.Context, t *target) error {
+	l, path := &t.Level, t.path
 	// Half of the time at most, so that a device which answers late can still be asked.
 	acting, done := context.WithTimeoutCause(ctx, l.timeout()/2, fmt.Errorf("action off took longer than %s", l.timeout()/2))
 	out, err := f.run(acting, path, l.input("off"))
@@ -156,21 +159,6 @@ func (f *Fencer) off(ctx context.Context, l *Level) error {
 		case <-time.After(f.pause):
 		}
 	}
-}
-
-// On switches the host on again with a level that has switched it off.
-func (f *Fencer) On(ctx context.Context, l *Level) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, l.timeout(), fmt.Errorf("timeout of %s", l.timeout()))
-	defer cancel()
-	path, err := f.usable(ctx, l)
-	if err != nil {
-		return err
-	}
-	out, err := f.run(ctx, path, l.input("on"))
-	if claim := failure("on", out, err); claim != "" {
-		return errors.New(l.conceal(claim))
-	}
-	return nil
 }
 
 // failure says how an action failed; "" when it did not.

@@ -25,6 +25,8 @@ type Level struct {
 	Driver string
 	// Parameters and Secrets go to the agent; Secrets are never shown.
 	Parameters, Secrets []Parameter
+	// Devices replaces Driver, Parameters and Secrets if several devices must be off together.
+	Devices []Device
 	// Timeout bounds the level: off and its confirmation together. 0 is DefaultTimeout.
 	Timeout time.Duration
 }
@@ -37,7 +39,7 @@ var (
 	parameterName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]{0,62}$`)
 	// reserved parameters are ours to set, or make the agent write what it was given, or run something else.
 	reserved = []string{
-		"action", "option", "debug", "debug_file", "debug-file", "verbose", "verbose_level", "help", "version", "separator", "quiet",
+		"action", "option", "debug", "debug_file", "verbose", "verbose_level", "help", "version", "separator", "quiet",
 		"nodename", "fence_agent", "agent",
 	}
 )
@@ -61,10 +63,10 @@ func (l *Level) validate() error {
 	}
 	seen := map[string]bool{}
 	for _, p := range all {
-		switch name := strings.ToLower(p.Name); {
+		switch name := underscored(strings.ToLower(p.Name)); {
 		case !parameterName.MatchString(p.Name):
 			return fmt.Errorf("driver %s: %q is not a valid parameter name", l.Driver, p.Name)
-		case slices.Contains(reserved, name) || strings.HasSuffix(name, "_script") || strings.HasSuffix(name, "-script"):
+		case slices.Contains(reserved, name) || strings.HasSuffix(name, "_script"):
 			return fmt.Errorf("driver %s: parameter %s is not allowed: Quorate sets it, or it would expose credentials or run a command", l.Driver, p.Name)
 		case seen[p.Name]:
 			return fmt.Errorf("driver %s: parameter %s is given twice (in parameters, or there and in the Secret)", l.Driver, p.Name)
@@ -90,9 +92,11 @@ func (l *Level) input(action string) []byte {
 
 // conceal takes the secrets out of a text.
 func (l *Level) conceal(text string) string {
-	for _, s := range l.Secrets {
-		if s.Value != "" {
-			text = strings.ReplaceAll(text, s.Value, "***")
+	for _, d := range l.devices() {
+		for _, s := range d.Secrets {
+			if s.Value != "" {
+				text = strings.ReplaceAll(text, s.Value, "***")
+			}
 		}
 	}
 	return text

@@ -25,14 +25,20 @@ type Metadata struct {
 	Actions    []string
 	// Fabric says that it cuts off storage or a network port instead of power.
 	Fabric bool
+	// renamed maps deprecated parameter names to the current ones.
+	renamed map[string]string
 }
 
 type agentXML struct {
 	XMLName    xml.Name `xml:"resource-agent"`
 	Name       string   `xml:"name,attr"`
 	Parameters []struct {
-		Name     string `xml:"name,attr"`
-		Required string `xml:"required,attr"`
+		Name      string `xml:"name,attr"`
+		Required  string `xml:"required,attr"`
+		Obsoletes string `xml:"obsoletes,attr"`
+		Content   struct {
+			Default string `xml:"default,attr"`
+		} `xml:"content"`
 	} `xml:"parameters>parameter"`
 	Actions []struct {
 		Name      string `xml:"name,attr"`
@@ -55,9 +61,12 @@ func parseMetadata(raw []byte) (*Metadata, error) {
 	if len(a.Parameters) > maxMetadataItems || len(a.Actions) > maxMetadataItems {
 		return nil, fmt.Errorf("metadata: more than %d parameters or actions", maxMetadataItems)
 	}
-	m := &Metadata{Name: a.Name, Parameters: map[string]bool{}}
+	m := &Metadata{Name: a.Name, Parameters: map[string]bool{}, renamed: map[string]string{}}
 	for _, p := range a.Parameters {
-		m.Parameters[p.Name] = p.Required == "1"
+		m.Parameters[p.Name] = p.Required == "1" && p.Content.Default == ""
+		if p.Obsoletes != "" {
+			m.renamed[p.Obsoletes] = p.Name
+		}
 	}
 	for _, action := range a.Actions {
 		m.Actions = append(m.Actions, action.Name)
@@ -100,25 +109,14 @@ func (m *Metadata) check(l *Level) error {
 	if m.Fabric {
 		return fmt.Errorf("driver %s cuts off storage or a network port, not power: resources on the host would keep running", l.Driver)
 	}
-	given := map[string]bool{}
-	for _, p := range slices.Concat(l.Parameters, l.Secrets) {
-		if _, known := m.Parameters[p.Name]; !known {
-			return fmt.Errorf("driver %s has no parameter %s; its parameters are %s", l.Driver, p.Name, m.names())
-		}
-		given[p.Name] = true
-	}
-	for name, required := range m.Parameters {
-		if required && name != "action" && !given[name] {
-			return fmt.Errorf("driver %s requires parameter %s", l.Driver, name)
-		}
-	}
-	return nil
+	_, err := m.settings(l)
+	return err
 }
 
 func (m *Metadata) names() string {
 	var names []string
 	for name := range m.Parameters {
-		if !slices.Contains(reserved, name) {
+		if !slices.Contains(reserved, name) && m.current(name) == name {
 			names = append(names, name)
 		}
 	}

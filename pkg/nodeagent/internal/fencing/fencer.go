@@ -42,6 +42,8 @@ type Config struct {
 	// Objects returns the cluster's objects, or nil if none are known yet.
 	Objects func() *apicache.Reader
 	Power   PowerSwitch
+	// Secret returns a Secret's data as last read, also without the API server.
+	Secret func(ctx context.Context, namespace, name string) (map[string][]byte, error)
 	// Path is the file with the fencing history.
 	Path     string
 	Problems *state.Problems

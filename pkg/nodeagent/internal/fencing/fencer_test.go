@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/agenttest"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/secrets"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/powerfence"
 )
@@ -126,8 +127,13 @@ func newFenceBench(t *testing.T) *fenceBench {
 }
 
 func (b *fenceBench) make(path string) *Fencer {
+	cache := secrets.New(secrets.Config{
+		Objects: func() *apicache.Reader { return agenttest.ReaderOf(b.api) }, Path: filepath.Join(filepath.Dir(path), secrets.FileName),
+	})
+	cache.Load()
 	return New(Config{
-		Log: testr.New(b.t), NodeName: "node-a", Cluster: "demo", Power: b.power, Path: path,
+		Secret: cache.Get,
+		Log:    testr.New(b.t), NodeName: "node-a", Cluster: "demo", Power: b.power, Path: path,
 		Problems: state.NewProblems(func() {}), OnChange: func() {}, Now: time.Now,
 		Objects: func() *apicache.Reader { return agenttest.ReaderOf(b.api) },
 		Snapshot: func() *state.Snapshot {
@@ -295,10 +301,10 @@ func TestFencingLevels(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := b.refresh()
-	if len(b.usable["node-c"]) != 1 || !slices.Equal(b.usable["node-c"][0].Secrets, want) || len(p) != 4 {
+	if len(b.usable["node-c"]) != 1 || !slices.Equal(b.usable["node-c"][0].Secrets, want) || len(p) != 2 {
 		t.Errorf("without the Secret: %+v, problems %+v", b.usable["node-c"], p)
 	}
-	b.usable = nil
+	b.Fencer = b.make(filepath.Join(t.TempDir(), FileName))
 	if b.refresh(); len(b.usable["node-c"]) != 0 {
 		t.Errorf("usable without credentials: %+v", b.usable)
 	}

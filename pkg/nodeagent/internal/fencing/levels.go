@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/powerfence"
 )
@@ -68,65 +67,48 @@ func (f *Fencer) levels(
 		checked[n.Name] = n.Generation
 		for i := range n.Spec.Fencing {
 			spec := &n.Spec.Fencing[i]
-			l, err := f.level(ctx, w, n.Name, spec)
+			l, err := f.level(ctx, spec)
 			if err != nil {
 				problems = append(problems, v1alpha1.AgentProblem{
 					Reason: v1alpha1.ProblemFencing, Object: fmt.Sprintf("%s level %d", n.Name, spec.Level),
 					Message: fmt.Sprintf("this host cannot use spec.fencing level %d of node %s: %v", spec.Level, n.Name, err),
 				})
+				continue
 			}
-			if l != nil {
-				usable[n.Name] = append(usable[n.Name], *l)
-			}
+			usable[n.Name] = append(usable[n.Name], *l)
 		}
 	}
 	return usable, checked, problems, nil
 }
 
-// level makes one level of a spec usable. When its Secret cannot be read just now, the credentials that were read before stay.
-func (f *Fencer) level(ctx context.Context, w *apicache.Reader, node string, spec *v1alpha1.FencingLevel) (*powerfence.Level, error) {
-	l := &powerfence.Level{Number: int(spec.Level), Driver: spec.Driver}
-	for _, p := range spec.Parameters {
-		l.Parameters = append(l.Parameters, powerfence.Parameter{Name: p.Name, Value: p.Value})
-	}
+// level converts one level of a spec, and checks that this host can use it.
+func (f *Fencer) level(ctx context.Context, spec *v1alpha1.FencingLevel) (*powerfence.Level, error) {
+	l := &powerfence.Level{Number: int(spec.Level)}
 	if spec.Timeout != nil {
 		l.Timeout = spec.Timeout.Duration
 	}
-	var missing error
-	if spec.SecretRef != nil {
-		if l.Secrets, missing = readCredentials(ctx, w, *spec.SecretRef); missing != nil {
-			if l.Secrets = f.knownSecrets(node, l); l.Secrets == nil {
-				return nil, missing
+	for _, device := range spec.AllDevices() {
+		d := powerfence.Device{Driver: device.Driver}
+		for _, p := range device.Parameters {
+			d.Parameters = append(d.Parameters, powerfence.Parameter{Name: p.Name, Value: p.Value})
+		}
+		if ref := device.SecretRef; ref != nil {
+			data, err := f.cfg.Secret(ctx, ref.Namespace, ref.Name)
+			if err != nil {
+				return nil, err
 			}
+			d.Secrets = parametersOf(data)
+		}
+		if len(spec.Devices) == 0 {
+			l.Driver, l.Parameters, l.Secrets = d.Driver, d.Parameters, d.Secrets
+		} else {
+			l.Devices = append(l.Devices, d)
 		}
 	}
 	if err := f.cfg.Power.Check(ctx, l); err != nil {
 		return nil, err
 	}
-	return l, missing
-}
-
-// knownSecrets are those of the level as it was last usable; nil when there is none, or when anything else of it has changed.
-func (f *Fencer) knownSecrets(node string, l *powerfence.Level) []powerfence.Parameter {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, old := range f.usable[node] {
-		if old.Number == l.Number && old.Driver == l.Driver && reflect.DeepEqual(old.Parameters, l.Parameters) {
-			return old.Secrets
-		}
-	}
-	return nil
-}
-
-// readCredentials reads the data of a Secret as parameters, in order of their names. No error tells anything of their content.
-func readCredentials(ctx context.Context, w *apicache.Reader, ref v1alpha1.SecretReference) ([]powerfence.Parameter, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	var secret kube.Secret
-	if err := w.Server.Get(ctx, kube.Key{Namespace: ref.Namespace, Name: ref.Name}, &secret); err != nil {
-		return nil, fmt.Errorf("reading secretRef %s/%s (agents need a Role for it): %w", ref.Namespace, ref.Name, err)
-	}
-	return parametersOf(secret.Data), nil
+	return l, nil
 }
 
 // parametersOf takes a line break off the end of each value: tools that write Secrets from files leave one.

@@ -27,7 +27,7 @@ const (
 	secretRefresh = 15 * time.Second
 	// readTimeout is how long the API server may take for a Secret.
 	readTimeout = 3 * time.Second
-	// FileName is in the state directory: the Secrets that resources of this cluster name.
+	// FileName is in the state directory: the Secrets that resources and fencing levels of this cluster name.
 	FileName = "secrets.json"
 )
 
@@ -43,8 +43,8 @@ type Config struct {
 	Problems *state.Problems
 }
 
-// Cache holds the Secrets for DNS updates, variables and image pulls. It reads them before they are needed, and can read only
-// those that a Role lets the agent get by name.
+// Cache holds the Secrets for DNS updates, variables, image pulls and fence devices. It reads them before they are needed, and
+// can read only those that a Role lets the agent get by name.
 type Cache struct {
 	cfg Config
 
@@ -137,6 +137,12 @@ func envOf(spec *v1alpha1.ResourceSpec) []v1alpha1.EnvVar {
 		return spec.Container.Env
 	case spec.GenericApplication != nil:
 		return spec.GenericApplication.Env
+	case spec.OCF != nil:
+		var env []v1alpha1.EnvVar
+		for _, p := range spec.OCF.SecretParameters {
+			env = append(env, v1alpha1.EnvVar{Name: p.Name, ValueFrom: &v1alpha1.EnvVarSource{SecretKeyRef: p.SecretKeyRef}})
+		}
+		return env
 	}
 	return nil
 }
@@ -214,6 +220,8 @@ type secretRef struct {
 	keys  []string
 	// pulls is true for an image pull Secret.
 	pulls bool
+	// fences is true for the credentials of a fence device.
+	fences bool
 }
 
 func (r *secretRef) check(data map[string][]byte) error {
@@ -240,6 +248,9 @@ func (r *secretRef) problem(err error) v1alpha1.AgentProblem {
 	if r.pulls {
 		p.Message = "this node cannot use the Secret to pull images: " + err.Error()
 	}
+	if r.fences {
+		p.Reason, p.Message = v1alpha1.ProblemFencing, "this node cannot refresh the credentials of a fence device: "+err.Error()
+	}
 	if r.signs {
 		p.Reason, p.Message = v1alpha1.ProblemNameKey, "this node cannot use the Secret to register DNS names: "+err.Error()
 	}
@@ -252,6 +263,10 @@ func secretRefs(w *apicache.Reader, cluster string, self *state.Settings) ([]*se
 	if err != nil {
 		return nil, err
 	}
+	fencing, err := fencingSecrets(w, cluster, self)
+	if err != nil {
+		return nil, err
+	}
 	refs := map[string]*secretRef{}
 	at := func(namespace, name string) *secretRef {
 		key := kube.Key{Namespace: namespace, Name: name}
@@ -259,6 +274,9 @@ func secretRefs(w *apicache.Reader, cluster string, self *state.Settings) ([]*se
 			refs[key.String()] = &secretRef{key: key}
 		}
 		return refs[key.String()]
+	}
+	for _, ref := range fencing {
+		at(ref.Namespace, ref.Name).fences = true
 	}
 	owners := state.PossibleOwners(resources)
 	for _, r := range resources {
