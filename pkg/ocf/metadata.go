@@ -198,6 +198,15 @@ func (m *Metadata) Has(action string) bool {
 	return slices.ContainsFunc(m.Actions, func(a Action) bool { return a.Name == action })
 }
 
+// TypeError is a parameter value that does not match the type in the meta-data. The agent may accept it anyway.
+type TypeError struct {
+	Parameter string
+	Err       error
+}
+
+func (e *TypeError) Error() string { return fmt.Sprintf("parameter %s: %v", e.Parameter, e.Err) }
+func (e *TypeError) Unwrap() error { return e.Err }
+
 // CheckParameters says all that is wrong with the parameters of a resource: unknown names with the nearest known one, required ones that are
 // missing, values that are no integer, boolean or option.
 func (m *Metadata) CheckParameters(given map[string]string) []error {
@@ -214,7 +223,7 @@ func (m *Metadata) CheckParameters(given map[string]string) []error {
 			continue
 		}
 		if err := p.check(value); err != nil {
-			wrong = append(wrong, fmt.Errorf("parameter %s: %w", p.Name, err))
+			wrong = append(wrong, &TypeError{Parameter: p.Name, Err: err})
 		}
 	}
 	unknown := []string{}

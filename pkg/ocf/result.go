@@ -21,6 +21,9 @@ const (
 	NotRunning      Code = 7
 	RunningPromoted Code = 8
 	FailedPromoted  Code = 9
+	// Degraded and DegradedPromoted mean that the service runs, but is more likely to fail.
+	Degraded         Code = 190
+	DegradedPromoted Code = 191
 )
 
 var meanings = map[Code]string{
@@ -28,6 +31,12 @@ var meanings = map[Code]string{
 	ErrPermission: "lacks a permission", ErrInstalled: "lacks a program or file that it needs on this host",
 	ErrConfigured: "reports that the resource is misconfigured", NotRunning: "reports that the resource is not running",
 	RunningPromoted: "reports that the resource is running in the promoted role", FailedPromoted: "reports that the resource has failed in the promoted role",
+	Degraded: "reports that the resource is running, but degraded", DegradedPromoted: "reports that the resource is promoted, but degraded",
+}
+
+// Running reports whether the exit code of a monitor action means that the service is running.
+func (c Code) Running() bool {
+	return c == Success || c == RunningPromoted || c == Degraded || c == DegradedPromoted
 }
 
 func (c Code) String() string {

@@ -3,6 +3,8 @@
 package ocf
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +33,8 @@ type Call struct {
 	// Instance is the resource's name as the agent sees it.
 	Instance   string
 	Parameters map[string]string
+	// Secrets are further parameters. Errors never show their values, but Output may hold them.
+	Secrets map[string]string
 	// Timeout is told to the agent (OCF_RESKEY_CRM_meta_timeout); it does not end the call, the context does. 0 tells nothing.
 	Timeout time.Duration
 	// Interval is how often a monitor is repeated. 0 makes it a probe, in which many agents look less closely (ocf_is_probe).
@@ -41,6 +45,8 @@ type Call struct {
 	Cgroup *os.File
 	// Output gets what the agent and all that it starts print. It is a file, so that a daemon may keep it.
 	Output *os.File
+	// LogPath is where errors say that the output is; empty for the name of Output.
+	LogPath string
 }
 
 // Run carries an action out and waits for its end. A code that says that it did not succeed is a *Error; so is, for monitor, that it is not
@@ -78,7 +84,7 @@ func (c *Call) Run(ctx context.Context) error {
 func (c *Call) late(ctx context.Context, from int64) error {
 	where := ""
 	if c.Output != nil {
-		where = "; its output is in " + c.Output.Name()
+		where = "; its output is in " + cmp.Or(c.LogPath, c.Output.Name())
 	}
 	return fmt.Errorf("%s %s timed out: %w: find out what it is waiting for, or raise the resource's pendingTimeout if it needs longer%s%s",
 		c.Agent, c.Action, ctx.Err(), where, after(c.output(from)))
@@ -139,34 +145,41 @@ func (c *Call) output(from int64) []byte {
 		if err != nil {
 			return nil
 		}
-		return raw
+		return []byte(Conceal(string(raw), c.Secrets))
 	}
 	if end-from <= 2*keptOutput {
 		return part(from, end)
 	}
-	return slices.Concat(part(from, from+keptOutput), []byte("\n...\n"), part(end-keptOutput, end))
+	head, tail := part(from, from+keptOutput), part(end-keptOutput, end)
+	if len(c.Secrets) > 0 { // a line that was cut may hold a part of a secret
+		head = head[:bytes.LastIndexByte(head, '\n')+1]
+		_, tail, _ = bytes.Cut(tail, []byte("\n"))
+	}
+	return slices.Concat(head, []byte("\n...\n"), tail)
 }
 
 // environment is what an agent may rely on, and nothing of this process's own.
 func (c *Call) environment() []string {
-	env := append([]string{
+	env := []string{
 		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/root", "SHELL=/bin/sh",
 		"OCF_ROOT=" + c.Agent.Root, "OCF_RA_VERSION_MAJOR=1", "OCF_RA_VERSION_MINOR=1",
 		"OCF_RESOURCE_INSTANCE=" + c.Instance, "OCF_RESOURCE_TYPE=" + c.Agent.Name, "OCF_RESOURCE_PROVIDER=" + c.Agent.Provider,
 		"OCF_EXIT_REASON_PREFIX=" + reasonPrefix, "HA_RSCTMP=" + stateDir, "HA_LOGFACILITY=none", "HA_debug=0",
 		"__OCF_ACTION=" + c.Action, "OCF_RESKEY_CRM_meta_interval=" + strconv.FormatInt(c.Interval.Milliseconds(), 10), "OCF_RESKEY_crm_feature_set=3.0.1",
-	}, c.Env...)
+	}
 	if c.Timeout > 0 {
 		env = append(env, "OCF_RESKEY_CRM_meta_timeout="+strconv.FormatInt(c.Timeout.Milliseconds(), 10))
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.Parameters)) {
-		if name == checkLevel {
-			env = append(env, checkLevel+"="+c.Parameters[name])
-			continue
+	for _, parameters := range []map[string]string{c.Parameters, c.Secrets} {
+		for _, name := range slices.Sorted(maps.Keys(parameters)) {
+			if name == checkLevel {
+				env = append(env, checkLevel+"="+parameters[name])
+				continue
+			}
+			env = append(env, "OCF_RESKEY_"+name+"="+parameters[name])
 		}
-		env = append(env, "OCF_RESKEY_"+name+"="+c.Parameters[name])
 	}
-	return env
+	return append(env, c.Env...) // of two entries with one name, the last one counts
 }
 
 // Metadata asks the agent for its meta-data. It takes as long as a shell, and at most ten seconds.

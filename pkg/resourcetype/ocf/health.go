@@ -19,7 +19,17 @@ import (
 
 // run has the agent carry out an action, with the parameters of the start and its output in the resource's log.
 func (s *subject) run(ctx context.Context, c ocf.Call) error {
-	out, err := outlog.Open(outlog.Path(s.inst))
+	var err error
+	if c.Secrets, err = s.secrets(); err != nil {
+		return err
+	}
+	c.LogPath = outlog.Path(s.inst)
+	path := c.LogPath
+	if len(c.Secrets) > 0 {
+		path = s.private(outputFile)
+		defer s.publishOutput()
+	}
+	out, err := outlog.Open(path)
 	if err != nil {
 		return err
 	}
@@ -27,7 +37,8 @@ func (s *subject) run(ctx context.Context, c ocf.Call) error {
 	if c.Parameters = s.record.Parameters; c.Parameters == nil {
 		c.Parameters = s.given()
 	}
-	c.Agent, c.Instance, c.Output, c.Env = s.agent, s.inst.Resource.Namespace+"."+s.inst.Resource.Name, out, s.inst.Environment()
+	c.Agent, c.Instance, c.Output = s.agent, s.inst.Resource.Namespace+"."+s.inst.Resource.Name, out
+	c.Env = append(s.inst.Environment(), c.Env...)
 	return c.Run(ctx)
 }
 
@@ -36,11 +47,19 @@ func (s *subject) monitor(ctx context.Context) error {
 	timeout := s.checkTimeout(ctx)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	populated := s.populated()
 	err := s.run(ctx, ocf.Call{Action: "monitor", Timeout: timeout, Interval: cmp.Or(s.inst.IsAliveInterval, v1alpha1.DefaultIsAliveInterval)})
-	if failure, told := errors.AsType[*ocf.Error](err); told && failure.Code == ocf.RunningPromoted {
-		return nil
+	if !running(err) {
+		return err
 	}
-	return err
+	s.noteContained(populated)
+	return nil
+}
+
+// running reports whether the outcome of a monitor action means that the service is running.
+func running(err error) bool {
+	failure, told := errors.AsType[*ocf.Error](err)
+	return err == nil || told && failure.Code.Running()
 }
 
 // LooksAlive sees whether what the agent has started runs; an agent that has started no process is asked.
@@ -49,7 +68,8 @@ func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) erro
 	if err != nil {
 		return err
 	}
-	if populated, err := s.cgroup.Populated(); err == nil && populated {
+	if s.populated() {
+		s.publishOutput()
 		return nil
 	}
 	return s.monitor(ctx)
@@ -183,12 +203,16 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 		}
 		return []resourcetype.Problem{{Reason: reason, Object: s.agent.Path(), Message: err.Error()}}
 	}
+	if err := s.agent.NeedsPacemaker(); err != nil {
+		return []resourcetype.Problem{{Reason: "AgentUnusable", Object: s.agent.Path(), Message: err.Error()}}
+	}
 	meta, err := t.known.of(ctx, s.agent)
 	if err != nil {
 		return []resourcetype.Problem{{Reason: "AgentUnusable", Object: s.agent.Path(), Message: err.Error()}}
 	}
 	var found []resourcetype.Problem
-	for _, err := range meta.CheckParameters(s.given()) {
+	mistakes, _ := s.checkParameters(meta)
+	for _, err := range mistakes {
 		found = append(found, resourcetype.Problem{Reason: resourcetype.ReasonInvalidSpec, Object: s.agent.String(), Message: err.Error()})
 	}
 	return found

@@ -32,6 +32,10 @@ type record struct {
 	Cgroup string `json:"cgroup,omitempty"`
 	// Parameters are those of the start: a stop has the same, whatever the spec says by now.
 	Parameters map[string]string `json:"parameters,omitempty"`
+	// Mounts are the mount points of the paths among the parameters, as they were before the start.
+	Mounts []string `json:"mounts,omitempty"`
+	// Validated is true if validate-all succeeded before the start.
+	Validated bool `json:"validated,omitempty"`
 }
 
 // subject is an instance with all that is read from it.
@@ -87,28 +91,49 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 			return fmt.Errorf("cleaning up after an earlier start: %w", err)
 		}
 	}
-	if _, err := ocf.Find(t.root, s.agent.Provider, s.agent.Name); err != nil {
-		return err
-	}
-	meta, err := t.known.of(ctx, s.agent)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(meta.CheckParameters(s.given())...); err != nil {
-		return err
-	}
-	s.record = record{Cgroup: s.cgroup.Path(), Parameters: s.given()}
-	if err := s.notRunning(ctx); err != nil {
-		return err
+	if err := s.prepare(ctx); err != nil {
+		return errors.Join(err, s.removePrivate())
 	}
 	s.record.Begun = true
 	if err := inst.Save(s.record); err != nil {
-		return err
+		return errors.Join(err, s.removePrivate())
 	}
 	if err := s.start(ctx); err != nil {
 		return errors.Join(err, t.Terminate(context.WithoutCancel(ctx), inst))
 	}
 	return nil
+}
+
+// prepare runs the checks that precede a start, and fills the record.
+func (s *subject) prepare(ctx context.Context) error {
+	if _, err := ocf.Find(s.agent.Root, s.agent.Provider, s.agent.Name); err != nil {
+		return err
+	}
+	if err := s.agent.NeedsPacemaker(); err != nil {
+		return err
+	}
+	meta, err := s.known.of(ctx, s.agent)
+	if err != nil {
+		return err
+	}
+	mistakes, warnings := s.checkParameters(meta)
+	if len(mistakes) > 0 {
+		return errors.Join(mistakes...)
+	}
+	for _, w := range warnings {
+		s.inst.Log.Info("An OCF parameter does not match its declared type; passing it on", "resource", s.inst.Resource.String(), "reason", w.Error())
+	}
+	s.record = record{Cgroup: s.cgroup.Path(), Parameters: s.given()}
+	if err := s.storeSecrets(); err != nil {
+		return err
+	}
+	if err := s.notRunning(ctx); err != nil {
+		return err
+	}
+	if s.record.Mounts, err = s.findMounts(ctx); err != nil {
+		return err
+	}
+	return s.validate(ctx, meta)
 }
 
 // notRunning asks the agent before the first start. What has half failed is stopped first.
@@ -117,7 +142,7 @@ func (s *subject) notRunning(ctx context.Context) error {
 	err := s.run(ctx, ocf.Call{Action: "monitor", Timeout: timeout})
 	failure, told := errors.AsType[*ocf.Error](err)
 	switch {
-	case err == nil || told && failure.Code == ocf.RunningPromoted:
+	case running(err):
 		return fmt.Errorf("%s reports that the resource is already running on this host, outside the cluster's control: stop it, and disable its start at boot", s.agent)
 	case told && failure.Code == ocf.NotRunning:
 		return nil
@@ -141,7 +166,11 @@ func (s *subject) start(ctx context.Context) error {
 	if err := s.inst.MayStart(); err != nil {
 		return fmt.Errorf("not starting %s: %w", s.agent, err)
 	}
-	return s.run(ctx, ocf.Call{Action: "start", Timeout: timeout, Cgroup: dir})
+	if err := s.run(ctx, ocf.Call{Action: "start", Timeout: timeout, Cgroup: dir}); err != nil {
+		return err
+	}
+	s.noteContained(s.populated())
+	return nil
 }
 
 // Offline has the agent stop the resource, and kills what is left of it.
@@ -181,16 +210,17 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	return s.gone(ctx)
 }
 
-// stopped judges the outcome of a stop: what the agent then says is not running has stopped.
+// stopped judges the outcome of a stop: what the agent then says is not running has stopped. No other exit code of monitor
+// means that.
 func (s *subject) stopped(ctx context.Context, err error) error {
 	if err == nil {
-		return nil
+		return s.confirmStop(ctx)
 	}
 	limited, cancel := context.WithTimeout(ctx, longestAnswer)
 	defer cancel()
 	now := s.run(limited, ocf.Call{Action: "monitor", Timeout: longestAnswer})
-	if failure, told := errors.AsType[*ocf.Error](now); told && (failure.Code == ocf.NotRunning || failure.Code == ocf.ErrInstalled) {
-		return nil
+	if failure, told := errors.AsType[*ocf.Error](now); told && failure.Code == ocf.NotRunning {
+		return s.confirmStop(ctx)
 	}
 	return err
 }
@@ -200,9 +230,11 @@ func (s *subject) gone(ctx context.Context) error {
 	if err := s.cgroup.Kill(ctx); err != nil {
 		return fmt.Errorf("stopping %s: %w", s.inst.Resource, err)
 	}
-	if !s.record.Begun {
-		return nil
+	if s.record.Begun {
+		s.record.Begun = false
+		if err := s.inst.Save(s.record); err != nil {
+			return err
+		}
 	}
-	s.record.Begun = false
-	return s.inst.Save(s.record)
+	return s.removePrivate()
 }

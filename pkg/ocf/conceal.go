@@ -1,0 +1,26 @@
+package ocf
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Conceal replaces the values of secret parameters in an agent's output. Agents log line by line, so each line of a value is
+// replaced on its own.
+func Conceal(text string, secrets map[string]string) string {
+	var lines []string
+	for _, value := range secrets {
+		for l := range strings.Lines(value) {
+			if l = strings.TrimSpace(l); l != "" {
+				lines = append(lines, l)
+			}
+		}
+	}
+	// The longest comes first, because one value may contain another.
+	slices.SortFunc(lines, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
+	for _, l := range lines {
+		text = strings.ReplaceAll(text, l, "***")
+	}
+	return text
+}

@@ -1,0 +1,37 @@
+package ocf
+
+import (
+	"fmt"
+	"slices"
+)
+
+// unusable lists the packaged agents that work only under Pacemaker, by reason. Their meta-data does not reveal that.
+var unusable = []struct {
+	why    string
+	agents []string
+}{
+	{"it reads or writes Pacemaker's node attributes", []string{
+		"heartbeat/NodeUtilization", "heartbeat/SysInfo", "heartbeat/azure-events", "heartbeat/azure-events-az", "heartbeat/ethmonitor",
+		"heartbeat/lxd-info", "heartbeat/machine-info", "heartbeat/openstack-cinder-volume", "heartbeat/openstack-floating-ip",
+		"heartbeat/openstack-info", "heartbeat/openstack-virtual-ip", "heartbeat/ovsmonitor", "heartbeat/pingd", "heartbeat/rabbitmq-cluster",
+		"heartbeat/storage-mon", "pacemaker/HealthCPU", "pacemaker/HealthIOWait", "pacemaker/HealthSMART", "pacemaker/SysInfo",
+		"pacemaker/attribute", "pacemaker/ifspeed", "pacemaker/ping",
+	}},
+	{"it works only as a promotable clone", []string{
+		"heartbeat/Stateful", "heartbeat/conntrackd", "heartbeat/galera", "heartbeat/mariadb", "heartbeat/mpathpersist",
+		"heartbeat/rabbitmq-server-ha", "heartbeat/sg_persist", "pacemaker/Stateful",
+	}},
+	{"it talks to the daemons of Pacemaker or Corosync", []string{
+		"heartbeat/ClusterMon", "pacemaker/ClusterMon", "pacemaker/controld", "pacemaker/o2cb", "pacemaker/remote",
+	}},
+}
+
+// NeedsPacemaker returns an error that says why a packaged agent cannot work without Pacemaker, and nil for all other agents.
+func (a Agent) NeedsPacemaker() error {
+	for _, group := range unusable {
+		if slices.Contains(group.agents, a.String()) {
+			return fmt.Errorf("the agent %s needs Pacemaker, because %s: use another agent or resource type", a, group.why)
+		}
+	}
+	return nil
+}
