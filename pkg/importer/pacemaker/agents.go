@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	ocfagent "github.com/quorate/quorate/pkg/ocf"
 )
 
 // lettersAndDigits are what names are made of at least. A text is made of a set when trimming the set leaves nothing of it.
@@ -168,6 +169,10 @@ func (im *importer) ocf(p *primitive, r *v1alpha1.Resource) bool {
 	ocf := &v1alpha1.OCF{Provider: p.provider, Agent: p.agent}
 	if !ocfName(ocf.Provider) || !ocfName(ocf.Agent) {
 		im.report.add(NotImported, p.at, "rename the agent", "%s: provider %q or agent %q is not a valid name", p.id, p.provider, p.agent)
+		return false
+	}
+	if err := (ocfagent.Agent{Provider: p.provider, Name: p.agent}).NeedsPacemaker(); err != nil {
+		im.report.add(NotImported, p.at, "", "%s: %v", p.id, err)
 		return false
 	}
 	for _, a := range p.params {

@@ -1,6 +1,7 @@
 package pacemaker
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -21,7 +22,14 @@ var fenceDriver = regexp.MustCompile(`^fence_[a-z0-9_]{1,57}$`)
 // noPower are agents that do not cut power: the agents refuse them, and disks are fenced by their reservations anyway.
 var noPower = []string{
 	"fence_scsi", "fence_mpath", "fence_ifmib", "fence_brocade", "fence_sanbox2", "fence_cisco_mds", "fence_kdump", "fence_sbd", "fence_watchdog",
+	"fence_compute", "fence_evacuate", "fence_heuristics_ping", "fence_ack_manual",
 }
+
+// noStatus are agents that cannot confirm that the power is off.
+var noStatus = []string{"fence_crosslink", "fence_ovh", "fence_rcd_serial", "fence_legacy"}
+
+// maxDevices is how many devices a level of fencing may have.
+const maxDevices = 4
 
 // newNamesOf are today's names of parameters that the agents know under older ones too.
 var newNamesOf = map[string]string{
@@ -29,10 +37,10 @@ var newNamesOf = map[string]string{
 }
 
 // own are parameters that Quorate sets itself, or does not allow.
-var own = []string{"action", "option", "debug", "debug_file", "verbose", "verbose_level", "quiet"}
+var own = []string{"action", "option", "debug", "debug_file", "verbose", "verbose_level", "quiet", "help", "version", "separator", "nodename"}
 
 // secret are those whose values belong in a Secret.
-var secret = regexp.MustCompile(`(?i)(passw|community|secret|token|private_key)`)
+var secret = regexp.MustCompile(`(?i)(passw|community|secret|token|private_key|apikey|access_key|hexadecimal_kg)`)
 
 // device is a fencing device of the CIB.
 type device struct {
@@ -65,7 +73,7 @@ func (im *importer) makeFencing() {
 		}
 		for _, d := range devices {
 			if _, ok := d.plugs[n.name]; ok || d.anyHost {
-				im.addFencing(node, n, d, int32(len(node.Spec.Fencing)+1))
+				im.addFencing(node, n, int32(len(node.Spec.Fencing)+1), d)
 			}
 		}
 	}
@@ -78,6 +86,9 @@ func (im *importer) device(p *primitive) *device {
 		im.report.add(Note, p.at, "use PhysicalDisk resources: their reservations block writes from a previous owner; "+
 			"a watchdog is Cluster.spec.selfFence.watchdogDevice",
 			"%s does not cut power: it is not carried over", p.agent)
+		return nil
+	case slices.Contains(noStatus, p.agent):
+		im.report.add(NotImported, p.at, "use a device that reports the power state, or a watchdog", "%s cannot confirm that a host is off", p.agent)
 		return nil
 	case !fenceDriver.MatchString(p.agent):
 		im.report.add(NotImported, p.at, "use the agent of ClusterLabs' fence-agents for the same device in Node.spec.fencing", "%s is not one of ClusterLabs' fence agents (fence_...)", p.spec())
@@ -145,31 +156,56 @@ func (im *importer) levels() map[string]map[int]*element {
 	return all
 }
 
+// addLevel imports a level of the topology whole or not at all: some of a host's power supplies prove nothing.
 func (im *importer) addLevel(node *v1alpha1.Node, n *node, e *element, devices []*device, number int32) {
 	named := strings.FieldsFunc(e.attrs["devices"], listSeparator)
-	if len(named) > 1 {
-		im.report.add(NotImported, e, "use one device that switches both power supplies, or leave the level out",
-			"level %d of node %s needs %d devices together (%s): Quorate supports one device per level", number, n.name, len(named), strings.Join(named, ", "))
-		return
-	}
-	for _, d := range devices {
-		if len(named) == 1 && d.id == named[0] {
-			im.addFencing(node, n, d, number)
+	var found []*device
+	for _, id := range named {
+		at := slices.IndexFunc(devices, func(d *device) bool { return d.id == id })
+		switch {
+		case at < 0 && len(named) > 1:
+			im.report.add(NotImported, e, "write the level by hand, with every device that supplies the host with power",
+				"level %d of node %s needs device %s, which is not imported", number, n.name, id)
 			return
+		case at >= 0 && !slices.Contains(found, devices[at]):
+			found = append(found, devices[at])
 		}
+	}
+	if len(found) > maxDevices {
+		im.report.add(NotImported, e, "switch several outlets with one device, as in plug=1,2",
+			"level %d of node %s has %d devices: at most %d are supported", number, n.name, len(found), maxDevices)
+	} else if len(found) > 0 {
+		im.addFencing(node, n, number, found...)
 	}
 }
 
-// addFencing gives a Node a level of fencing by the device.
-func (im *importer) addFencing(node *v1alpha1.Node, n *node, d *device, number int32) {
+// addFencing gives a Node a level of fencing by the devices.
+func (im *importer) addFencing(node *v1alpha1.Node, n *node, number int32, devices ...*device) {
 	if number > 9 {
-		im.report.add(NotImported, d.at, "", "node %s would have more than 9 levels of fencing", n.name)
+		im.report.add(NotImported, devices[0].at, "", "node %s would have more than 9 levels of fencing", n.name)
 		return
 	}
+	if len(devices) == 1 {
+		node.Spec.Fencing = append(node.Spec.Fencing, im.singleLevel(n, devices[0], number))
+		return
+	}
+	// Pacemaker's timeouts are for each device, and are a minute by default; here one covers the whole level.
+	level := v1alpha1.FencingLevel{Level: number, Timeout: &metav1.Duration{}}
+	for _, d := range devices {
+		single := im.singleLevel(n, d, number)
+		level.Devices = append(level.Devices, single.AllDevices()...)
+		timeout := cmp.Or(single.Timeout, &metav1.Duration{Duration: time.Minute})
+		level.Timeout.Duration = min(level.Timeout.Duration+timeout.Duration, 10*time.Minute)
+	}
+	node.Spec.Fencing = append(node.Spec.Fencing, level)
+}
+
+// singleLevel returns the level that has only this device.
+func (im *importer) singleLevel(n *node, d *device, number int32) v1alpha1.FencingLevel {
 	level := v1alpha1.FencingLevel{Level: number, Driver: d.agent}
 	secrets := map[string]string{}
 	for _, p := range d.params {
-		name := p.name
+		name := strings.ReplaceAll(p.name, "-", "_")
 		if strings.HasPrefix(name, "pcmk_") {
 			im.fencingOption(&level, p)
 			continue
@@ -180,7 +216,10 @@ func (im *importer) addFencing(node *v1alpha1.Node, n *node, d *device, number i
 		switch {
 		case slices.Contains(own, name), strings.Contains(p.value, "\n"), len(p.value) > 4096, len(level.Parameters) == 31, name == "" || len(name) > 253:
 			im.report.add(Note, p.at, "", "the parameter %s of device %s is not carried over", p.name, d.id)
-		case secret.MatchString(name) && !strings.HasSuffix(name, "_script"):
+		case strings.HasSuffix(name, "_script"):
+			im.report.add(Todo, p.at, "put the script's output into the device's Secret, under the key "+strings.TrimSuffix(name, "_script"),
+				"the parameter %s of device %s is not carried over: Quorate does not run scripts for credentials", p.name, d.id)
+		case secret.MatchString(name):
 			secrets[name] = p.value
 		case !slices.ContainsFunc(level.Parameters, func(v v1alpha1.NameValue) bool { return v.Name == name }):
 			level.Parameters = append(level.Parameters, v1alpha1.NameValue{Name: name, Value: p.value})
@@ -190,7 +229,7 @@ func (im *importer) addFencing(node *v1alpha1.Node, n *node, d *device, number i
 	if len(secrets) > 0 {
 		level.SecretRef = im.fencingSecret(d, secrets)
 	}
-	node.Spec.Fencing = append(node.Spec.Fencing, level)
+	return level
 }
 
 // addPlug tells the device which of its hosts is meant.
@@ -199,9 +238,7 @@ func (d *device) addPlug(level *v1alpha1.FencingLevel, name string) {
 	if plug == "" && (len(d.plugs) > 1 || d.anyHost) {
 		plug = name
 	}
-	if argument == "port" {
-		argument = "plug"
-	}
+	argument = cmpOr(newNamesOf[argument], argument)
 	if plug != "" && argument != "none" && len(argument) <= 253 && len(plug) <= 4096 {
 		level.Parameters = slices.DeleteFunc(level.Parameters, func(v v1alpha1.NameValue) bool { return v.Name == argument })
 		level.Parameters = append(level.Parameters, v1alpha1.NameValue{Name: argument, Value: plug})
