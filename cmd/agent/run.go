@@ -93,7 +93,7 @@ func runCommand() *cobra.Command {
 	flags.StringVar(&opts.Kubeconfig, "kubeconfig", "", "kubeconfig file with the agent's credentials (default: the pod's service account)")
 	flags.StringSliceVar(&opts.Servers, "server", nil,
 		"URL of an additional API server (https://HOST:PORT) for the same API; can be repeated")
-	flags.StringVar(&opts.StateDir, "state-dir", "/var/lib/quorate", "directory for state that must survive a reboot")
+	flags.StringVar(&opts.StateDir, "state-dir", defaultStateDir, "directory for state that must survive a reboot")
 	flags.StringVar(&opts.MetricsAddress, "metrics-bind-address", "0", "address of the metrics endpoint, such as 127.0.0.1:9345; 0 disables it")
 	flags.StringVar(&opts.MetricsCertDir, "metrics-cert-dir", "",
 		"directory with tls.crt, tls.key and ca.crt, to serve metrics over TLS only to clients with a certificate "+

@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/inspect"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/pacemaker"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/quorum"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/recovery"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/regroup"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/support"
 )
@@ -37,7 +38,7 @@ func command(name string, env *cli.Env) *cobra.Command {
 	root := cli.NewRoot(name, env)
 	root.AddCommand(slices.Concat(
 		inspect.Commands(env), check.Commands(env), support.Commands(env),
-		change.Commands(env), quorum.Commands(env), regroup.Commands(env), pacemaker.Commands(env),
+		change.Commands(env), quorum.Commands(env), regroup.Commands(env), pacemaker.Commands(env), recovery.Commands(env),
 	)...)
 	root.AddCommand(balancerCommand(env))
 	return root

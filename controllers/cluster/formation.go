@@ -21,6 +21,9 @@ func form(o *snapshot.Objects, st *v1alpha1.ClusterStatus, now time.Time, newID 
 	switch {
 	case st.ClusterID == "":
 		if id := agentsID(o); id != "" {
+			if o.RecoveryNeeded() != "" {
+				return 0
+			}
 			// The agents were formed before: this API server lost the fact, they did not.
 			st.ClusterID = id
 			st.Formation = &v1alpha1.Formation{Completed: true}

@@ -15,7 +15,7 @@ import (
 // resourceVersion, before any of the numbers is used: a crash in between loses numbers and never gives one twice. Numbers that nodes
 // or views carry count as given, whatever the mark says, since an API server may have been restored.
 func (r *Reconciler) reserveIDs(ctx context.Context, o *snapshot.Objects) (map[string]int32, error) {
-	if o.Cluster == nil {
+	if o.Cluster == nil || o.AwaitsIdentity() {
 		return nil, nil
 	}
 	last := o.Cluster.Status.LastNodeID

@@ -206,7 +206,15 @@ func (a *agent) objects() *apicache.Reader {
 	if o := a.gate.Current(); o.Pending && o.Journal != nil {
 		return o.Journal
 	}
-	return a.api.Reader()
+	return a.ownObjects()
+}
+
+// ownObjects returns the API cache, or nil if that does not describe this host's cluster.
+func (a *agent) ownObjects() *apicache.Reader {
+	if w := a.api.Reader(); w != nil && w.Describes(a.enroller.Settings()) {
+		return w
+	}
+	return nil
 }
 
 // renewalStep is how far the end of a lease must move for the kernel to be told.

@@ -35,7 +35,7 @@ func (a *agent) observe() *publish.Observation {
 
 // apiObjects are what the API server shows; empty before it was ever reached.
 func (a *agent) apiObjects() (*snapshot.Objects, error) {
-	w := a.api.Reader()
+	w := a.ownObjects()
 	if w == nil {
 		return &snapshot.Objects{Name: a.opts.Cluster}, nil
 	}

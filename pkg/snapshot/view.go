@@ -72,7 +72,7 @@ func (o *Objects) View() *model.View {
 // LastView is the highest quorate view that was ever reported, whether or not its reporter is still heard.
 func (o *Objects) LastView() *model.View {
 	published, reporter := o.Published()
-	if published == nil {
+	if published == nil || o.AwaitsIdentity() {
 		return nil
 	}
 	view := &model.View{

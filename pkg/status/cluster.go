@@ -108,6 +108,9 @@ func formed(st *v1alpha1.ClusterStatus, o *snapshot.Objects) (bool, string, stri
 		return true, v1alpha1.ClusterReasonFormed, "the cluster was formed with id " + st.ClusterID
 	case st.ClusterID != "":
 		return false, v1alpha1.ClusterReasonForming, fmt.Sprintf("nodes with ids %v are forming the cluster", st.Formation.Members)
+	case o.AwaitsIdentity():
+		return false, v1alpha1.ClusterReasonRecoveryNeeded,
+			"the hosts run a cluster that the API server has lost: " + o.RecoveryNeeded() + "; run kubectl quorate recover or restore"
 	case o.Quorum == nil:
 		return false, v1alpha1.ClusterReasonNoQuorumConfig, fmt.Sprintf("there is no QuorumConfig %q: create it so that the cluster can form", o.Cluster.Name)
 	}

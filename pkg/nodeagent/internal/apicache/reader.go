@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/kube"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -133,6 +134,21 @@ func (w *Reader) FreshCluster(ctx context.Context, name string) (*v1alpha1.Clust
 // FreshQuorumConfig reads a QuorumConfig from the API server, because forcing quorum must not rely on the cache.
 func (w *Reader) FreshQuorumConfig(ctx context.Context, name string) (*v1alpha1.QuorumConfig, error) {
 	return fresh(ctx, w.Server, kube.Key{Name: name}, &v1alpha1.QuorumConfig{})
+}
+
+// FreshResource reads a Resource from the API server.
+func (w *Reader) FreshResource(ctx context.Context, key kube.Key) (*v1alpha1.Resource, error) {
+	return fresh(ctx, w.Server, key, &v1alpha1.Resource{})
+}
+
+// Describes reports whether the Cluster is the one that a host with these settings belongs to. Any Cluster will do for a host that has
+// not joined one. An API server that has lost its objects does not describe it, even if it has new ones with the same names (O31).
+func (w *Reader) Describes(s *state.Settings) bool {
+	if s == nil || s.ClusterID == "" {
+		return true
+	}
+	cluster, err := w.Cluster(s.Cluster)
+	return err == nil && cluster != nil && cluster.Status.ClusterID == s.ClusterID
 }
 
 // GroupDeleted asks the API server whether the group with this UID is really gone (O11).

@@ -130,6 +130,11 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 		return false
 	}
 	e.cfg.Problems.SetOne(v1alpha1.ProblemWrongCluster, "", "")
+	if !w.Describes(before) {
+		e.logWaiting(fmt.Sprintf("Cluster %s does not have this cluster's id %s; groups keep running (see kubectl quorate recover)", cluster.Name, before.ClusterID))
+		e.syncAgainIn(time.Second)
+		return false
+	}
 	e.refreshKeys(ctx, w, cluster)
 	if before != nil && node.Status.ID != 0 && before.Self != model.NodeID(node.Status.ID) {
 		if e.cfg.Membership.Snapshot().Keeping {
@@ -153,9 +158,6 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 	}
 	e.refreshKubeconfig(ctx, w, quorum)
 	s := state.SettingsFrom(node, cluster, quorum, nodes, state.Credentials{Keys: e.keys, Kubeconfig: e.kubeconfig.content})
-	if s.ClusterID == "" && before != nil {
-		s.ClusterID = before.ClusterID // the API was restored without it: the controller takes it from us
-	}
 	if before != nil {
 		s.FunctionalLevel = max(s.FunctionalLevel, before.FunctionalLevel) // a restored backup can show a lower level
 	}

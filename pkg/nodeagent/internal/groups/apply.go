@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -41,6 +42,9 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 	a := snapshot.AssignmentFor(g, rec.cfg.NodeName)
 	switch rec.duringShutdown(key, judge(a, s, rec.loop.since.number, known, running)) {
 	case lifecycle.VerdictRun:
+		if err := rec.confirmReplacements(ctx, w, g); err != nil {
+			return err
+		}
 		return rec.runGroup(w, g, a, before)
 	case lifecycle.VerdictStop:
 		return rec.apply(withdrawnOf(g, a), key, nil)
@@ -132,7 +136,7 @@ func (rec *Reconciler) apply(d monitor.GroupDesired, key kube.Key, generations m
 	}
 	content := sha256.Sum256(encoded)
 	before, known := rec.Applied(d.Group.UID)
-	if known && before.Digest == content {
+	if known && before.Digest == content && maps.Equal(before.Generations, generations) {
 		return nil
 	}
 	if d.Run {

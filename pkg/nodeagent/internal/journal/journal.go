@@ -195,7 +195,7 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 	case pending:
 		j.readAPI(ctx, shown || s.ReachesAPI && j.loop.machine.Awaits())
 		j.reportNode(s, news)
-	case j.loop.config.Decides && j.cfg.Clock.Now()-j.loop.copied >= copyRest:
+	case j.cfg.Clock.Now()-j.loop.copied >= j.copyPause():
 		j.readAPI(ctx, shown)
 	}
 	j.observe(s)

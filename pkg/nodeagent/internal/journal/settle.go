@@ -100,12 +100,12 @@ func (j *Journal) sleep() time.Duration {
 	busy := j.loop.machine.ViewPending() || j.loop.machine.Hasty() || j.loop.config.Decides && s.Acting && !s.AnyReachesAPI() || j.waits()
 	j.inbox.mu.Lock()
 	defer j.inbox.mu.Unlock()
-	j.inbox.wantsShown, j.inbox.wantsNews = busy || j.loop.config.Decides, busy
+	j.inbox.wantsShown, j.inbox.wantsNews = busy || j.loop.config.Decides || !j.inbox.shown, busy
 	switch {
 	case busy || len(j.inbox.messages) > 0:
 		return journalTick
-	case j.loop.config.Decides && j.inbox.shown:
-		return max(journalRetry, j.loop.copied+copyRest-j.cfg.Clock.Now())
+	case j.inbox.shown:
+		return max(journalRetry, j.loop.copied+j.copyPause()-j.cfg.Clock.Now())
 	}
 	return journalIdle
 }

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/pkg/nodeagent"
+)
+
+const (
+	defaultStateDir = "/var/lib/quorate"
+	// witnessTimeout limits the time for reading the witness.
+	witnessTimeout = 30 * time.Second
+)
+
+func backupCommand() *cobra.Command {
+	var stateDir string
+	var fromWitness bool
+	cmd := &cobra.Command{
+		Use:   "backup",
+		Short: "Print a backup made from this host's copy of the cluster's objects",
+		Long: "Print a backup made from this host's copy of the cluster's objects, or from the witness's copy. It needs neither a running\n" +
+			"agent nor the API server. Use it with kubectl quorate recover after the loss of etcd. It contains no Secrets.",
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx, cancel := context.WithTimeout(cmd.Context(), witnessTimeout)
+			defer cancel()
+			file, err := nodeagent.Backup(ctx, stateDir, fromWitness)
+			if err == nil {
+				_, err = printable.Unfiltered(cmd.OutOrStdout()).Write(file)
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&stateDir, "state-dir", defaultStateDir, "the agent's state directory")
+	cmd.Flags().BoolVar(&fromWitness, "witness", false, "read the witness's copy instead of this host's")
+	return cmd
+}

@@ -1,0 +1,142 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+// takeOver creates the missing objects and gives all of them their identities. The Cluster's id comes last, because the manager and the
+// agents resume their work when they see it (O31).
+func (r *rebuilder) takeOver(ctx context.Context) error {
+	all, err := readAll(ctx, r.api)
+	if err != nil {
+		return err
+	}
+	nodes := all.of(r.file.Cluster.Name).Nodes
+	ids := nodeIDs(r.file, nodes)
+	if err := r.markRecovering(ctx, true); err != nil {
+		return err
+	}
+	for _, n := range nodes {
+		if err := r.numberNode(ctx, n, ids[n.Name]); err != nil {
+			return err
+		}
+	}
+	missing := all.missing(r.file)
+	if err := r.createAll(ctx, missing); err != nil {
+		return err
+	}
+	r.say("The objects exist. Waiting for the manager to validate them.")
+	if all, err = r.awaitVerdicts(ctx); err != nil {
+		return err
+	}
+	if err := r.accept(r.refusals(all)); err != nil {
+		return err
+	}
+	if err := inParallel(ctx, asObjects(r.file.Resources), r.identify); err != nil {
+		return err
+	}
+	if err := inParallel(ctx, asObjects(r.file.Groups), r.identify); err != nil {
+		return err
+	}
+	if err := r.identifyCluster(ctx, slices.Max(append(slices.Collect(maps.Values(ids)), 0))); err != nil {
+		return err
+	}
+	return r.markRecovering(ctx, false)
+}
+
+// refusals lists the objects of placed groups that the manager does not accept now. A new object has no accepted spec to fall back on.
+func (r *rebuilder) refusals(all contents) []string {
+	placed := map[client.ObjectKey]bool{}
+	var found []string
+	note := func(o client.Object, group string) {
+		if c := verdict(all[label(o)]); c != nil && c.Status == metav1.ConditionFalse && placed[client.ObjectKey{Namespace: o.GetNamespace(), Name: group}] {
+			found = append(found, fmt.Sprintf("the manager refuses %s: %s", label(o), c.Message))
+		}
+	}
+	for _, g := range r.file.Groups {
+		placed[client.ObjectKeyFromObject(g)] = g.Status.Owner != "" || g.Status.Assignment != nil && g.Status.Assignment.Node != "" || len(g.Status.Members) > 0
+		note(g, g.Name)
+	}
+	for _, resource := range r.file.Resources {
+		note(resource, resource.Spec.GroupName)
+	}
+	return found
+}
+
+// verdict returns the condition Accepted for the current spec of a group or resource, or nil if the manager has not set it.
+func verdict(o client.Object) *metav1.Condition {
+	var c *metav1.Condition
+	switch o := o.(type) {
+	case *v1alpha1.ResourceGroup:
+		c = meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionAccepted)
+	case *v1alpha1.Resource:
+		c = meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionAccepted)
+	}
+	if c == nil || c.ObservedGeneration < o.GetGeneration() {
+		return nil
+	}
+	return c
+}
+
+// numberNode gives a Node its host's id, or none for id 0. An id is immutable, so a Node that has got a wrong one is created again.
+func (r *rebuilder) numberNode(ctx context.Context, n *v1alpha1.Node, id int32) error {
+	if n.Status.ID != 0 && n.Status.ID != id {
+		if err := r.remove(ctx, n); err != nil {
+			return err
+		}
+		if err := r.create(ctx, n); err != nil {
+			return err
+		}
+	}
+	var before v1alpha1.NodeStatus
+	if at := slices.IndexFunc(r.file.Nodes, func(s *v1alpha1.Node) bool { return s.Name == n.Name && s.Status.ID == id }); at >= 0 {
+		before = r.file.Nodes[at].Status
+	}
+	return patchStatus(ctx, r.api, n, func(n *v1alpha1.Node) {
+		n.Status.ID, n.Status.Generation = id, max(n.Status.Generation, before.Generation)
+		n.Status.Fencing = cmp.Or(n.Status.Fencing, before.Fencing)
+	})
+}
+
+// identify gives a group or resource its identity and saved status, unless an earlier run has done so.
+func (r *rebuilder) identify(ctx context.Context, o client.Object) error {
+	uid := string(o.GetUID())
+	switch from := o.(type) {
+	case *v1alpha1.Resource:
+		return patchStatus(ctx, r.api, from, func(to *v1alpha1.Resource) {
+			if to.Identity() != uid {
+				to.Status.OriginalUID, to.Status.GroupName, to.Status.Epoch = uid, from.Status.GroupName, max(to.Status.Epoch, from.Status.Epoch)
+			}
+		})
+	case *v1alpha1.ResourceGroup:
+		return patchStatus(ctx, r.api, from, func(to *v1alpha1.ResourceGroup) {
+			if to.Identity() != uid {
+				now := to.Status
+				to.Status = *from.Status.DeepCopy()
+				st := &to.Status
+				st.OriginalUID, st.ObservedGeneration, st.Conditions, st.Accepted = uid, now.ObservedGeneration, now.Conditions, now.Accepted
+			}
+		})
+	}
+	return nil
+}
+
+func (r *rebuilder) identifyCluster(ctx context.Context, lastNodeID int32) error {
+	from := &r.file.Cluster.Status
+	return patchStatus(ctx, r.api, r.file.Cluster, func(c *v1alpha1.Cluster) {
+		st := &c.Status
+		st.ClusterID, st.Formation = from.ClusterID, &v1alpha1.Formation{Completed: true}
+		st.LastNodeID = max(st.LastNodeID, from.LastNodeID, lastNodeID)
+		st.FunctionalLevel = max(st.FunctionalLevel, from.FunctionalLevel, identityLevel)
+	})
+}
