@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"reflect"
 	"regexp"
+	"slices"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -70,19 +73,60 @@ func Read(from io.Reader) (*File, error) {
 	if err := checkHeader(raw); err != nil {
 		return nil, err
 	}
-	var whole struct {
-		Format int `json:"format"`
-		File
+	f := &File{}
+	if err := fileformat.Unmarshal(raw, format, f); err != nil {
+		return nil, fmt.Errorf("the backup is damaged: %w", err)
 	}
-	decoder := json.NewDecoder(bytes.NewReader(raw))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&whole); err != nil {
-		return nil, fmt.Errorf("the backup is damaged, or is from a newer version of Quorate than %s: %w", version.Version, err)
-	}
-	if err := whole.check(); err != nil {
+	if err := f.check(); err != nil {
 		return nil, err
 	}
-	return &whole.File, nil
+	if err := f.checkComplete(raw); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// checkComplete returns an error if decoding has dropped a field. A strict decoder would not see it in a spec, which decodes itself.
+func (f *File) checkComplete(raw []byte) error {
+	again, err := fileformat.Marshal(format, f)
+	var given, kept any
+	if err = errors.Join(err, json.Unmarshal(raw, &given), json.Unmarshal(again, &kept)); err != nil {
+		return fmt.Errorf("the backup is damaged: %w", err)
+	}
+	if path := dropped(given, kept); path != "" {
+		return fmt.Errorf("%w, or was edited: this version does not know the field %q; use version %.64q", ErrNewer, path, f.Version)
+	}
+	return nil
+}
+
+// dropped returns the path of a value that the JSON document given has and kept lacks, or "". Empty values do not count.
+func dropped(given, kept any) string {
+	switch given := given.(type) {
+	case map[string]any:
+		members, _ := kept.(map[string]any)
+		for _, key := range slices.Sorted(maps.Keys(given)) {
+			value := given[key]
+			if path := dropped(value, members[key]); path != "" {
+				return "." + key + path
+			}
+			if _, found := members[key]; !found && !empty(value) {
+				return "." + key
+			}
+		}
+	case []any:
+		items, _ := kept.([]any)
+		for i := range min(len(given), len(items)) {
+			if path := dropped(given[i], items[i]); path != "" {
+				return fmt.Sprintf("[%d]%s", i, path)
+			}
+		}
+	}
+	return ""
+}
+
+func empty(value any) bool {
+	v := reflect.ValueOf(value)
+	return !v.IsValid() || v.IsZero() || (v.Kind() == reflect.Map || v.Kind() == reflect.Slice) && v.Len() == 0
 }
 
 // checkHeader tells a truncated file, a file of another kind and a newer backup apart.

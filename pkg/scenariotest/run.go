@@ -19,7 +19,7 @@ type Do func(t *testing.T, fields []string) ([]string, error)
 var (
 	// anchored are the scenarios that are named for an anchor.
 	anchored = regexp.MustCompile(`^a[0-9][0-9]-`)
-	guard    = regexp.MustCompile(`^(A[0-4][0-9]|O([1-9]|[12][0-9]|30)|R([1-9]|1[0-7])|S[1-9]|L1)$`)
+	guard    = regexp.MustCompile(`^(A[0-4][0-9]|O([1-9]|[12][0-9]|3[01])|R([1-9]|1[0-7])|S[1-9]|L1)$`)
 )
 
 // Run runs every scenario of the directory, not those of directories in it; open makes the world of each. The expected output of those
@@ -88,7 +88,7 @@ func Heading(text string) error {
 	}
 	for _, r := range strings.Split(strings.TrimPrefix(opening[i], "# Guards: "), ", ") {
 		if !guard.MatchString(r) {
-			return fmt.Errorf("%q is no anchor (A01-A48), rule (O1-O30, R1-R17) or invariant (S1-S9, L1)", r)
+			return fmt.Errorf("%q is no anchor (A01-A48), rule (O1-O31, R1-R17) or invariant (S1-S9, L1)", r)
 		}
 	}
 	return nil

@@ -165,6 +165,9 @@ func (l *Lab) FreezeAPI(ctx context.Context) error { return l.api(ctx, "freeze")
 // ThawAPI lets them go on.
 func (l *Lab) ThawAPI(ctx context.Context) error { return l.api(ctx, "thaw") }
 
+// WipeAPI deletes the data of etcd and installs Quorate again, without any of its objects.
+func (l *Lab) WipeAPI(ctx context.Context) error { return l.api(ctx, "wipe") }
+
 func (l *Lab) api(ctx context.Context, op string) error {
 	return l.call(ctx, "api", protocol.APIRequest{Op: op}, nil)
 }

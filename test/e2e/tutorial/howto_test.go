@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -40,8 +39,8 @@ const dataKept = `eventually 'now=$(visits)' && [ "$now" -gt "$count" ] && count
 // recipe is what the test adds to a section of the page.
 type recipe struct {
 	section string
-	// before brings about the situation that the recipe starts from. afterFirst runs after the section's first command.
-	before, afterFirst string
+	// before brings about the situation that the recipe starts from.
+	before string
 	// outcome has to succeed after the last command.
 	outcome string
 }
@@ -63,16 +62,6 @@ var recipes = []recipe{
 		before: `for h in a b c; do lab host kill node-$h; done; for h in a b c; do lab host start node-$h; done &&
 			eventually 'kubectl get qnode | grep -qv -e Up -e NAME || visits'`,
 		outcome: dataKept,
-	},
-	{
-		// With the agents off, deleting the objects behind the managers' backs is the same to the hosts as losing etcd.
-		section: "Recover from the loss of etcd",
-		before:  `old=$(kubectl get qcl demo -o jsonpath='{.metadata.uid}')`,
-		afterFirst: `for h in a b; do lab process stop node-$h manager; done &&
-			kinds=resourcegroups.quorate.io,resources.quorate.io,clusters.quorate.io,nodes.quorate.io,quorumconfigs.quorate.io &&
-			kubectl $admin delete $kinds -A --all --wait=false && quorate-manager release-finalizers $admin &&
-			eventually '[ -z "$(kubectl get $kinds -A -o name)" ]' && for h in a b; do lab process start node-$h manager; done`,
-		outcome: `! is 'qcl demo' .metadata.uid "$old" && ` + dataKept,
 	},
 	{
 		section: "Remove Quorate",
@@ -98,7 +87,7 @@ func TestRecipes(t *testing.T) {
 			t.Fatalf("%s has no commands in section %q", page, r.section)
 		}
 		added := func(command string) Step { return Step{Section: r.section, Command: command} }
-		all := slices.Concat([]Step{added(r.before), own[0], added(r.afterFirst)}, own[1:], []Step{added(r.outcome)})
+		all := slices.Concat([]Step{added(r.before)}, own, []Step{added(r.outcome)})
 		for _, step := range all {
 			if step.Line != 0 && strings.HasPrefix(step.Command, "for ") {
 				step.Command = "(set -e\n" + step.Command + "\n)" // every command of a loop has to succeed
@@ -132,8 +121,5 @@ func startRecipesLab(t *testing.T) *shell {
 		}
 	})
 	mustType(t, s, "set-up", Step{Command: prelude})
-	l, err := lab.Attach(ctx, recipesLab)
-	beside.Must(t, err)
-	mustType(t, s, "set-up", Step{Command: "admin='--kubeconfig " + beside.AdminKubeconfig(t, l) + "'"})
 	return s
 }

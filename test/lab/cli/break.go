@@ -173,7 +173,7 @@ func parseDisk(text string) (int, error) {
 }
 
 func apiCommand(f *flags) *cobra.Command {
-	c := &cobra.Command{Use: "api", Short: "Stop, start, freeze or thaw the API servers, or move the etcd leader"}
+	c := &cobra.Command{Use: "api", Short: "Stop, start, freeze, thaw or wipe the API servers, or move the etcd leader"}
 	for _, op := range []struct {
 		verb, short string
 		do          func(*lab.Lab, context.Context) error
@@ -182,6 +182,7 @@ func apiCommand(f *flags) *cobra.Command {
 		{"start", "Start the API servers on running hosts, and wait until they are ready", (*lab.Lab).StartAPI},
 		{"freeze", "Suspend the API servers, so that requests hang", (*lab.Lab).FreezeAPI},
 		{"thaw", "Resume the frozen API servers", (*lab.Lab).ThawAPI},
+		{"wipe", "Replace etcd's data with a new installation of Quorate that has no objects", (*lab.Lab).WipeAPI},
 	} {
 		c.AddCommand(f.simple(op.verb, op.short, cobra.NoArgs, func(c *cobra.Command, l *lab.Lab, _ []string) error {
 			return op.do(l, c.Context())

@@ -164,6 +164,8 @@ func (d *Daemon) apiOperation(ctx context.Context, op string) error {
 		}
 		d.setAPI(protocol.APIReady)
 		return nil
+	case op == "wipe" && state == protocol.APIReady:
+		return d.wipeAPI(ctx, machines)
 	case op == "freeze" && state == protocol.APIReady:
 		d.setAPI(protocol.APIFrozen)
 		return d.freezeAPI(machines, true)

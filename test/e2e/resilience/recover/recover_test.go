@@ -1,0 +1,206 @@
+package recover
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/lab"
+	"github.com/quorate/quorate/test/observe"
+)
+
+const samples = "../../../../config/samples/two-node"
+
+var (
+	bed   *beside.Bed
+	must  = beside.Must
+	sites = []beside.Site{beside.Shop, beside.News}
+)
+
+func TestMain(m *testing.M) {
+	os.Exit(beside.Main(m, lab.Options{Name: "recover", Hosts: 2}, samples, func(ctx context.Context, b *beside.Bed) error {
+		bed = b
+		return b.Home(ctx, sites...)
+	}))
+}
+
+// operator runs commands as the administrator. Its ssh runs a command on a lab host.
+type operator struct {
+	*testing.T
+	ctx context.Context
+	dir string
+	env []string
+}
+
+func begin(t *testing.T) *operator {
+	o := &operator{T: t, ctx: bed.Begin(t, sites...), dir: t.TempDir()}
+	must(t, bed.Home(o.ctx, sites...))
+	ssh := fmt.Sprintf("#!/bin/sh\nhost=$1; shift\nexec quorate-lab --name %s exec \"$host\" -- \"$@\"\n", bed.Name())
+	must(t, os.WriteFile(filepath.Join(o.dir, "ssh"), []byte(ssh), 0o700))
+	manifests, err := filepath.Abs(samples)
+	must(t, err)
+	o.env = append(os.Environ(), "KUBECONFIG="+beside.AdminKubeconfig(t, bed.Lab), "SAMPLES="+manifests, "HOME="+o.dir,
+		"PATH="+strings.Join([]string{o.dir, os.Getenv("QUORATE_BIN"), lab.ControlPlaneDir(), os.Getenv("PATH")}, ":"))
+	return o
+}
+
+func (o *operator) try(line string) (output string, exitCode int) {
+	c := exec.CommandContext(o.ctx, "bash", "-o", "pipefail", "-c", line)
+	c.Dir, c.Env = o.dir, o.env
+	out, _ := c.CombinedOutput()
+	return string(out), c.ProcessState.ExitCode()
+}
+
+func (o *operator) run(code int, line string, want ...string) string {
+	o.Helper()
+	out, got := o.try(line)
+	if got != code {
+		o.Fatalf("%s: exit code %d, want %d:\n%s", line, got, code, out)
+	}
+	for _, w := range want {
+		if !strings.Contains(out, w) {
+			o.Fatalf("%s: %q is missing from:\n%s", line, w, out)
+		}
+	}
+	return out
+}
+
+func (o *operator) eventually(line string) {
+	o.Helper()
+	must(o.T, observe.Wait(o.ctx, beside.Recovery, line, func(context.Context) (bool, string, error) {
+		out, code := o.try(line)
+		return code == 0, out, nil
+	}))
+}
+
+// loseEtcd leaves an API server with a new installation and no objects.
+func (o *operator) loseEtcd() {
+	for _, host := range bed.Hosts {
+		must(o.T, bed.StopProcess(o.ctx, host, "manager"))
+	}
+	must(o.T, bed.WipeAPI(o.ctx))
+	for _, host := range bed.Hosts {
+		must(o.T, bed.StartProcess(o.ctx, host, "manager"))
+	}
+	o.wantEmpty()
+}
+
+func (o *operator) wantEmpty() {
+	o.Helper()
+	if out := o.run(0, "kubectl get qcl,qq,qnode,rg,res -A -o name"); out != "" {
+		o.Fatalf("the API server has objects:\n%s", out)
+	}
+}
+
+// awaitCopy waits until a copy has the current assignments.
+func (o *operator) awaitCopy(command string) {
+	o.eventually(`epochs() { grep -E '^ {5}"epoch"'; }; diff <(kubectl quorate backup - | epochs) <(` + command + ` | epochs)`)
+}
+
+// watch starts clients. The function that it returns checks that they were served throughout, by the same processes.
+func (o *operator) watch() func() {
+	var before []beside.Visit
+	var probes []*lab.Probe
+	for _, s := range sites {
+		before, probes = append(before, bed.Visited(o.T, o.ctx, s)), append(probes, bed.Watch(o.T, o.ctx, s))
+	}
+	return func() {
+		o.Helper()
+		o.eventually("kubectl quorate status")
+		o.eventually("kubectl wait res --all -A --for=condition=Ready --timeout=1s")
+		for i, s := range sites {
+			if now := bed.Visited(o.T, o.ctx, s); now.Host != before[i].Host || now.PID != before[i].PID {
+				o.Errorf("%s was served by process %d on %s, and now by %d on %s", s.Group, before[i].PID, before[i].Host, now.PID, now.Host)
+			}
+			beside.Quiet(o.T, probes[i])
+		}
+		o.run(0, "kubectl quorate audit")
+	}
+}
+
+func TestRecoverFromHost(t *testing.T) {
+	o := begin(t)
+	// The core group is the one that the manager creates, and the command does not.
+	o.run(0, `kubectl patch qcl demo --type merge -p '{"spec":{"access":{"address":"10.77.2.100/24","network":"lan"}}}'`)
+	o.eventually("kubectl wait rg core-demo -n quorate-system --for=condition=Online --timeout=1s")
+	o.awaitCopy("ssh node-b quorate-agent backup")
+	undisturbed := o.watch()
+	o.loseEtcd()
+	o.run(0, "kubectl quorate recover --host node-b --dry-run", "ResourceGroup demo/shop")
+	o.wantEmpty()
+	o.run(0, "kubectl quorate recover --host node-b", "has its identity back")
+	o.run(0, "kubectl quorate recover --host node-b", "Created 0 objects")
+	undisturbed()
+
+	must(t, bed.Cluster.Forgive(o.ctx, beside.Recovery, bed.Hosts...))
+	_, err := bed.Kill(o.ctx, "node-a")
+	must(t, err)
+	bed.Served(t, o.ctx, beside.Shop, "node-a")
+	must(t, bed.Start(o.ctx, "node-a"))
+	must(t, bed.Home(o.ctx, sites...))
+	o.run(0, `kubectl patch qcl demo --type merge -p '{"spec":{"access":null}}'`)
+	o.eventually("! kubectl get rg core-demo -n quorate-system")
+	o.run(1, "ssh node-a ip -o addr | cat - <(ssh node-b ip -o addr) | grep 10.77.2.100/")
+}
+
+func TestAdoptManifests(t *testing.T) {
+	o := begin(t)
+	o.awaitCopy("ssh node-a quorate-agent backup --witness")
+	undisturbed := o.watch()
+	o.loseEtcd()
+	// A manager numbers the Nodes in the order of their creation, so node-b can get the id of node-a.
+	o.run(0, `kubectl apply -f "$SAMPLES"/10-nodes.yaml && kubectl patch qnode node-b --subresource status --type merge -p '{"status":{"id":1}}'`)
+	o.run(0, `kubectl apply -f "$SAMPLES"`)
+	o.eventually("kubectl get qcl demo -o yaml | grep 'reason: RecoveryNeeded'")
+
+	o.run(0, `kubectl patch res shop-ip -n demo --type merge -p '{"spec":{"desiredState":"Offline"}}'`)
+	o.run(1, "kubectl quorate recover --host node-a --witness", "Resource demo/shop-ip differs", "spec.desiredState", "Nothing was changed")
+	o.run(0, `kubectl patch res shop-ip -n demo --type merge -p '{"spec":{"desiredState":"Online"}}'`)
+	o.run(0, "kubectl quorate recover --host node-a --witness", "saved from the witness")
+	o.run(0, `kubectl apply -f "$SAMPLES"`)
+	undisturbed()
+}
+
+func TestRestoreOutdatedBackup(t *testing.T) {
+	o := begin(t)
+	o.run(0, "kubectl quorate backup demo.json", "Saved Cluster demo")
+	o.run(0, "kubectl quorate move rg/shop node-b -n demo --yes")
+	undisturbed := o.watch()
+	o.loseEtcd()
+
+	raw, err := os.ReadFile(filepath.Join(o.dir, "demo.json"))
+	must(t, err)
+	for name, bad := range map[string]struct{ content, want string }{
+		"truncated": {string(raw[:len(raw)/2]), "truncated"},
+		"newer":     {strings.Replace(string(raw), `"format": 1`, `"format": 2`, 1), "newer version"},
+		"foreign":   {regexp.MustCompile(`"clusterID": "\w+"`).ReplaceAllString(string(raw), `"clusterID": "0123456789abcdef"`), "another cluster"},
+		"older":     {regexp.MustCompile(`"uid": "\w{8}-`).ReplaceAllString(string(raw), `"uid": "0-`), "created after these objects were saved"},
+	} {
+		must(t, os.WriteFile(filepath.Join(o.dir, name), []byte(bad.content), 0o600))
+		o.run(1, "kubectl quorate restore "+name, bad.want)
+		o.wantEmpty()
+	}
+	o.run(0, "kubectl quorate restore - <demo.json", "has its identity back")
+	o.eventually("kubectl get rg shop -n demo -o jsonpath='{.status.owner}' | grep node-b")
+	undisturbed()
+	o.run(1, "kubectl quorate restore foreign", "another cluster")
+}
+
+func TestUndoDeletion(t *testing.T) {
+	o := begin(t)
+	before := bed.Visited(t, o.ctx, beside.News)
+	o.run(0, "kubectl quorate backup demo.json && kubectl quorate backup demo.json")
+	o.run(1, "echo notes >notes && kubectl quorate backup notes", "not a backup of this cluster")
+	o.run(0, "kubectl delete rg news -n demo")
+	bed.NothingOn(t, o.ctx, "node-b", beside.News)
+	o.run(0, "kubectl quorate restore demo.json", "ResourceGroup demo/news")
+	if after := bed.Served(t, o.ctx, beside.News, ""); after.Count <= before.Count {
+		t.Errorf("the counter went from %d to %d", before.Count, after.Count)
+	}
+}
