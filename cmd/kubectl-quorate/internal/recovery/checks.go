@@ -59,7 +59,7 @@ func differences(f *backup.File, all contents) []string {
 	var found []string
 	for _, o := range saved(f) {
 		there := all[label(o)]
-		if there == nil || snapshot.CoreOf(o) != "" {
+		if there == nil || isCore(o) {
 			continue
 		}
 		var fields []string

@@ -103,7 +103,7 @@ func asObjects[T client.Object](typed []T) []client.Object {
 
 // missing returns the saved objects that the API lacks. The manager creates those of the core group itself.
 func (all contents) missing(f *backup.File) []client.Object {
-	return slices.DeleteFunc(saved(f), func(o client.Object) bool { return all[label(o)] != nil || snapshot.CoreOf(o) != "" })
+	return slices.DeleteFunc(saved(f), func(o client.Object) bool { return all[label(o)] != nil || isCore(o) })
 }
 
 // blank returns an object of the same kind and name, to read into.
@@ -129,3 +129,6 @@ func recreated(o client.Object) client.Object {
 	out.SetAnnotations(metadata.Annotations)
 	return out
 }
+
+// isCore reports whether a saved object belongs to a core group. It has no owner reference, so only its label tells.
+func isCore(o client.Object) bool { return o.GetLabels()[v1alpha1.CoreGroupLabel] != "" }
