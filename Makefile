@@ -119,6 +119,10 @@ test-postgres-failover: build controlplane ## PostgreSQL on a shared disk, a cli
 test-mishaps: build controlplane stock-host ## PostgreSQL on stock hosts through every mishap, then 50 at random with power cuts (SEED=1, RUN=name picks some).
 	@VERBOSE=1 QUORATE_MISHAP_SEED=$(SEED) $(LONG) e2e:mishaps
 
+.PHONY: test-resilience
+test-resilience: build controlplane vm ## Restored and lost etcd, storage pauses, blackouts and failover without a control plane, on the lab and in the guest (RUN=name picks some).
+	@VERBOSE=1 $(LONG) resilience
+
 .PHONY: test-vm
 test-vm: build vm ## Only the tests that need real disks, NFS or watchdogs, in an emulated guest (RUN=regexp, PACKAGES=...).
 	@hack/test.sh guest
@@ -136,7 +140,7 @@ LAB_SUITES := $(addprefix test-lab-,1 2)
 LAB_PACKAGE_SUITES := $(addprefix test-lab-packages-,1 2 3)
 SIM_SUITES := $(addprefix test-sim-cluster-,1 2)
 RACE_SUITES := $(addprefix test-race-,1 2 3)
-SUITES := test test-long $(LAB_SUITES) $(LAB_PACKAGE_SUITES) test-autonomy test-postgres-failover test-mishaps test-installed test-upgrade test-dist \
+SUITES := test test-long $(LAB_SUITES) $(LAB_PACKAGE_SUITES) test-autonomy test-postgres-failover test-mishaps test-resilience test-installed test-upgrade test-dist \
 	test-vm-long test-sim $(SIM_SUITES) $(RACE_SUITES) test-fuzz
 
 .PHONY: test-full test-long test-vm-long test-sim test-fuzz $(LAB_SUITES) $(LAB_PACKAGE_SUITES) $(SIM_SUITES) $(RACE_SUITES)

@@ -50,7 +50,7 @@ stage_mutants() {
 # ---- The long suites. Each make target has to finish within 25 minutes.
 
 # Packages below test/e2e that have a make target of their own. Stage lab-packages runs all the others.
-OWN_TARGET='^\./test/e2e/(hyper|installed|mishaps|postgres|upgrade)$'
+OWN_TARGET='^\./test/e2e/(hyper|installed|mishaps|postgres|resilience/.*|upgrade)$'
 
 # e2e:NAME runs the package test/e2e/NAME.
 stage_e2e() { go_test "./test/e2e/${1:-}"; }
@@ -66,6 +66,14 @@ stage_lab_packages() {
   for package in $(packages ./test/e2e/... | grep -vE "^\./test/e2e$|$OWN_TARGET" | shard "$@"); do
     go_test "$package"
   done
+}
+
+stage_resilience() {
+  local package
+  for package in $(packages ./test/e2e/resilience/...); do
+    go_test "$package"
+  done
+  in_guest ./test/vm/storage
 }
 
 # PACKAGES selects packages. The word "machines" stands for the tests that start guests themselves.
