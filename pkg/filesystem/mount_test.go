@@ -61,6 +61,7 @@ func TestMountOptions(t *testing.T) {
 	}{
 		"none":     {},
 		"mixed":    {[]string{"errors=remount-ro"}, []string{"noatime", "commit=5"}, unix.MS_NOATIME, "errors=remount-ro,commit=5"},
+		"of fstab": {nil, []string{"_netdev", "nofail", "x-systemd.automount", "discard"}, 0, "discard"},
 		"the last": {nil, []string{"ro", "rw", "nodev"}, unix.MS_NODEV, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -52,6 +52,8 @@ type Spec struct {
 	UnderSystemd bool
 	// WatchdogDevice gives the machine a watchdog timer (i6300esb) that resets it.
 	WatchdogDevice bool
+	// IntelChipset gives the machine an ICH9 chipset, whose watchdog timer (iTCO_wdt) may reset it.
+	IntelChipset bool
 	// Limit ends the run; 0 is ten minutes.
 	Limit time.Duration
 }
@@ -147,6 +149,9 @@ func arguments(spec Spec, payload string) []string {
 	}
 	if spec.WatchdogDevice {
 		args = append(args, "-device", "i6300esb", "-action", "watchdog=reset")
+	}
+	if spec.IntelChipset {
+		args = append(args, "-machine", "q35", "-global", "ICH9-LPC.noreboot=off", "-action", "watchdog=reset")
 	}
 	return args
 }
