@@ -60,7 +60,9 @@ func setSpec(t *testing.T, o client.Object, name, spec, undo string) {
 // requireFencing gives node-b and node-c a fence device, and waits until the other nodes can use it.
 func requireFencing(t *testing.T) {
 	t.Helper()
-	beside.Create(t, t.Context(), bed.Cluster, plugSecret, func(context.Context) {})
+	secret := beside.Objects(t, plugSecret)[0]
+	must(t, bed.Cluster.Create(t.Context(), secret))
+	t.Cleanup(func() { must(t, bed.Cluster.Delete(context.Background(), secret)) })
 	const level, none = `{"fencing":[{"level":1,"driver":"fence_lab",%s}]}`, `{"fencing":null}`
 	setSpec(t, &v1alpha1.Node{}, "node-b", fmt.Sprintf(level, `"parameters":[{"name":"plug","value":"node-b"}]`), none)
 	setSpec(t, &v1alpha1.Node{}, "node-c", fmt.Sprintf(level, `"secretRef":{"namespace":"demo","name":"lab-tsig"}`), none)
