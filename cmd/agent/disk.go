@@ -13,7 +13,7 @@ import (
 // diskCommand holds the verbs about disks that are asked of the agent of this host.
 func diskCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "disk", Short: "Manage shared disks through this host's agent"}
-	cmd.AddCommand(clearForeignCommand())
+	cmd.AddCommand(clearForeignCommand(), lvmCommand())
 	return cmd
 }
 

@@ -103,6 +103,12 @@ var cases = map[string]struct {
 	"one path": {func(o *snapshot.Objects) {
 		agent(o, "node-a").Disks[0].Paths = 1
 	}, []string{"Paths Warning: these nodes have only one path to " + wwn + " [Node/node-a Resource/demo/shop-disk]"}},
+	"endless queueing": {func(o *snapshot.Objects) {
+		agent(o, "node-a").Disks[0].QueuesForever = true
+	}, []string{"Queueing Warning: these nodes queue I/O to " + wwn + " for ever when it has no path [Node/node-a Resource/demo/shop-disk]"}},
+	"a disk that has grown on one node": {func(o *snapshot.Objects) {
+		agent(o, "node-a").Disks[0].Size, agent(o, "node-b").Disks[0].Size = new(resource.MustParse("2Gi")), new(resource.MustParse("1Gi"))
+	}, []string{"SameSize Warning: " + wwn + " does not have the same size everywhere: 1Gi on node-b; 2Gi on node-a [Node/node-a Node/node-b Resource/demo/shop-disk]"}},
 	"paths that nobody can count": {func(o *snapshot.Objects) {
 		agent(o, "node-a").Disks[0].Paths = 0
 	}, []string{"Paths Unknown: these nodes cannot count the paths to " + wwn + " [Node/node-a Resource/demo/shop-disk]"}},

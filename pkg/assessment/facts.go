@@ -91,6 +91,7 @@ func nodeFacts(n *v1alpha1.Node, view *model.View, kinds map[string]v1alpha1.Res
 	for _, d := range agent.Disks {
 		a.Disks = append(a.Disks, v1alpha1.AgentDisk{
 			Device: d.Device, Visible: d.Visible, Identity: d.Identity, Paths: d.Paths, Message: d.Message, Reservation: kinds[d.Device],
+			QueuesForever: d.QueuesForever, Size: d.Size,
 		})
 	}
 	for _, i := range agent.Images {

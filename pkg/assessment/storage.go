@@ -26,6 +26,14 @@ var storageChecks = []check{
 		category: v1alpha1.ValidationStorage, name: "Paths", agents: true, look: paths,
 		well: "every PhysicalDisk has more than one path",
 	},
+	{
+		category: v1alpha1.ValidationStorage, name: "Queueing", agents: true, look: queueing,
+		well: "no node reports a multipath device that queues I/O for ever",
+	},
+	{
+		category: v1alpha1.ValidationStorage, name: "SameSize", agents: true, look: sameSize,
+		well: "each PhysicalDisk has the same size on all nodes that report one",
+	},
 }
 
 // sight is how one node sees a disk. seen is nil when its agent does not say.

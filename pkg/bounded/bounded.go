@@ -9,26 +9,38 @@ import (
 )
 
 // maxHung is how many calls on one object may be left behind. One would do, but a call that hung for a moment only must not make
-// the very next one fail.
+// the very next one fail. Any running call may hang, so it is also the limit for concurrent calls.
 const maxHung = 3
 
 // ErrHung says that a call did not return in time, and goes on behind the caller's back.
 var ErrHung = errors.New("no answer")
 
-var hung = struct {
+// calls are the calls on one object that have not returned.
+type calls struct {
+	// running includes those that were abandoned.
+	running, abandoned int
+	// changed is closed and replaced when a call returns or is abandoned.
+	changed chan struct{}
+}
+
+var objects = struct {
 	sync.Mutex
-	count map[string]int
-}{count: map[string]int{}}
+	byName map[string]*calls
+}{byName: map[string]*calls{}}
 
 // Do runs f, and waits for it at most for limit and not past ctx's end. object names what the call is about, such as a device's
 // path. An error that is ErrHung means that nobody knows whether f will have its effect later: callers must not rely on either.
+// While three calls on the object are running, Do waits for its turn within the same limit.
 func Do[T any](ctx context.Context, object string, limit time.Duration, f func() (T, error)) (T, error) {
 	var none T
 	if err := ctx.Err(); err != nil {
 		return none, err
 	}
-	if !enter(object) {
-		return none, fmt.Errorf("%s: %w: %d earlier calls are still blocked", object, ErrHung, maxHung)
+	timer := time.NewTimer(limit)
+	defer timer.Stop()
+	c, err := enter(ctx, object, timer.C)
+	if err != nil {
+		return none, err
 	}
 	type outcome struct {
 		value T
@@ -36,38 +48,64 @@ func Do[T any](ctx context.Context, object string, limit time.Duration, f func()
 	}
 	done := make(chan outcome, 1)
 	go func() {
-		defer leave(object)
 		value, err := f()
 		done <- outcome{value, err}
 	}()
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
 	select {
 	case o := <-done:
+		c.count(object, -1, 0)
 		return o.value, o.err
 	case <-ctx.Done():
-		return none, fmt.Errorf("%s: %w: the call was abandoned: %w", object, ErrHung, ctx.Err())
+		err = fmt.Errorf("%s: %w: the call was abandoned: %w", object, ErrHung, ctx.Err())
 	case <-timer.C:
-		return none, fmt.Errorf("%s: %w within %s: the call was abandoned", object, ErrHung, limit)
+		err = fmt.Errorf("%s: %w within %s: the call was abandoned", object, ErrHung, limit)
+	}
+	c.count(object, 0, 1)
+	go func() {
+		<-done
+		c.count(object, -1, -1)
+	}()
+	return none, err
+}
+
+// enter waits until the object has room for one more call, and counts it. It fails at once if abandoned calls take all the room.
+func enter(ctx context.Context, object string, timeout <-chan time.Time) (*calls, error) {
+	for {
+		objects.Lock()
+		c := objects.byName[object]
+		if c == nil {
+			c = &calls{changed: make(chan struct{})}
+			objects.byName[object] = c
+		}
+		room, hung, changed := c.running < maxHung, c.abandoned >= maxHung, c.changed
+		if room {
+			c.running++
+		}
+		objects.Unlock()
+		switch {
+		case room:
+			return c, nil
+		case hung:
+			return nil, fmt.Errorf("%s: %w: %d earlier calls are still blocked", object, ErrHung, maxHung)
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%s: %w: waiting for earlier calls: %w", object, ErrHung, ctx.Err())
+		case <-timeout:
+			return nil, fmt.Errorf("%s: %w: %d earlier calls are still running", object, ErrHung, maxHung)
+		}
 	}
 }
 
-// enter counts a call. Calls that run and calls that hang are not told apart: a healthy object has never so many at a time, since
-// its callers take turns.
-func enter(object string) bool {
-	hung.Lock()
-	defer hung.Unlock()
-	if hung.count[object] >= maxHung {
-		return false
-	}
-	hung.count[object]++
-	return true
-}
-
-func leave(object string) {
-	hung.Lock()
-	defer hung.Unlock()
-	if hung.count[object]--; hung.count[object] == 0 {
-		delete(hung.count, object)
+// count adds to the counters and wakes the calls that wait.
+func (c *calls) count(object string, running, abandoned int) {
+	objects.Lock()
+	defer objects.Unlock()
+	c.running, c.abandoned = c.running+running, c.abandoned+abandoned
+	close(c.changed)
+	c.changed = make(chan struct{})
+	if c.running == 0 {
+		delete(objects.byName, object)
 	}
 }

@@ -3,7 +3,9 @@ package bounded
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -58,4 +60,19 @@ func TestHung(t *testing.T) {
 			t.Fatalf("the calls have returned, and still: %v", err)
 		}
 	}
+}
+
+// TestManyAtOnce: calls that merely overlap wait for their turn.
+func TestManyAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var all sync.WaitGroup
+		for range 8 {
+			all.Go(func() {
+				if _, err := Do(t.Context(), "busy", time.Minute, func() (int, error) { time.Sleep(5 * time.Second); return 0, nil }); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		all.Wait()
+	})
 }

@@ -35,6 +35,14 @@ type disk struct {
 	// epoch for which this process holds it, and how it was acquired; 0 when it does not.
 	epoch  model.Epoch
 	result reservation.Result
+	// unfinished is a change of epoch that got no answer: the disk may carry either key until it is repeated (O27).
+	unfinished *epochChange
+}
+
+// epochChange replaces the key of a disk in use.
+type epochChange struct {
+	from    Earlier
+	old, me reservation.Key
 }
 
 // New returns an empty set.
@@ -88,6 +96,9 @@ type Earlier struct {
 func (s *Set) Reserve(
 	ctx context.Context, inst *resourcetype.Instance, disks []string, earlier Earlier, idle func(disk string) (release func(), err error),
 ) (reservation.Result, error) {
+	if len(disks) == 0 {
+		return reservation.Result{}, errors.New("no disk was found to reserve") // an empty list must not yield a proof
+	}
 	total := reservation.Result{Enforced: true, Preempted: true, Held: true, PTPL: true}
 	for _, name := range disks {
 		result, err := s.reserve(ctx, inst, s.disk(name), earlier, idle)
@@ -135,7 +146,7 @@ func (s *Set) reserve(
 			result.Preempted, result.EpochFound = earlier.Result.Preempted, max(result.EpochFound, earlier.Result.EpochFound)
 		}
 	}
-	d.epoch, d.result = inst.Epoch, result
+	d.epoch, d.result, d.unfinished = inst.Epoch, result, nil
 	return result, nil
 }
 
@@ -190,9 +201,17 @@ func advanced(from Earlier) reservation.Result {
 func (s *Set) advance(ctx context.Context, inst *resourcetype.Instance, d *disk, from Earlier, old, me reservation.Key) error {
 	d.Lock()
 	defer d.Unlock()
-	err := s.with(d, inst.Node, func(dev reservation.Device) error { return reservation.Advance(ctx, dev, old, me) })
-	if err == nil {
-		d.epoch, d.result = inst.Epoch, advanced(from)
+	return s.changeEpoch(ctx, inst, d, &epochChange{from: from, old: old, me: me})
+}
+
+// changeEpoch carries out the change on a disk that is locked.
+func (s *Set) changeEpoch(ctx context.Context, inst *resourcetype.Instance, d *disk, c *epochChange) error {
+	err := s.with(d, inst.Node, func(dev reservation.Device) error { return reservation.Advance(ctx, dev, c.old, c.me) })
+	switch {
+	case err == nil:
+		d.epoch, d.result, d.unfinished = c.me.Epoch(), advanced(c.from), nil
+	case errors.Is(err, reservation.ErrPath):
+		d.unfinished = c
 	}
 	return err
 }
@@ -210,6 +229,12 @@ func (s *Set) Verify(ctx context.Context, inst *resourcetype.Instance, disks []s
 func (s *Set) verify(ctx context.Context, inst *resourcetype.Instance, d *disk) error {
 	d.Lock()
 	defer d.Unlock()
+	if d.unfinished != nil {
+		if err := inst.MayStart(); err != nil {
+			return fmt.Errorf("changing the epoch on %s: %w", d.name, err)
+		}
+		return s.changeEpoch(ctx, inst, d, d.unfinished)
+	}
 	// A check may have been given its instance before the epoch changed in place, by it or by a sibling.
 	me, err := Key(inst, max(inst.Epoch, d.epoch))
 	if err != nil {
@@ -247,7 +272,7 @@ func (s *Set) Adopt(ctx context.Context, inst *resourcetype.Instance, disks []st
 		d := s.disk(name)
 		d.Lock()
 		err := s.with(d, inst.Node, func(dev reservation.Device) error { return reservation.Holds(ctx, dev, me) })
-		if err == nil && earlier.Epoch > d.epoch {
+		if (err == nil || errors.Is(err, reservation.ErrPath)) && earlier.Epoch > d.epoch { // a paused disk stays in use (O27)
 			d.epoch, d.result = earlier.Epoch, earlier.Result
 		}
 		d.Unlock()

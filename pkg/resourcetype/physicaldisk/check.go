@@ -7,11 +7,14 @@ import (
 	"os/exec"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/blockdev"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
 // checkLimit is how long a disk may take to answer whether it has reservations.
@@ -44,9 +47,9 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 			problems = append(problems, resourcetype.Problem{Reason: resourcetype.ReasonToolMissing, Object: tool, Message: tool + " is not installed: " + err.Error()})
 		}
 	}
-	if err := findDisk(ctx, p.Device); err != nil {
+	if err := t.findDisks(ctx, p); err != nil {
 		reason := "Unsupported"
-		if errors.Is(err, blockdev.ErrMissing) || errors.Is(err, reservation.ErrPath) {
+		if diskfault.Unreachable(err) || errors.Is(err, context.DeadlineExceeded) {
 			reason = resourcetype.ReasonDeviceMissing
 		}
 		problems = append(problems, resourcetype.Problem{Reason: reason, Object: p.Device, Message: err.Error()})
@@ -54,8 +57,28 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 	return append(problems, t.faults(&resourcetype.Instance{Spec: spec}).Problems()...)
 }
 
-// findDisk asks the disks below the device whether they have reservations. Other volumes of an LVM group are looked at when it is
-// reserved.
+// findDisks is findDisk for all disks of the resource, including the other physical volumes of its volume group.
+func (t *Type) findDisks(ctx context.Context, p *v1alpha1.PhysicalDisk) error {
+	if err := findDisk(ctx, p.Device); err != nil || p.LVM == nil {
+		return err
+	}
+	disks, err := t.layouts.disks(ctx, t.host, p)
+	switch {
+	case errors.Is(err, exec.ErrNotFound):
+		return nil // it is reported as a missing tool
+	case err != nil || len(disks) == 1:
+		return err
+	}
+	for _, disk := range disks {
+		if err := findDisk(ctx, disk); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findDisk asks the disks below the device whether they have reservations, and reads from them: a port in ALUA standby answers
+// reservation commands, but serves no I/O.
 func findDisk(ctx context.Context, device string) error {
 	host := blockdev.Host()
 	d, err := host.Find(device)
@@ -74,6 +97,10 @@ func findDisk(ctx context.Context, device string) error {
 			return err
 		}
 		if _, err := dev.ReadStatus(ctx); err != nil && !errors.Is(err, reservation.ErrAttention) {
+			return err
+		}
+		// Another cluster's reservation may forbid reads. Reserve names its key.
+		if err := readable(ctx, "check of "+disk.Path, disk.Path); err != nil && !errors.Is(err, unix.EBADE) {
 			return err
 		}
 	}

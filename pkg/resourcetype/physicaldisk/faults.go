@@ -2,6 +2,7 @@ package physicaldisk
 
 import (
 	"context"
+	"errors"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/filesystem"
@@ -33,15 +34,21 @@ func (t *Type) locate(p *v1alpha1.PhysicalDisk) (filesystem.Place, bool) {
 	return t.place(p, r), err == nil && p.MountPath != ""
 }
 
-// deactivateLeftover deactivates a volume that holders kept active past the group's release. It would keep the disks busy.
-func (t *Type) deactivateLeftover(ctx context.Context, inst *resourcetype.Instance, r record, l layout) {
-	if l.Volume == nil || r.Volume != nil {
-		return
+// deactivateUnused deactivates the volumes that keep a group's disks busy for nothing, and reports whether there were any. LVM
+// activates a group without a system id on every host that sees it, and holders can keep a volume active past its release.
+func (t *Type) deactivateUnused(ctx context.Context, inst *resourcetype.Instance, l layout) (deactivated bool) {
+	if l.Volume == nil {
+		return false
 	}
-	if _, _, err := t.host.Number(l.Volume.device()); err != nil {
-		return // it is not active
+	unused, err := t.host.Unused(ctx, *l.Volume)
+	for _, v := range unused {
+		if _, serving := t.serving.Load(v.device()); !serving {
+			err = errors.Join(err, t.host.Deactivate(ctx, v))
+			deactivated = true
+		}
 	}
-	if err := t.host.Deactivate(ctx, *l.Volume); err != nil {
-		inst.Log.V(1).Info("Failed to deactivate a leftover volume; its disks stay busy", "volume", l.Volume.String(), "error", err.Error())
+	if err != nil {
+		inst.Log.Info("Failed to deactivate unused volumes; their disks may stay busy", "volumeGroup", l.Volume.Group, "error", err.Error())
 	}
+	return deactivated
 }

@@ -98,6 +98,9 @@ func (h *linux) Deactivate(ctx context.Context, v volume) error {
 	return h.lvm.deactivate(ctx, v)
 }
 
+// Unused implements storage.
+func (h *linux) Unused(ctx context.Context, v volume) ([]volume, error) { return h.lvm.unused(ctx, v) }
+
 // Claim implements storage.
 func (h *linux) Claim(device string) (func(), error) {
 	d, err := h.devices.Find(device)

@@ -8,12 +8,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/pkg/blockdev"
-	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -50,29 +51,28 @@ type lvm struct {
 // toolLimit is how long an LVM command may take.
 const toolLimit = time.Minute
 
-// runTool runs a tool and returns its standard output. One that hangs on a disk is left behind.
+// runTool runs a tool and returns its standard output.
 func runTool(ctx context.Context, name string, args ...string) ([]byte, error) {
-	return bounded.Do(ctx, name, toolLimit, func() ([]byte, error) {
-		cmd := exec.CommandContext(ctx, name, args...)
-		cmd.Env = append(os.Environ(), "LC_ALL=C", "LVM_SUPPRESS_FD_WARNINGS=1")
-		if _, err := os.Stat("/run/udev/control"); err != nil {
-			cmd.Env = append(cmd.Env, "DM_DISABLE_UDEV=1") // nobody else makes the nodes
-		}
-		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-		var stderr bytes.Buffer
-		cmd.Stderr = &stderr
-		out, err := cmd.Output()
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w: %s", strings.Join(cmd.Args, " "), err, strings.TrimSpace(stderr.String()))
-		}
-		return out, nil
-	})
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.Env = append(os.Environ(), "LC_ALL=C", "LVM_SUPPRESS_FD_WARNINGS=1")
+	if _, err := os.Stat("/run/udev/control"); err != nil {
+		cmd.Env = append(cmd.Env, "DM_DISABLE_UDEV=1") // nobody else makes the nodes
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %s", strings.Join(cmd.Args, " "), err, strings.TrimSpace(stderr.String()))
+	}
+	return out, nil
 }
 
 // part is what LVM reports of a physical volume.
 type part struct {
-	Device string `json:"pv_name"`
-	Group  string `json:"vg_name"`
+	Device  string `json:"pv_name"`
+	Group   string `json:"vg_name"`
+	GroupID string `json:"vg_uuid"`
 	// Owner is the system id that owns the group, empty for none.
 	Owner   string `json:"vg_systemid"`
 	Count   string `json:"pv_count"`
@@ -98,9 +98,9 @@ func parseParts(raw []byte) ([]part, error) {
 
 func (l lvm) parts(ctx context.Context, group string, options ...string) ([]part, error) {
 	args := append([]string{
-		"pvs", "--reportformat", "json", "--foreign", "-o", "pv_name,vg_name,vg_systemid,pv_count,pv_missing", "-S", "vg_name=" + group,
+		"pvs", "--reportformat", "json", "--foreign", "-o", "pv_name,vg_name,vg_uuid,vg_systemid,pv_count,pv_missing", "-S", "vg_name=" + group,
 	}, options...)
-	raw, err := l.run(ctx, "lvm", args...)
+	raw, err := l.tool(ctx, group, "lvm", args...)
 	if err != nil {
 		return nil, err
 	}
@@ -120,8 +120,14 @@ func (l lvm) physicalVolumes(ctx context.Context, group, device string) ([]strin
 	if len(found) == 1 && found[0].Count == "1" {
 		return []string{device}, nil
 	}
-	if found, err = l.parts(ctx, group); err != nil {
+	named := found[0]
+	if found, err = l.parts(ctx, group, "--config", allDevices); err != nil {
 		return nil, err
+	}
+	found = slices.DeleteFunc(found, func(p part) bool { return p.GroupID != named.GroupID }) // a local group may have the same name
+	if named.Count != strconv.Itoa(len(found)) {
+		return nil, fmt.Errorf("%w: LVM finds %d of the %s physical volumes of %s, and all of them must be reserved: check the filters in lvm.conf",
+			blockdev.ErrMissing, len(found), named.Count, group)
 	}
 	list := make([]string, 0, len(found))
 	for _, p := range found {
@@ -159,15 +165,26 @@ func (l lvm) activate(ctx context.Context, v volume, owner string) error {
 	case from == owner:
 	case from == "" || strings.HasPrefix(from, owner[:strings.LastIndexByte(owner, '-')+1]):
 		args := append([]string{"vgchange", "--yes", "--config", config(owner, from), "--systemid", owner}, v.devices()...)
-		if _, err := l.run(ctx, "lvm", append(args, v.Group)...); err != nil {
+		if _, err := l.tool(ctx, v.Group, "lvm", append(args, v.Group)...); err != nil {
 			return err
 		}
 	default:
 		return fmt.Errorf("volume group %s belongs to the host with the LVM system id %q: release it there (vgchange --systemid \"\" %s)", v.Group, from, v.Group)
 	}
 	args := append([]string{"lvchange", "--yes", "--config", config(owner, ""), "--activate", "y"}, v.devices()...)
-	_, err = l.run(ctx, "lvm", append(args, v.String())...)
+	_, err = l.tool(ctx, v.Group, "lvm", append(args, v.String())...)
 	return err
+}
+
+// unused lists the volumes of the group that are active on this host, and that nothing has open.
+func (l lvm) unused(ctx context.Context, v volume) ([]volume, error) {
+	args := []string{"lvs", "--foreign", "--noheadings", "-o", "lv_name", "-S", "lv_active_locally=1 && lv_device_open=0 && vg_name=" + v.Group}
+	names, err := l.tool(ctx, v.Group, "lvm", append(args, v.devices()...)...)
+	var list []volume
+	for name := range strings.FieldsSeq(string(names)) {
+		list = append(list, volume{Group: v.Group, Name: name, Parts: v.Parts})
+	}
+	return list, err
 }
 
 // deactivate needs no right to the disk: it writes nothing. The device mapper's own tool helps where LVM cannot read the disk.
@@ -175,11 +192,11 @@ func (l lvm) deactivate(ctx context.Context, v volume) error {
 	found, err := l.parts(ctx, v.Group, v.devices()...)
 	if err == nil && len(found) > 0 {
 		args := append([]string{"lvchange", "--yes", "--config", config(found[0].Owner, ""), "--activate", "n"}, v.devices()...)
-		if _, err = l.run(ctx, "lvm", append(args, v.String())...); err == nil {
+		if _, err = l.tool(ctx, v.Group, "lvm", append(args, v.String())...); err == nil {
 			return nil
 		}
 	}
-	if _, dmErr := l.run(ctx, "dmsetup", "remove", "--retry", v.device()); dmErr != nil {
+	if _, dmErr := l.tool(ctx, v.Group, "dmsetup", "remove", "--retry", v.device()); dmErr != nil {
 		return fmt.Errorf("deactivating %s: %w", v, errorOr(err, dmErr))
 	}
 	return nil

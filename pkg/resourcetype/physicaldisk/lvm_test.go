@@ -69,6 +69,34 @@ func TestPhysicalVolumes(t *testing.T) {
 	}
 }
 
+// TestDevicesFile: a volume group is found past the host's devices file, and never with fewer disks than it has.
+func TestDevicesFile(t *testing.T) {
+	both := reportOf("", "/dev/sda", "/dev/sdb")
+	named := strings.Replace(reportOf("", "/dev/sda"), `"pv_count":"1"`, `"pv_count":"2"`, 1)
+	for name, tc := range map[string]struct {
+		everywhere string
+		want       []string
+	}{
+		"only the devices file hides them": {both, []string{"/dev/sda", "/dev/sdb"}},
+		"a filter hides them":              {reportOf(""), nil},
+		"a filter hides one":               {named, nil},
+	} {
+		run := func(_ context.Context, _ string, args ...string) ([]byte, error) {
+			switch {
+			case slices.Contains(args, "--devices"):
+				return []byte(named), nil
+			case slices.Contains(args, allDevices):
+				return []byte(tc.everywhere), nil
+			}
+			return []byte(reportOf("")), nil
+		}
+		got, err := (lvm{run: run}).physicalVolumes(t.Context(), "vg", "/dev/sda")
+		if !slices.Equal(got, tc.want) || errors.Is(err, blockdev.ErrMissing) != (tc.want == nil) {
+			t.Errorf("%s: physicalVolumes() = %v, %v, want %v", name, got, err, tc.want)
+		}
+	}
+}
+
 // TestActivate takes a volume group from another node of the cluster, and from nobody else.
 func TestActivate(t *testing.T) {
 	me := owner(&resourcetype.Instance{ClusterID: "abcdef0123456789", Node: 2})

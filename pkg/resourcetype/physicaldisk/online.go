@@ -1,6 +1,7 @@
 package physicaldisk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
+	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
 )
@@ -60,8 +62,10 @@ func (t *Type) device(ctx context.Context, inst *resourcetype.Instance, p *v1alp
 	if err := t.mayWrite(ctx, inst); err != nil {
 		return err
 	}
+	t.refresh(ctx, inst, p, *r)
 	r.MountPath = p.MountPath
 	if r.Volume != nil {
+		t.serving.Store(r.Volume.device(), true)
 		if err := inst.Save(*r); err != nil {
 			return err
 		}
@@ -78,11 +82,26 @@ func (t *Type) device(ctx context.Context, inst *resourcetype.Instance, p *v1alp
 		}
 		r.Device = l.Device
 	}
+	t.drains.stop(r.Device)
 	var err error
 	if r.Major, r.Minor, err = t.host.Number(r.Device); err != nil {
 		return err
 	}
 	return inst.Save(*r)
+}
+
+// refresh brings the host up to date with a disk or partition that an earlier owner has grown. Most starts do not need it, so a
+// failure is only logged.
+func (t *Type) refresh(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.PhysicalDisk, r record) {
+	devices := []string{p.Device}
+	if r.Volume != nil {
+		devices = r.Volume.Parts
+	}
+	for _, device := range devices {
+		if err := t.host.Refresh(ctx, device); err != nil {
+			inst.Log.Info("Failed to refresh the size of a disk; it may not mount if it has grown", "device", device, "error", err.Error())
+		}
+	}
 }
 
 // mount checks the file system and mounts it.
@@ -186,6 +205,7 @@ func (t *Type) offline(ctx context.Context, inst *resourcetype.Instance) error {
 // release deactivates the volume, or checks that the device is idle. ErrBusy says that its file system is still held.
 func (t *Type) release(ctx context.Context, p *v1alpha1.PhysicalDisk, r record) error {
 	if r.Volume != nil {
+		t.serving.Delete(r.Volume.device())
 		err := t.host.Deactivate(ctx, *r.Volume)
 		if err != nil && t.place(p, r).Lingers() {
 			return fmt.Errorf("%w: %w", holding.ErrBusy, err)
@@ -226,6 +246,7 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	if err != nil {
 		return err
 	}
+	t.drains.start(inst.Log, r)
 	if r.MountPath != "" && r.Device != "" {
 		if err := t.place(p, r).TakeAway(ctx); err != nil {
 			return err
@@ -234,6 +255,7 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	if r.Volume == nil {
 		return nil
 	}
+	t.serving.Delete(r.Volume.device())
 	if err := t.host.Deactivate(ctx, *r.Volume); err != nil {
 		if r.MountPath == "" {
 			return err
@@ -282,15 +304,21 @@ func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 }
 
 func (t *Type) isAlive(ctx context.Context, inst *resourcetype.Instance) error {
-	if err := t.LooksAlive(ctx, inst); err != nil {
-		return err
+	looks := t.LooksAlive(ctx, inst)
+	if looks != nil && !errors.Is(looks, reservation.ErrPath) {
+		return looks
 	}
+	// If the reservation cannot be read, I/O tells a pause from a failure: it is held in a pause, and fails otherwise (O27).
+	return cmp.Or(t.doesIO(ctx, inst), looks)
+}
+
+func (t *Type) doesIO(ctx context.Context, inst *resourcetype.Instance) error {
 	p, r, err := load(inst)
 	if err != nil {
 		return err
 	}
 	if p.MountPath == "" {
-		return readable(ctx, r.Device)
+		return readable(ctx, r.Device, r.Device)
 	}
 	err = t.place(p, r).Alive(ctx)
 	if errors.Is(err, filesystem.ErrFull) {
@@ -299,9 +327,9 @@ func (t *Type) isAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	return err
 }
 
-// readable reads the beginning of the device past every cache.
-func readable(ctx context.Context, device string) error {
-	_, err := bounded.Do(ctx, device, lookLimit, func() (int, error) {
+// readable reads the beginning of the device past every cache. Reads that hang count against the object: see bounded.Do.
+func readable(ctx context.Context, object, device string) error {
+	_, err := bounded.Do(ctx, object, lookLimit, func() (int, error) {
 		fd, err := unix.Open(device, unix.O_RDONLY|unix.O_DIRECT|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return 0, err
@@ -343,6 +371,9 @@ func (t *Type) adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	}
 	if err := t.isMounted(inst); err != nil {
 		return err
+	}
+	if r.Volume != nil {
+		t.serving.Store(r.Volume.device(), true)
 	}
 	return t.disks.Adopt(ctx, inst, r.Disks, holding.Earlier{Epoch: r.Epoch, Result: r.Result})
 }

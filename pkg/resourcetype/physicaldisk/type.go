@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/blockdev"
@@ -24,6 +25,11 @@ const Name = string(v1alpha1.TypePhysicalDisk)
 type Type struct {
 	disks *holding.Set
 	host  storage
+
+	drains  drains
+	layouts layouts
+	// serving holds the devices of the logical volumes that are online. A raw one may have no user yet.
+	serving sync.Map
 }
 
 // storage is what a host knows of its disks; tests bring their own.
@@ -34,6 +40,10 @@ type storage interface {
 	Activate(ctx context.Context, v volume, owner string) (device string, err error)
 	// Deactivate undoes that; a volume that is not active is no error.
 	Deactivate(ctx context.Context, v volume) error
+	// Unused lists the volumes of v's group that are active here, and not open.
+	Unused(ctx context.Context, v volume) ([]volume, error)
+	// Refresh reads the size and the partition table of a device's disk again. Another host may have changed them.
+	Refresh(ctx context.Context, device string) error
 	// Claim opens a device so that nothing else of this host can use it until the release, and drops what is cached of it. ErrBusy says
 	// that something uses it.
 	Claim(device string) (release func(), err error)
@@ -177,12 +187,14 @@ func (t *Type) reserve(ctx context.Context, inst *resourcetype.Instance) (resour
 	if err != nil {
 		return none, err
 	}
-	t.deactivateLeftover(ctx, inst, r, l)
 	identity, err := t.identify(ctx, inst, p, r, l)
 	if err != nil {
 		return none, err
 	}
 	result, err := t.disks.Reserve(ctx, inst, l.Disks, r.earlier(), t.host.Claim)
+	if errors.Is(err, holding.ErrBusy) && t.deactivateUnused(ctx, inst, l) {
+		result, err = t.disks.Reserve(ctx, inst, l.Disks, r.earlier(), t.host.Claim)
+	}
 	if err != nil {
 		return result, err
 	}

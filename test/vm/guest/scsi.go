@@ -159,3 +159,13 @@ func deleteDevice(device string) error {
 	}
 	return writing("1\n", sysfs(device), "device/delete")()
 }
+
+// Grow makes the disk larger. Hosts keep the old size until they rescan it.
+func (l *LUN) Grow(t testing.TB, mib int) {
+	t.Helper()
+	size := int64(mib) << 20
+	if err := os.Truncate(l.File, size); err != nil {
+		t.Fatal(err)
+	}
+	put(t, fmt.Sprintf("fd_dev_size=%d", size), l.Backstore, "control")
+}

@@ -60,8 +60,10 @@ type Scanner struct {
 	wake chan struct{}
 
 	busy sync.Mutex
-	// identities belong to whoever is busy.
+	// identities, outages and queueing belong to whoever is busy.
 	identities identities
+	outages    outages
+	queueing   queueing
 
 	// carrier is the shown state of each network's interface. It belongs to Run.
 	carrier map[string]*heartbeat.Hysteresis
@@ -75,7 +77,9 @@ type Scanner struct {
 }
 
 // New returns a scanner with an empty inventory.
-func New(cfg Config) *Scanner { return &Scanner{cfg: cfg, wake: make(chan struct{}, 1)} }
+func New(cfg Config) *Scanner {
+	return &Scanner{cfg: cfg, wake: make(chan struct{}, 1), outages: outages{}, queueing: queueing{}}
+}
 
 // ObjectChanged starts a scan at once when a resource names a new image: until the image is reported missing, its group
 // could be placed here. nil stands for all objects.
@@ -211,7 +215,7 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 		s.cfg.Log.Error(err, "Failed to check the host for the disks, images and tools that resources need")
 		return
 	}
-	found := &findings{disks: map[string]v1alpha1.AgentDisk{}, images: imageSet{}}
+	found := &findings{disks: map[string]v1alpha1.AgentDisk{}, images: imageSet{}, checked: s.checkDisks(ctx, resources)}
 	owners, named := state.PossibleOwners(resources), map[string]bool{}
 	for _, r := range resources {
 		if r.Spec.Container != nil {
@@ -268,6 +272,8 @@ type findings struct {
 	problems []v1alpha1.AgentProblem
 	disks    map[string]v1alpha1.AgentDisk
 	images   imageSet
+	// checked are the results of checkDisks.
+	checked map[*v1alpha1.Resource][]resourcetype.Problem
 }
 
 // checkResource finds out what the host has, and lacks, of what one resource needs.
@@ -286,20 +292,35 @@ func (s *Scanner) checkResource(ctx context.Context, r *v1alpha1.Resource, found
 	}
 	device := deviceOf(&r.Spec)
 	disk := v1alpha1.AgentDisk{Device: device, Visible: true}
-	for _, p := range checker.Check(ctx, spec) {
+	problems, checked := found.checked[r]
+	if !checked {
+		problems = checker.Check(ctx, spec)
+	}
+	for _, p := range problems {
 		found.problems = append(found.problems, v1alpha1.AgentProblem{Reason: problemReason(p.Reason), Object: p.Object, Message: p.Message})
 		if p.Reason == resourcetype.ReasonDeviceMissing {
 			disk.Visible, disk.Message = false, state.Truncate(p.Message, state.MaxProblemText)
 		}
 	}
 	if device != "" {
-		disk.Identity, disk.Paths = s.identities.of(ctx, &r.Spec, time.Now())
-		disk.Size = sizeOf(&r.Spec)
-		found.disks[device] = disk
+		found.disks[device] = s.describe(ctx, r, disk)
 	}
 	if imager, ok := t.(resourcetype.Imager); ok {
 		found.images.add(imager.Image(ctx, spec))
 	}
+}
+
+// describe adds what the host knows of a disk. It reads nothing from one that does not answer.
+func (s *Scanner) describe(ctx context.Context, r *v1alpha1.Resource, disk v1alpha1.AgentDisk) v1alpha1.AgentDisk {
+	now := time.Now()
+	if disk.Visible || r.Spec.PhysicalDisk != nil {
+		disk.Identity, disk.Paths = s.identities.of(ctx, &r.Spec, now)
+	}
+	disk.Size, disk.QueuesForever = sizeOf(&r.Spec), s.queueing.forever(ctx, &r.Spec, now)
+	if s.outages.hides(r, disk.Visible, now) {
+		disk.Visible, disk.Message = false, "the disk answers again after an outage; waiting for its owner to recover first"
+	}
+	return disk
 }
 
 func deviceOf(spec *v1alpha1.ResourceSpec) string {
