@@ -7,13 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/pkg/resourcetype/physicaldisk"
 )
 
 func lvmCommand() *cobra.Command {
-	client := &localapi.Client{}
+	var runDir string
 	cmd := &cobra.Command{
 		Use:   "lvm -- COMMAND [ARGUMENT...]",
 		Short: "Run an LVM command on a volume group that this node owns",
@@ -22,8 +21,8 @@ func lvmCommand() *cobra.Command {
 		Example: "  quorate-agent disk lvm -- lvextend --size +10G orders/data",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			status := &nodeagent.QuorumStatus{}
-			if err := client.Call(cmd.Context(), nodeagent.OpQuorumStatus, nodeagent.Nothing{}, status); err != nil {
+			status, err := nodeagent.ReadLocalStatus(runDir)
+			if err != nil {
 				return err
 			}
 			if status.NodeID == 0 {
@@ -35,6 +34,6 @@ func lvmCommand() *cobra.Command {
 			return lvm.Run()
 		},
 	}
-	addRunDir(cmd, client)
+	cmd.Flags().StringVar(&runDir, "run-dir", defaultRunDir, "the agent's run directory")
 	return cmd
 }

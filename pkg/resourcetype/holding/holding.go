@@ -124,7 +124,7 @@ func (s *Set) reserve(
 	release, err := idle(d.name)
 	if errors.Is(err, ErrBusy) && d.epoch == inst.Epoch {
 		// A sibling uses it, at this epoch: nothing is sent but the question whether that still holds.
-		return d.result, s.with(d, inst.Node, func(dev reservation.Device) error { return reservation.Verify(ctx, dev, me) })
+		return d.result, s.with(d, inst.Node, func(dev reservation.Device) error { return reservation.VerifyWithLease(ctx, dev, me, inst.MayAct) })
 	}
 	if err != nil {
 		return result, err
@@ -162,7 +162,7 @@ func (s *Set) Identify(ctx context.Context, inst *resourcetype.Instance, disks [
 			return err
 		})
 		d.Unlock()
-		if errors.Is(err, reservation.ErrPath) || errors.Is(err, context.Cause(ctx)) && ctx.Err() != nil {
+		if err != nil && !errors.Is(err, reservation.ErrNoIdentity) {
 			return nil, err
 		}
 		names = append(names, own)
@@ -240,7 +240,7 @@ func (s *Set) verify(ctx context.Context, inst *resourcetype.Instance, d *disk) 
 	if err != nil {
 		return err
 	}
-	return s.with(d, inst.Node, func(dev reservation.Device) error { return reservation.Verify(ctx, dev, me) })
+	return s.with(d, inst.Node, func(dev reservation.Device) error { return reservation.VerifyWithLease(ctx, dev, me, inst.MayAct) })
 }
 
 // Depart removes this node's registration from disks that it does not hold; those that it holds stay parked (O15).
