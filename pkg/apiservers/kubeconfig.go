@@ -24,7 +24,7 @@ func Load(kubeconfig string, more []string) (*Servers, error) {
 		if err != nil {
 			return nil, fmt.Errorf("reading the service account of the pod: %w", err)
 		}
-		return New(config, more)
+		return newInCluster(config, more)
 	}
 	raw, err := clientcmd.LoadFromFile(kubeconfig)
 	if err != nil {
@@ -52,7 +52,7 @@ func LoadServiceAccount(dir string, more []string) (*Servers, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the service account of the pod: %w", err)
 	}
-	return New(&rest.Config{
+	return newInCluster(&rest.Config{
 		Host: "https://" + net.JoinHostPort(host, port), TLSClientConfig: rest.TLSClientConfig{CAFile: authority},
 		BearerToken: string(raw), BearerTokenFile: token,
 	}, more)

@@ -35,9 +35,13 @@ const (
 // Servers are the servers of one API. It is safe for concurrent use.
 type Servers struct {
 	config *rest.Config
-	all    []*server
-	// current is the index of the server in use.
-	current atomic.Int64
+	// first is the server of config.
+	first *server
+	// all holds every server, starting with first. Only Discover replaces the list.
+	all     atomic.Pointer[[]*server]
+	current atomic.Pointer[server]
+	// behindService says that first is the Service default/kubernetes, and that no other server was named.
+	behindService bool
 	// switched is told, in its own time, of each change.
 	mu       sync.Mutex
 	switched func(from, to string, why error)
@@ -73,13 +77,17 @@ func New(config *rest.Config, others []string) (*Servers, error) {
 	if len(urls) == 1 {
 		ping = pingTimeoutOnly
 	}
+	var all []*server
 	for _, u := range urls {
 		one, err := newServer(config, u, ping)
 		if err != nil {
 			return nil, err
 		}
-		s.all = append(s.all, one)
+		all = append(all, one)
 	}
+	s.first = all[0]
+	s.all.Store(&all)
+	s.current.Store(s.first)
 	return s, nil
 }
 
@@ -102,7 +110,7 @@ func (s *Servers) Config() *rest.Config {
 		return c
 	}
 	c.Transport, c.TLSClientConfig, c.Dial, c.Proxy = s, rest.TLSClientConfig{}, nil, nil
-	c.Host = s.all[0].url.Scheme + "://" + s.all[0].url.Host
+	c.Host = s.first.url.Scheme + "://" + s.first.url.Host
 	return c
 }
 
@@ -118,18 +126,18 @@ func (s *Servers) Current() string { return s.using().url.Host }
 
 // Hosts are the hosts and ports of all servers.
 func (s *Servers) Hosts() []string {
-	hosts := make([]string, 0, len(s.all))
-	for _, one := range s.all {
+	var hosts []string
+	for _, one := range *s.all.Load() {
 		hosts = append(hosts, one.url.Host)
 	}
 	return hosts
 }
 
-func (s *Servers) using() *server { return s.all[s.current.Load()] }
+func (s *Servers) using() *server { return s.current.Load() }
 
 // CloseAll closes all connections, whatever is under way on them.
 func (s *Servers) CloseAll() {
-	for _, one := range s.all {
+	for _, one := range *s.all.Load() {
 		one.closeAll()
 	}
 }
@@ -140,7 +148,7 @@ func (s *Servers) abandon(failed, next *server, why error) {
 	if failed == next {
 		return
 	}
-	if !s.current.CompareAndSwap(int64(slices.Index(s.all, failed)), int64(slices.Index(s.all, next))) {
+	if !s.current.CompareAndSwap(failed, next) {
 		return
 	}
 	s.mu.Lock()
@@ -152,8 +160,13 @@ func (s *Servers) abandon(failed, next *server, why error) {
 
 // after are the other servers, in the order in which they are tried when one has failed.
 func (s *Servers) after(one *server) []*server {
-	i := slices.Index(s.all, one)
-	return append(slices.Clone(s.all[i+1:]), s.all[:i]...)
+	all := *s.all.Load()
+	i := slices.Index(all, one) // -1 for a server that Discover has removed
+	others := append(slices.Clone(all[i+1:]), all[:max(i, 0)]...)
+	if at := slices.Index(others, s.first); s.behindService && at >= 0 {
+		others = append(slices.Delete(others, at, at+1), s.first) // the Service may lead to the server that has just failed
+	}
+	return others
 }
 
 // Probe asks the server in use for /readyz, and the others too when it has not answered after a short while. If it is not ready the
@@ -210,9 +223,10 @@ func (s *Servers) LogSwitches(log logr.Logger) {
 	})
 }
 
-// Run probes until ctx ends, and logs when another server is taken into use.
+// Run probes and discovers servers until ctx ends, and logs when another server is taken into use.
 func (s *Servers) Run(ctx context.Context, log logr.Logger) {
 	s.LogSwitches(log)
+	go s.Discover(ctx, log)
 	ticker := time.NewTicker(ProbeInterval)
 	defer ticker.Stop()
 	for {

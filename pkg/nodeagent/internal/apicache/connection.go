@@ -105,6 +105,7 @@ func (c *Connection) Close() { c.servers.CloseAll() }
 
 // Run probes the API server and keeps the cache filled until ctx ends.
 func (c *Connection) Run(ctx context.Context) {
+	go c.servers.Discover(ctx, c.cfg.Log)
 	interval := c.interval()
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
