@@ -43,6 +43,8 @@ type Reconciler struct {
 	recent   inventory.Recent[*v1alpha1.ResourceGroup]
 	memories sync.Map // *decision.Memory by the cluster's name
 	unheard  sync.Map // time.Time by the cluster's name: since when a member of its view has not told what it runs
+	// unreported holds an unreportedWait by the cluster's name.
+	unreported sync.Map
 }
 
 // memory is what is remembered of the cluster's last round. One round at a time is made of a cluster.
@@ -85,7 +87,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.unheard.Delete(request.Name)
 		return outcomeOf(r.catchUp(ctx, o))
 	}
-	if r.awaitsReports(o, now) {
+	if r.awaitsReports(o, now) || r.awaitsJournal(o, now) {
 		return ctrl.Result{RequeueAfter: awaitedAgain}, nil
 	}
 	highestView := r.Inventory.Liveness.HighestView(request.Name)

@@ -4,12 +4,40 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/model"
 )
 
 // JournalPending says that a member of the last view goes by what was decided without the API server: that is written here before
 // anything new is decided.
 func (o *Objects) JournalPending() bool {
 	return o.anyMember(func(j *v1alpha1.AgentJournal) bool { return j.Pending })
+}
+
+// UnreportedEpochs returns the sum of the epochs of sessions that members show in resource statuses but not yet in their Nodes;
+// 0 if there are none. The two statuses are separate writes and arrive in any order, so a journal may be pending (J14).
+func (o *Objects) UnreportedEpochs() (sum int64) {
+	published, _ := o.Published()
+	if published == nil || o.Cluster == nil || o.Cluster.Spec.Autonomy != v1alpha1.AutonomyEnabled {
+		return 0
+	}
+	groups := make(map[model.GroupKey]*v1alpha1.ResourceGroup, len(o.Groups))
+	for _, g := range o.Groups {
+		groups[Key(g)] = g
+	}
+	for _, r := range o.Resources {
+		g, st := groups[model.GroupKey{Namespace: r.Namespace, Name: r.Spec.GroupName}], &r.Status
+		if g == nil || g.Status.Assignment == nil || Moving(r) || st.Epoch <= g.Status.Assignment.Epoch+int64(model.SessionEpochs) {
+			continue
+		}
+		n := o.Node(st.Node)
+		if n == nil || !slices.ContainsFunc(published.Members, func(m v1alpha1.AgentViewMember) bool { return m.ID == n.Status.ID }) {
+			continue
+		}
+		if report := AgentReport(n, g.Identity()); report == nil || max(report.Epoch, report.Released, report.Floor) < st.Epoch {
+			sum += st.Epoch
+		}
+	}
+	return sum
 }
 
 // JournalLost says that a member does not know all of what was decided without the API server: a node outside the view that has not
@@ -39,7 +67,8 @@ func (o *Objects) Unheard() bool {
 	})
 }
 
-// anyMember reports whether the condition holds for the journal of a node that is in the last view in the life in which it reports.
+// anyMember reports whether the condition holds for the journal of a member of the last view. A report from a later
+// generation counts too: the node is then in a view that has not been published yet.
 func (o *Objects) anyMember(condition func(*v1alpha1.AgentJournal) bool) bool {
 	published, _ := o.Published()
 	if published == nil {
@@ -51,7 +80,7 @@ func (o *Objects) anyMember(condition func(*v1alpha1.AgentJournal) bool) bool {
 			continue
 		}
 		for _, m := range published.Members {
-			if m.ID == n.Status.ID && m.Generation == agent.Generation {
+			if m.ID == n.Status.ID && m.Generation <= agent.Generation {
 				return true
 			}
 		}

@@ -1,0 +1,34 @@
+package resourcegroup
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/pkg/snapshot"
+)
+
+// journalTimeout is how long a Node's status may lag behind its resources'. The wait is bounded because a restore can leave
+// statuses that no agent accounts for.
+const journalTimeout = 2 * time.Second
+
+// unreportedWait is a wait for the Nodes to account for the epochs in their resources' statuses.
+type unreportedWait struct {
+	epochs int64
+	since  time.Time
+}
+
+// awaitsJournal reports whether a resource's status shows a decision of the agents whose journal no Node announces yet. A decision
+// made now would outrank theirs without knowing its owner (J14).
+func (r *Reconciler) awaitsJournal(o *snapshot.Objects, now time.Time) bool {
+	epochs := o.UnreportedEpochs()
+	if epochs == 0 {
+		r.unreported.Delete(o.Name)
+		return false
+	}
+	stored, _ := r.unreported.Load(o.Name)
+	wait, _ := stored.(unreportedWait)
+	if wait.epochs != epochs {
+		wait = unreportedWait{epochs: epochs, since: now}
+		r.unreported.Store(o.Name, wait)
+	}
+	return now.Sub(wait.since) < journalTimeout
+}
