@@ -49,6 +49,9 @@ const (
 	ClusterConditionNodesEnrolled = "NodesEnrolled"
 	// ClusterConditionUpgraded surfaces when all agents and the leading manager are of one version.
 	ClusterConditionUpgraded = "Upgraded"
+	// ClusterConditionAutonomyReady surfaces when spec.autonomy is Enabled. False names the members that report MeshBlocked or
+	// JournalPending, and has that reason.
+	ClusterConditionAutonomyReady = "AutonomyReady"
 )
 
 // Reasons of Cluster conditions.

@@ -87,9 +87,9 @@ type ClusterSpec struct {
 	// +optional
 	// +kubebuilder:default=Never
 	Preemption PreemptionPolicy `json:"preemption,omitempty"`
-	// autonomy controls whether the agents place groups themselves while none of them can reach the API server, and when a node
-	// with 100 or more groups fails. It requires TCP connectivity between the nodes on heartbeat.port. See
-	// docs/concepts/control-plane-outages.md.
+	// autonomy controls whether the agents place groups themselves when the API server is unreachable or the manager does not
+	// fail a group over in time. Enabled is recommended; Disabled is the default so that existing manifests keep their meaning. It
+	// requires TCP connectivity between the nodes on heartbeat.port. See docs/concepts/control-plane-outages.md.
 	// +optional
 	// +kubebuilder:default=Disabled
 	Autonomy AutonomyPolicy `json:"autonomy,omitempty"`

@@ -108,4 +108,8 @@ const (
 	ProblemNoGuardian = "NoGuardian"
 	// ProblemNoWatchdog surfaces when the watchdog device that the Cluster names is not armed.
 	ProblemNoWatchdog = "NoWatchdog"
+	// ProblemMeshBlocked: the agent hears another member's heartbeats but has no TCP connection with it. Autonomy does not work.
+	ProblemMeshBlocked = "MeshBlocked"
+	// ProblemJournalPending: the API server is reachable, but the decisions that the agents made are not being written to it.
+	ProblemJournalPending = "JournalPending"
 )

@@ -175,3 +175,11 @@ spec:
         summary: "Node {{ $labels.node }} reports {{ $labels.reason }}"
         description: "A resource floods its log, or the agent's own log is blocked. Output is being discarded."
         runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quoratenodelogproblem
+    - alert: QuorateAutonomyProblem
+      expr: |
+        max by (cluster, node, reason) (quorate_node_autonomy_problem) == 1
+      labels: {severity: warning}
+      annotations:
+        summary: "Node {{ $labels.node }} reports {{ $labels.reason }}"
+        description: "The agents cannot connect to each other, or their decisions are not being written to the API server."
+        runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quorateautonomyproblem

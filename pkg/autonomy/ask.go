@@ -127,6 +127,8 @@ func (m *Machine) Holds(now time.Duration) (Hold, string) {
 		return HoldNoQuorum, "this node is not in a quorate view: see quorate-agent quorum status"
 	case m.needsWitness() && m.WitnessTrouble() != "":
 		return HoldWitness, "this view needs the witness's vote, and decisions that depend on it are suspended: " + m.WitnessTrouble()
+	case m.cfg.Unlinked && (f == nil || !f.running):
+		return HoldSession, "the agents cannot connect to each other: allow TCP on the Cluster's heartbeat.port"
 	case f == nil || f.session.View != st.View.ID:
 		return HoldSession, "the view's coordinator has not opened a session yet"
 	case !f.begun:

@@ -1,4 +1,5 @@
-// Package autonomy decides where groups run when no member of a quorate view reaches the API server. It is a step machine: messages,
+// Package autonomy decides where groups run when no member of a quorate view reaches the API server, or when the manager does not
+// decide in time (Machine.StepIn). It is a step machine: messages,
 // reports, the standing of membership and time go in; what must be on disk, what is sent to other members, and what the node goes by
 // come out. It does no I/O.
 //
@@ -15,7 +16,7 @@
 // What an operator asks for on a member's host is told to the coordinator with the member's answers, and becomes an entry of the journal;
 // the next round decides what follows from it.
 //
-// When the API server is reached again, nothing is decided any more until the journal is written to it: the reporter publishes it page
+// When the API server is reached again, the journal is written to it: the reporter publishes it page
 // by page, the leading manager writes each page and acknowledges it, and with the last page the session ends.
 //
 // Epochs: the first that a view decides for a group is far above all that is known (epochJump for each view since the assignment that

@@ -15,7 +15,9 @@ func (m *Machine) Receive(now time.Duration, from model.NodeID, msg *Message) {
 	}
 	switch {
 	case msg.Lead != nil && from == m.st.View.ID.Coordinator && from != m.cfg.Self:
-		m.takeLead(msg.Session, msg.Lead)
+		m.takeLead(now, msg.Session, msg.Lead)
+	case msg.Follow != nil && msg.Follow.Overdue:
+		m.takeRequest(now)
 	case msg.Follow != nil && m.lead != nil && m.lead.session == msg.Session:
 		m.lead.take(from, msg.Follow)
 		m.pump(now)
@@ -23,12 +25,12 @@ func (m *Machine) Receive(now time.Duration, from model.NodeID, msg *Message) {
 }
 
 // takeLead does what the coordinator of this node's view asks (R10, O5).
-func (m *Machine) takeLead(session Session, l *Lead) {
+func (m *Machine) takeLead(now time.Duration, session Session, l *Lead) {
 	f := m.follow
 	switch {
 	case f == nil || f.session.View != session.View || f.session.Serial < session.Serial:
-		f = &follow{session: session, fresh: !m.saved.Pending}
-		m.follow = f
+		f = &follow{session: session}
+		m.follow, m.joined = f, now
 	case f.session != session:
 		return // an earlier session of the same view
 	}
@@ -77,10 +79,10 @@ func (m *Machine) advance(f *follow, l *Lead) {
 		m.store()
 	}
 	if l.Over && f.trim == f.has {
-		m.hasty = false
-		m.saved.Pending, m.saved.Journal, f.cleared, f.running, m.kept.unread = false, nil, true, false, ""
-		m.whole()
-		m.save()
+		if l.Hasty {
+			m.needs.markConsidered()
+		}
+		m.leave()
 	}
 }
 

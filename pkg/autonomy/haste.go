@@ -57,24 +57,3 @@ func (m *Machine) calm(now time.Duration) {
 		m.haste, m.out.Changed = 0, true
 	}
 }
-
-// giveUp ends a session that was opened in haste and that not every member has joined. Nothing was decided in it, so whoever joined obeys the API
-// server again.
-func (m *Machine) giveUp(now time.Duration) {
-	if l := m.lead; l.urgent && !l.running && m.anyReaches() && now-l.opened >= hasteLimit {
-		l.over = true
-	}
-}
-
-// released ends a member's part in a session that never began; false for one that has a journal of its own.
-func (m *Machine) released(f *follow, l *Lead) bool {
-	if !l.Over || l.Running || f.begun || !f.fresh {
-		return false
-	}
-	if m.saved.Pending {
-		m.saved.Pending = false
-		m.save()
-	}
-	f.cleared, m.hasty = true, false
-	return true
-}

@@ -21,6 +21,8 @@ type lead struct {
 	log          []replica.Entry
 	trim, commit int
 	lost, over   bool
+	// finished is when over was set.
+	finished time.Duration
 	// kept is what the holder of the witness has told; nil for nothing yet.
 	kept *KeptWord
 	// starts has, for each group, the epoch above which this session's begin.
@@ -86,12 +88,14 @@ func (m *member) advance(a *Follow) {
 func (m *Machine) Tick(now time.Duration) {
 	m.askOn(now)
 	m.calm(now)
+	m.leaveEnded(now)
+	m.trackNeeds(now)
 	view := m.st.View
 	if !m.st.Acting || view == nil || view.ID.Coordinator != m.cfg.Self {
 		m.lead = nil
 		return
 	}
-	if m.lead != nil && m.lead.session.View != view.ID {
+	if m.lead != nil && (m.lead.session.View != view.ID || m.lead.deserted()) {
 		m.lead = nil
 	}
 	if m.lead == nil && m.wants(now) {
@@ -105,7 +109,7 @@ func (m *Machine) wants(now time.Duration) bool {
 	if m.saved.Pending || m.ViewPending() && now >= m.quiet || m.haste > 0 {
 		return true
 	}
-	return m.cfg.Decides && !m.anyReaches() && (now-m.reached >= m.cfg.Wait || !enforced(ruleWait))
+	return m.cfg.Decides && !m.cfg.Unlinked && !m.anyReaches() && (now-m.reached >= m.cfg.Wait || !enforced(ruleWait))
 }
 
 func (m *Machine) open(now time.Duration) {
@@ -117,6 +121,7 @@ func (m *Machine) open(now time.Duration) {
 	for _, o := range m.st.View.Members {
 		m.lead.members[o.ID] = &member{}
 	}
+	m.needs.requested = false
 }
 
 // pump does all that can be done now.
@@ -126,13 +131,14 @@ func (m *Machine) pump(now time.Duration) {
 		return
 	}
 	m.giveUp(now)
+	m.decideUntilReplayed(now)
 	for range 64 { // a node that leads only itself gets all the way at once
-		m.takeLead(l.session, l.tell(l.members[m.cfg.Self]))
+		m.takeLead(now, l.session, l.tell(l.members[m.cfg.Self]))
 		if !m.progress(now) {
 			break
 		}
 	}
-	if l.ended(now) {
+	if l.ended(now, m.joinTimeout()) {
 		m.lead, m.quiet, m.reached = nil, now+pause, now
 		return
 	}
@@ -150,16 +156,27 @@ func (m *Machine) pump(now time.Duration) {
 	}
 }
 
-// ended says that all members go by the API server again. One that has never joined a session that was given up need not say so.
-func (l *lead) ended(now time.Duration) bool {
-	return l.over && l.all(func(o *member) bool { return o.at.Cleared || !l.running && now-l.opened >= 2*hasteLimit })
+// finish starts telling the members that the session is over.
+func (l *lead) finish(now time.Duration) {
+	l.over, l.finished = true, now
+	l.stir()
+}
+
+// ended reports whether every member has left the session, or has had the time to. One that is left learns the end from heartbeats.
+func (l *lead) ended(now, timeout time.Duration) bool {
+	return l.over && (now-l.finished >= timeout || l.all(func(o *member) bool { return o.at.Cleared }))
+}
+
+// deserted reports whether a member has left the session before its end. The session can then commit nothing more.
+func (l *lead) deserted() bool {
+	return !l.over && !l.all(func(o *member) bool { return !o.at.Cleared })
 }
 
 // progress makes one step of the session, and reports whether it made one.
 func (m *Machine) progress(now time.Duration) bool {
 	l := m.lead
 	switch {
-	case l.over:
+	case l.over || l.deserted():
 		return false
 	case !l.running:
 		if !m.mayBegin() {
@@ -195,7 +212,7 @@ func (m *Machine) next(now time.Duration) bool {
 	l := m.lead
 	switch {
 	case len(l.log) == 0 && m.anyReaches() && !l.urgent:
-		l.over = true
+		l.finish(now)
 		return true
 	case l.asking() && m.mayDecide(now):
 		m.reply(now)
@@ -260,7 +277,9 @@ func (m *Machine) begin() {
 	l.log = replica.MergeEntries(journals...)
 	l.running, l.due = true, true
 	if enforced(ruleJump) {
-		l.starts = startsOf(l.base.Apply(l.log), l.session.View.Number)
+		known := l.base.Apply(l.log)
+		l.starts = startsOf(known, l.session.View.Number)
+		l.startAboveFloors(known)
 	}
 	l.stir()
 }

@@ -45,6 +45,8 @@ type Config struct {
 	Wait time.Duration
 	// Many is how many groups a view must have lost at once for its members to decide although an API server is there (J11); 0 for never.
 	Many int
+	// Unlinked says that a connection between the coordinator and a member is down, so a new session could not begin.
+	Unlinked bool
 	// Boot is the wall clock at the zero of the node's own clock.
 	Boot time.Time
 }
@@ -83,6 +85,13 @@ type Machine struct {
 	saved State
 	// reached is when a member of the view was last known to reach the API server, by this node's clock.
 	reached time.Duration
+	// unreached is when no member was last known to reach it.
+	unreached time.Duration
+	// sawAPI says that this process has taken a copy from the API server.
+	sawAPI bool
+	// joined is when this node last entered a view or a session.
+	joined time.Duration
+	needs  needs
 	// inView is when this node was last in a view; 0 for never.
 	inView time.Duration
 	quiet  time.Duration
@@ -96,6 +105,8 @@ type Machine struct {
 	follow *follow
 	// unmerged says that the present view has a member with a journal that this node has not taken over.
 	unmerged bool
+	// cleanView says that at some time no member of the present view had a journal.
+	cleanView bool
 	// asks are what operators ask here, asked is when the coordinator was told last.
 	asks  []Ask
 	asked time.Duration
@@ -115,8 +126,6 @@ type follow struct {
 	heard   uint64
 	running bool
 	cleared bool
-	// fresh says that the node went by no journal when it joined.
-	fresh bool
 }
 
 // New makes the machine of an agent's process; saved is nil on a host that remembers nothing.
@@ -167,8 +176,11 @@ func (m *Machine) Deciding(now time.Duration) bool {
 }
 
 // Told says that all members of the acting view have said in it whether they go by a journal. A view is not published before.
-func (m *Machine) Told() bool {
-	if !m.st.Acting || m.st.View == nil || m.haste > 0 {
+func (m *Machine) Told() bool { return m.haste == 0 && m.allAnnounced() }
+
+// allAnnounced reports whether every member's last heartbeat carried the acting view.
+func (m *Machine) allAnnounced() bool {
+	if !m.st.Acting || m.st.View == nil {
 		return false
 	}
 	return !m.anyOther(func(p *membership.PeerStatus) bool { return !m.st.View.Equal(p.View) })
@@ -219,10 +231,13 @@ func (m *Machine) Observe(now time.Duration, st *membership.Status) {
 		m.lose()
 	}
 	told := m.ObeysAPI()
+	if !m.anyReaches() {
+		m.unreached = now
+	}
 	m.hasten(now, st)
 	m.st = *st
 	if !before.Equal(st.View) {
-		m.unmerged, m.follow = false, nil
+		m.unmerged, m.cleanView, m.follow, m.joined, m.needs = false, false, nil, now, needs{}
 		if aside := m.kept.aside; aside != nil {
 			m.kept.aside = nil
 			m.inherit(aside)
@@ -237,9 +252,7 @@ func (m *Machine) Observe(now time.Duration, st *membership.Status) {
 	case m.inView == 0 || now-m.inView > viewGap:
 		m.reached = now // whether the API server is there is not known yet
 	}
-	if m.anyOther(func(p *membership.PeerStatus) bool { return p.Pending }) && !m.merged() {
-		m.unmerged = true
-	}
+	m.trackUnmerged()
 	if told != m.ObeysAPI() {
 		m.out.Changed = true
 	}
@@ -249,7 +262,7 @@ func (m *Machine) Observe(now time.Duration, st *membership.Status) {
 // merged says that the session of this view has given the node the journal of all members.
 func (m *Machine) merged() bool {
 	f := m.follow
-	return f != nil && m.st.View != nil && f.session.View == m.st.View.ID && (f.begun || f.cleared)
+	return f != nil && m.st.View != nil && f.session.View == m.st.View.ID && f.begun
 }
 
 // lose notes that a journal was in a view with this node and is not in its hands.
@@ -293,7 +306,7 @@ func (m *Machine) Seen(o *snapshot.Objects) {
 		return
 	}
 	if !m.saved.Pending {
-		m.saved.Copy = replica.Of(o)
+		m.saved.Copy, m.sawAPI = replica.Of(o), true
 		m.whole()
 		m.store()
 		return

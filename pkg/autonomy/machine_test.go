@@ -34,6 +34,12 @@ type world struct {
 	// replies are the answers to what was asked on a member; released is the epoch up to which every owner has let go.
 	replies  map[model.NodeID][]Reply
 	released int64
+	// failed is the epoch at which a member asks for a failover; 0 for none.
+	failed map[model.NodeID]int64
+	// sessions are those that coordinators have opened.
+	sessions map[Session]bool
+	// stepsIn has the machines step in for the manager, as the agent does.
+	stepsIn bool
 }
 
 var names = map[model.NodeID]string{1: "a", 2: "b", 3: "c"}
@@ -43,6 +49,7 @@ func newWorld(t *testing.T, owner model.NodeID, epoch int64) *world {
 	w := &world{
 		t: t, now: time.Hour, machines: map[model.NodeID]*Machine{}, disks: map[model.NodeID]*State{}, reaches: map[model.NodeID]bool{},
 		deaf: map[model.NodeID]bool{}, running: map[model.NodeID]int64{owner: epoch}, replies: map[model.NodeID][]Reply{},
+		failed: map[model.NodeID]int64{}, sessions: map[Session]bool{},
 	}
 	w.record = quorum.NewRecord(1, 1, []model.NodeID{1, 2, 3})
 	cluster := &v1alpha1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "demo", ResourceVersion: "5"}}
@@ -112,12 +119,20 @@ func (w *world) pass(d time.Duration) {
 		w.observe()
 		for id, m := range w.machines {
 			w.serial++
-			m.Report(&Report{Serial: w.serial, Agent: &v1alpha1.AgentStatus{
-				NodeID: int32(id), Generation: 1, Groups: []v1alpha1.AgentGroup{{UID: "u", Epoch: w.running[id], Generation: 1, Released: w.released}},
-			}})
+			group := v1alpha1.AgentGroup{UID: "u", Epoch: w.running[id], Generation: 1, Released: w.released}
+			if epoch := w.failed[id]; epoch > 0 {
+				group.FailoverWanted = &v1alpha1.FailoverRequest{Resource: "app", Epoch: epoch}
+			}
+			m.Report(&Report{Serial: w.serial, Agent: &v1alpha1.AgentStatus{NodeID: int32(id), Generation: 1, Groups: []v1alpha1.AgentGroup{group}}})
 			m.Tick(w.now)
 			if w.reaches[id] {
 				m.Seen(w.objects)
+			}
+			if w.stepsIn {
+				m.StepIn(w.now)
+			}
+			if m.lead != nil {
+				w.sessions[m.lead.session] = true
 			}
 		}
 		w.carry()

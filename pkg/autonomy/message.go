@@ -38,7 +38,7 @@ type Lead struct {
 	Over bool `json:"over,omitempty"`
 	// Lost says that some member has been in a view with a journal that is in nobody's hands now.
 	Lost bool `json:"lost,omitempty"`
-	// Hasty says that the session decides although an API server is there (J11): the next coordinator goes on with that.
+	// Hasty says that the session decides although an API server is there (J11, J12): the next coordinator goes on with that.
 	Hasty bool `json:"hasty,omitempty"`
 	// Heard is the serial of the last report that the coordinator has of the member: it need not be told again.
 	Heard uint64 `json:"heard,omitempty"`
@@ -59,6 +59,8 @@ type Follow struct {
 	Trim int `json:"trim,omitempty"`
 	// Cleared says that it goes by the API server again.
 	Cleared bool `json:"cleared,omitempty"`
+	// Overdue asks the coordinator to open a session (J12). Such a message has no other content, and its session has serial 0.
+	Overdue bool `json:"overdue,omitempty"`
 	// Kept is set by the member that holds the witness.
 	Kept *KeptWord `json:"kept,omitempty"`
 	// Report is what is on the member now; nil when the coordinator has it (Lead.Heard).

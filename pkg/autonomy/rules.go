@@ -15,6 +15,9 @@ const (
 	// and what is decided is on it before it is obeyed.
 	ruleRead rule = "J9 read"
 	ruleKept rule = "J9 kept"
+	// ruleStepIn has the hosts decide when the manager does not; ruleGiveUp ends a session that cannot begin.
+	ruleStepIn rule = "J12"
+	ruleGiveUp rule = "J13"
 	// ruleClaim makes a fencing wait until the journal has its claim, and ruleProof puts the proof into the journal.
 	ruleClaim rule = "J16"
 	ruleProof rule = "J17"

@@ -12,6 +12,8 @@ const (
 	RuleUnreported = ruleUnreported
 	RuleRead       = ruleRead
 	RuleKept       = ruleKept
+	RuleStepIn     = ruleStepIn
+	RuleGiveUp     = ruleGiveUp
 	RuleClaim      = ruleClaim
 	RuleProof      = ruleProof
 )

@@ -29,7 +29,11 @@ var (
 	nodeDisconnected = desc("quorate_node_agent_disconnected",
 		"1 while the node is in the view and its agent cannot reach the API server.", "cluster", "node")
 	nodeHostProblem = desc("quorate_node_host_problem", "1 while the node reports this disk or log problem.", "cluster", "node", "reason")
-	nodeDescs       = []*prometheus.Desc{nodeHostProblem, nodeState, nodeQuarantined, nodeDisconnected}
+
+	nodeAutonomyProblem = desc("quorate_node_autonomy_problem",
+		"1 while the node reports this problem with decisions made by the agents.", "cluster", "node", "reason")
+
+	nodeDescs = []*prometheus.Desc{nodeHostProblem, nodeAutonomyProblem, nodeState, nodeQuarantined, nodeDisconnected}
 )
 
 var (
@@ -71,5 +75,8 @@ func nodeSamples(n *v1alpha1.Node, emit Emit) {
 	emit(nodeDisconnected, truth(meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionAgentDisconnected)), cluster, n.Name)
 	for _, reason := range hostProblems {
 		emit(nodeHostProblem, truth(n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, reason)), cluster, n.Name, reason)
+	}
+	for _, reason := range []string{v1alpha1.ProblemMeshBlocked, v1alpha1.ProblemJournalPending} {
+		emit(nodeAutonomyProblem, truth(n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, reason)), cluster, n.Name, reason)
 	}
 }

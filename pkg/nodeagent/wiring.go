@@ -48,7 +48,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 		Throttle: publish.NewThrottle(cluster, a.member.Snapshot), Metrics: a.metrics,
 	})
 	a.links = peerlink.New(peerlink.Config{
-		Log: a.log.WithName("mesh"), Snapshot: a.member.Snapshot, Source: a.gate.Current,
+		Log: a.log.WithName("mesh"), Snapshot: a.member.Snapshot, Source: a.gate.Current, Problems: a.problems,
 		OnJournalMessage: func(from model.NodeID, m *autonomy.Message) { a.journal.Receive(from, m) },
 		OnBalancerMessage: func(from model.NodeID, balancer string, w *balance.Word) {
 			a.balancers.Hub().Receive(from, balancer, w)

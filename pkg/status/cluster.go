@@ -38,6 +38,7 @@ func Cluster(o *snapshot.Objects, now time.Time) *v1alpha1.ClusterStatus {
 	}
 	st.Access = access(o)
 	clusterConditions(st, o, now)
+	autonomyCondition(st, o, now)
 	return st
 }
 

@@ -27,9 +27,9 @@ type ClusterSpecApplyConfiguration struct {
 	AntiAffinity *apiv1alpha1.AntiAffinityPolicy `json:"antiAffinity,omitempty"`
 	// preemption controls whether an unplaced group may displace groups of lower priority when no node has capacity for it.
 	Preemption *apiv1alpha1.PreemptionPolicy `json:"preemption,omitempty"`
-	// autonomy controls whether the agents place groups themselves while none of them can reach the API server, and when a node
-	// with 100 or more groups fails. It requires TCP connectivity between the nodes on heartbeat.port. See
-	// docs/concepts/control-plane-outages.md.
+	// autonomy controls whether the agents place groups themselves when the API server is unreachable or the manager does not
+	// fail a group over in time. Enabled is recommended; Disabled is the default so that existing manifests keep their meaning. It
+	// requires TCP connectivity between the nodes on heartbeat.port. See docs/concepts/control-plane-outages.md.
 	Autonomy *apiv1alpha1.AutonomyPolicy `json:"autonomy,omitempty"`
 	// drainOnCordon drains a Node while its Kubernetes node is cordoned, so that `kubectl cordon` and `kubectl drain` move its groups.
 	DrainOnCordon *bool `json:"drainOnCordon,omitempty"`

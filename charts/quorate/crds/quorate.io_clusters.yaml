@@ -343,9 +343,9 @@ spec:
               autonomy:
                 default: Disabled
                 description: |-
-                  autonomy controls whether the agents place groups themselves while none of them can reach the API server, and when a node
-                  with 100 or more groups fails. It requires TCP connectivity between the nodes on heartbeat.port. See
-                  docs/concepts/control-plane-outages.md.
+                  autonomy controls whether the agents place groups themselves when the API server is unreachable or the manager does not
+                  fail a group over in time. Enabled is recommended; Disabled is the default so that existing manifests keep their meaning. It
+                  requires TCP connectivity between the nodes on heartbeat.port. See docs/concepts/control-plane-outages.md.
                 enum:
                 - Disabled
                 - Enabled

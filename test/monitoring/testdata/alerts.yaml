@@ -18,6 +18,7 @@ tests:
   - {series: 'quorate_node_state{cluster="c", node="a", state="Down"}', values: 0x80}
   - {series: 'quorate_node_agent_disconnected{cluster="c", node="a"}', values: 0x80}
   - {series: 'quorate_node_host_problem{cluster="c", node="a", reason="StateDiskFull"}', values: 0x80}
+  - {series: 'quorate_node_autonomy_problem{cluster="c", node="a", reason="MeshBlocked"}', values: 0x80}
   - {series: 'quorate_agent_info{cluster="c", node="a", version="v1"}', values: 1x80}
   - {series: 'quorate_guard_active{cluster="c", node="a", guard="guardian"}', values: 1x80}
   - {series: 'quorate_groups_running{cluster="c", node="a"}', values: 1x80}
@@ -68,6 +69,7 @@ tests:
   - {series: 'quorate_node_agent_disconnected{cluster="weak", node="mute"}', values: 1x80}
   - {series: 'quorate_node_host_problem{cluster="weak", node="full", reason="StateDiskFull"}', values: 1x80}
   - {series: 'quorate_node_host_problem{cluster="weak", node="loud", reason="LogFlood"}', values: 1x80}
+  - {series: 'quorate_node_autonomy_problem{cluster="weak", node="walled", reason="MeshBlocked"}', values: 1x80}
   - {series: 'quorate_node_state{cluster="weak", node="unscraped", state="Up"}', values: 1x80}
   - {series: 'quorate_group_state{cluster="weak", namespace="d", group="web", state="Failed"}', values: 1x80}
   - {series: 'quorate_group_wanted_online{cluster="weak", namespace="d", group="web"}', values: 1x80}
@@ -90,6 +92,7 @@ tests:
     - {labels: '{alertname="QuorateAgentDisconnected", cluster="weak", node="mute"}', value: 1}
     - {labels: '{alertname="QuorateNodeDiskProblem", cluster="weak", node="full"}', value: 1}
     - {labels: '{alertname="QuorateNodeLogProblem", cluster="weak", node="loud"}', value: 1}
+    - {labels: '{alertname="QuorateAutonomyProblem", cluster="weak", node="walled"}', value: 1}
     - {labels: '{alertname="QuorateAgentMetricsMissing", cluster="weak", node="unscraped"}', value: 1}
     - {labels: '{alertname="QuorateGroupFailed", cluster="weak", group="web"}', value: 1}
     - {labels: '{alertname="QuorateGroupOffline", cluster="weak", group="web"}', value: 1}

@@ -52,6 +52,8 @@ type node struct {
 	epoch      int64
 	// cut keeps its messages from others.
 	cut bool
+	// links is what the network reports; nil for unknown.
+	links map[model.NodeID]bool
 	// beginning keeps its generation from having begun; noAutonomy is the Cluster's setting.
 	beginning, noAutonomy bool
 	onChange              func()
@@ -159,7 +161,7 @@ func (d checkedDisk) Write(raw []byte) error {
 func (s *node) Acting() (model.Generation, time.Duration)             { return 1, s.net.clock.Now() + time.Minute }
 func (s *node) APIObjects(context.Context) (*snapshot.Objects, error) { return s.net.objects, nil }
 func (s *node) HasBegun(model.Generation) bool                        { return !s.beginning }
-func (*node) Linked() map[model.NodeID]bool                           { return nil }
+func (s *node) Linked() map[model.NodeID]bool                         { return s.links }
 
 func (s *node) Report(map[string]v1alpha1.ResourceStatus) *autonomy.Report {
 	return &autonomy.Report{Agent: &v1alpha1.AgentStatus{
@@ -233,6 +235,12 @@ func (n *cluster) pass(d time.Duration) {
 				n.nodes[id].NodeChanged()
 				n.nodes[id].Step(n.t.Context())
 			}
+		}
+	}
+	for _, s := range n.nodes {
+		select {
+		case <-s.wake: // as Run would; a test that waits for a wake-up must not get an old one
+		default:
 		}
 	}
 }

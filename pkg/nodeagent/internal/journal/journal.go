@@ -89,6 +89,9 @@ type loopState struct {
 	status  *v1alpha1.AgentJournal
 	growth  growth
 	usedAPI bool
+	// reportAt is when this node's changes are next passed to the machine outside a session; 0 if there are none.
+	reportAt time.Duration
+	replay   replayWatch
 	// complained is the last logged reason why the heartbeats could not be changed.
 	complained string
 }
@@ -101,7 +104,7 @@ func New(cfg Config) *Journal {
 			held: map[model.NodeID]*autonomy.Message{}, spoken: map[string]v1alpha1.ResourceStatus{}, raised: map[string]model.Epoch{},
 		},
 	}
-	j.store = &store{disk: cfg.Disk, codec: cmp.Or[Codec](cfg.Codec, FileCodec{}), failed: j.notWritten}
+	j.store = &store{disk: cfg.Disk, codec: cmp.Or[Codec](cfg.Codec, FileCodec{}), failed: j.notWritten, succeeded: j.copyWritten}
 	return j
 }
 
@@ -198,13 +201,16 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 	case j.cfg.Clock.Now()-j.loop.copied >= j.copyPause():
 		j.readAPI(ctx, shown)
 	}
+	j.reportLater(s, news)
 	j.observe(s)
 	j.fromWitness(load, arrived)
 	for _, from := range slices.Sorted(maps.Keys(inbox)) {
 		j.loop.machine.Receive(j.cfg.Clock.Now(), from, inbox[from])
 	}
 	j.loop.machine.Tick(j.cfg.Clock.Now())
+	j.stepIn(ctx, s)
 	j.submitRequests()
+	j.checkReplay()
 	return j.settle(ctx)
 }
 
@@ -227,6 +233,7 @@ func (j *Journal) configure(s *state.Snapshot) {
 	}
 	cfg := j.loop.config
 	cfg.Self, cfg.Decides, cfg.Many = s.Settings.Self, s.Settings.Autonomy, j.manyFor(s)
+	cfg.Unlinked = j.unlinked(s)
 	if cfg == j.loop.config {
 		return
 	}

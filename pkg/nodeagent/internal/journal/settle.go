@@ -28,14 +28,8 @@ func (j *Journal) settle(ctx context.Context) time.Duration {
 	if out.Keep != nil {
 		j.loop.unkept = out.Keep
 	}
-	if j.loop.unsaved != nil {
-		j.cfg.Gate.Close()
-		if err := j.write(); err != nil {
-			j.cfg.Problems.SetOne(problemJournal, "", err.Error())
-			j.cfg.Log.Error(err, "Failed to write the journal; this node sends no journal messages and applies no assignments until the write succeeds")
-			return journalTick
-		}
-		j.cfg.Problems.SetOne(problemJournal, "", "")
+	if j.loop.unsaved != nil && !j.persist() {
+		return journalTick
 	}
 	if j.loop.unkept != nil {
 		j.cfg.Witness.Keep(j.loop.unkept)
@@ -53,6 +47,25 @@ func (j *Journal) settle(ctx context.Context) time.Duration {
 	j.loop.complained = ""
 	j.endLoad()
 	return j.sleep()
+}
+
+// persist writes the unsaved state, and reports whether the node may go on. It may after a failure if the state is only a copy
+// of the API server's objects: a node with a full disk must still apply the manager's assignments (J13).
+func (j *Journal) persist() bool {
+	j.cfg.Gate.Close()
+	err := j.write()
+	switch {
+	case err == nil:
+		j.cfg.Problems.SetOne(problemJournal, "", "")
+	case j.loop.unsaved.Pending || j.loop.saved != nil && j.loop.saved.Pending:
+		j.cfg.Problems.SetOne(problemJournal, "", err.Error())
+		j.cfg.Log.Error(err, "Failed to write the journal; this node sends no journal messages and applies no assignments until the write succeeds")
+		return false
+	default:
+		j.loop.saved, j.loop.unsaved, j.loop.reader = j.loop.unsaved, nil, nil
+		j.notWritten(err)
+	}
+	return true
 }
 
 // write puts the state on disk, and raises the epochs below which this node obeys nothing (O6).
@@ -100,12 +113,13 @@ func (j *Journal) sleep() time.Duration {
 	busy := j.loop.machine.ViewPending() || j.loop.machine.Hasty() || j.loop.config.Decides && s.Acting && !s.AnyReachesAPI() || j.waits()
 	j.inbox.mu.Lock()
 	defer j.inbox.mu.Unlock()
-	j.inbox.wantsShown, j.inbox.wantsNews = busy || j.loop.config.Decides || !j.inbox.shown, busy
+	j.inbox.wantsShown = busy || j.loop.config.Decides || !j.inbox.shown
+	j.inbox.wantsNews = busy || j.loop.config.Decides && j.loop.reportAt == 0
 	switch {
-	case busy || len(j.inbox.messages) > 0:
-		return journalTick
+	case busy || len(j.inbox.messages) > 0 || j.inbox.wantsNews && j.inbox.news:
+		return min(journalTick, j.untilStepIn())
 	case j.inbox.shown:
-		return max(journalRetry, j.loop.copied+j.copyPause()-j.cfg.Clock.Now())
+		return min(j.untilStepIn(), max(journalRetry, j.loop.copied+j.copyPause()-j.cfg.Clock.Now()))
 	}
-	return journalIdle
+	return j.untilStepIn()
 }

@@ -118,6 +118,8 @@ type store struct {
 	codec Codec
 	// failed is told of a write in the background that did not succeed.
 	failed func(error)
+	// succeeded, if set, is called after a write in the background that did.
+	succeeded func()
 
 	mu sync.Mutex
 	// issued numbers the writes that were asked for, done is the highest that is on disk: one that was overtaken is left out.
@@ -159,6 +161,8 @@ func (s *store) later(state *autonomy.State) {
 	s.disk.Background(func() {
 		if err := s.save(state, turn); err != nil {
 			s.failed(err)
+		} else if s.succeeded != nil {
+			s.succeeded()
 		}
 	})
 }
@@ -197,3 +201,6 @@ func (j *Journal) notWritten(err error) {
 	j.cfg.Problems.SetOne(problemJournal, "", err.Error())
 	j.APIChanged()
 }
+
+// copyWritten clears the problem of notWritten.
+func (j *Journal) copyWritten() { j.cfg.Problems.SetOne(problemJournal, "", "") }

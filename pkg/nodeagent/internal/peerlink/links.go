@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/mesh"
@@ -25,6 +26,8 @@ type Config struct {
 	Snapshot func() *state.Snapshot
 	// Source returns the node's current assignment source.
 	Source func() *assignment.Source
+	// Problems receives the connections that stay down.
+	Problems *state.Problems
 	// OnJournalMessage and OnBalancerMessage receive the messages of other nodes.
 	OnJournalMessage  func(from model.NodeID, m *autonomy.Message)
 	OnBalancerMessage func(from model.NodeID, balancer string, w *balance.Word)
@@ -104,7 +107,10 @@ func (l *Links) keep(ctx context.Context, key meshKey) {
 		defer cancel()
 		ticker := time.NewTicker(checkInterval)
 		defer ticker.Stop()
+		defer l.cfg.Problems.Set(v1alpha1.ProblemMeshBlocked, nil)
+		down := downSince{}
 		for l.needed() == key {
+			l.cfg.Problems.Set(v1alpha1.ProblemMeshBlocked, down.problems(time.Now(), l.cfg.Snapshot(), m.Links()))
 			select {
 			case <-ctx.Done():
 				return
