@@ -122,7 +122,8 @@ func TestLoadBalancedGroup(t *testing.T) {
 	}
 
 	t.Log("the API server returns")
-	startAPI(t, ctx)
+	must(t, bed.StartAPI(ctx))
+	awaitReplay(t, ctx)
 	must(t, bed.Cluster.WaitGroup(ctx, beside.Recovery, "front", fmt.Sprintf("has the members %v", epochs), func(g *v1alpha1.ResourceGroup) bool {
 		shown := map[string]int64{}
 		for _, m := range g.Status.Members {

@@ -81,26 +81,48 @@ func requireFencing(t *testing.T) {
 
 func wholeView(s *nodeagent.LocalStatus) bool { return s.Acting && len(s.Members) == len(bed.Hosts) }
 
-// The lab's hosts have no watchdog, so only the power can prove that a frozen host has stopped.
+// The fencers reboot during the outage, so they have only the credentials on their disks.
 func TestPowerFencing(t *testing.T) {
+	fenceDuring(t, func(ctx context.Context) {
+		stopAPI(t, ctx)
+		for _, host := range []string{"node-a", "node-b"} {
+			_, err := bed.Kill(ctx, host)
+			must(t, err)
+			must(t, bed.Start(ctx, host))
+			for _, host := range bed.Hosts {
+				awaitAgent(t, ctx, host, "the view has all nodes", wholeView)
+			}
+		}
+	}, func(ctx context.Context) { must(t, bed.StartAPI(ctx)) })
+}
+
+func TestPowerFencingWithoutManagers(t *testing.T) {
+	managers := func(do func(ctx context.Context, host, process string) error) func(context.Context) {
+		return func(ctx context.Context) {
+			for _, host := range []string{"node-a", "node-b"} {
+				must(t, do(ctx, host, "manager"))
+			}
+		}
+	}
+	fenceDuring(t, managers(bed.StopProcess), managers(bed.StartProcess))
+}
+
+// fenceDuring freezes the owner of a group during an outage of the control plane. The lab's hosts have no watchdog, so only the
+// power can prove that the owner has stopped.
+func fenceDuring(t *testing.T, beginOutage, endOutage func(context.Context)) {
+	t.Helper()
 	requireFencing(t)
 	ctx := begin(t, lonely)
 	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "lonely", "node-c"))
 	victim, err := bed.Cluster.Node(ctx, "node-c")
 	must(t, err)
+	group, err := bed.Cluster.Group(ctx, "lonely")
+	must(t, err)
+	earlier := fenceAttempts(t, ctx, "node-c")
 	awaitStored(t, ctx, "secrets.json", "lab-tsig", "node-a", "node-b")
+	awaitStored(t, ctx, "journal.gz", string(group.UID), bed.Hosts...)
 	awaitStored(t, ctx, "journal.gz", "lonely-app", bed.Hosts...)
-	stopAPI(t, ctx)
-
-	t.Log("the fencers reboot, so that they have only the credentials on their disks")
-	for _, host := range []string{"node-a", "node-b"} {
-		_, err = bed.Kill(ctx, host)
-		must(t, err)
-		must(t, bed.Start(ctx, host))
-		for _, host := range bed.Hosts {
-			awaitAgent(t, ctx, host, "the view has all nodes", wholeView)
-		}
-	}
+	beginOutage(ctx)
 
 	t.Log("the owner freezes")
 	processes(t, ctx, "node-c", lonelyProcess)
@@ -109,9 +131,10 @@ func TestPowerFencing(t *testing.T) {
 	before := processes(t, ctx, "node-b", lonelyProcess)
 	awaitAgent(t, ctx, "node-c", "it has booted and rejoined", wholeView)
 
-	t.Log("the API server returns")
+	t.Log("the control plane returns")
 	returned := time.Now()
-	startAPI(t, ctx)
+	endOutage(ctx)
+	awaitReplay(t, ctx)
 	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "lonely", "node-b"))
 	if now := processes(t, ctx, "node-b", lonelyProcess); now != before {
 		t.Errorf("the group was restarted: process %s, then %s", before, now)
@@ -127,10 +150,12 @@ func TestPowerFencing(t *testing.T) {
 	}
 	must(t, observe.Wait(ctx, beside.Recovery, "one Event reports the fencing", func(ctx context.Context) (bool, string, error) {
 		events, err := bed.Cluster.Events(ctx, "Node", "node-c")
-		events = slices.DeleteFunc(events, func(e string) bool { return !strings.HasPrefix(e, "PowerFenced: ") })
+		events = slices.DeleteFunc(events, func(e string) bool {
+			return !strings.HasPrefix(e, "PowerFenced: ") || !strings.Contains(e, fmt.Sprintf("in generation %d:", victim.Status.Generation))
+		})
 		return len(events) == 1, fmt.Sprint(events), err
 	}))
-	if attempts := fenceAttempts(t, ctx, "node-c"); attempts != 1 {
+	if attempts := fenceAttempts(t, ctx, "node-c") - earlier; attempts != 1 {
 		t.Errorf("node-c was fenced %d times", attempts)
 	}
 }

@@ -54,10 +54,9 @@ func stopAPI(t *testing.T, ctx context.Context) {
 	must(t, observe.WaitJournal(ctx, beside.Recovery, bed, true, bed.Hosts...))
 }
 
-// startAPI starts the API server, and waits until the manager has replayed the journal.
-func startAPI(t *testing.T, ctx context.Context) {
+// awaitReplay waits until the manager has replayed the journal.
+func awaitReplay(t *testing.T, ctx context.Context) {
 	t.Helper()
-	must(t, bed.StartAPI(ctx))
 	must(t, observe.WaitJournal(ctx, beside.Recovery, bed, false, bed.Hosts...))
 	must(t, bed.Cluster.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeUp, bed.Hosts...))
 }
