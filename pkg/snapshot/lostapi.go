@@ -10,7 +10,8 @@ import (
 // AwaitsIdentity reports whether the hosts belong to a cluster whose id the Cluster lacks, as after the loss of etcd. Until the Cluster
 // has that id, the manager numbers no nodes and places no groups, and the agents ignore the API (O31).
 func (o *Objects) AwaitsIdentity() bool {
-	return o.Cluster != nil && o.Cluster.Status.ClusterID == "" && slices.ContainsFunc(o.Nodes, func(n *v1alpha1.Node) bool {
+	stored := o.Cluster != nil && o.Cluster.UID != "" // a manifest never has the id
+	return stored && o.Cluster.Status.ClusterID == "" && slices.ContainsFunc(o.Nodes, func(n *v1alpha1.Node) bool {
 		return n.Status.Agent != nil && n.Status.Agent.ClusterID != ""
 	})
 }

@@ -34,6 +34,7 @@ func TestRecoveryNeeded(t *testing.T) {
 			node("a", v1alpha1.AgentStatus{NodeID: 1, View: &v1alpha1.AgentView{Quorate: true, Members: []v1alpha1.AgentViewMember{{ID: 1}, {ID: 2}}}}),
 			node("b", v1alpha1.AgentStatus{NodeID: 2, Groups: []v1alpha1.AgentGroup{{UID: "old", Namespace: "x", Name: "shop", Epoch: 3}}}),
 		}
+		o.Cluster.UID = "new"
 		c.change(o)
 		if got := o.RecoveryNeeded(); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

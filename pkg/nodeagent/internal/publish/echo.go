@@ -78,7 +78,11 @@ func (p *Publisher) ObjectChanged(obj kube.Object) {
 		key := kube.KeyOf(o)
 		p.mu.Lock()
 		_, wrote := p.written[key]
+		_, here := p.members[key]
 		p.mu.Unlock()
+		if here && o.Status.OriginalUID != "" && o.Status.State == "" {
+			p.resources.Add(key) // the object was recovered without a status
+		}
 		if wrote {
 			p.resources.AddAfter(key, echoTimeout)
 		}

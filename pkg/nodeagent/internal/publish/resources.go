@@ -18,8 +18,11 @@ import (
 func (p *Publisher) forget(key kube.Key) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.members, key)
 	delete(p.written, key)
+	// If it still runs here, the API server may have lost the object, and the status is needed again after a recovery (O31).
+	if !slices.ContainsFunc(p.reports[p.members[key]].Resources, func(r lifecycle.ResourceReport) bool { return r.Name == key.Name }) {
+		delete(p.members, key)
+	}
 }
 
 // writeResource writes the status of a resource if this node is its owner, at the highest epoch known.
