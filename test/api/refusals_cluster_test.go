@@ -60,6 +60,10 @@ func TestNodeRefusals(t *testing.T) {
 		"fencing action":      {`{spec: {fencing: [{level: 1, driver: fence_x, parameters: [{name: action, value: "on"}]}]}}`, []string{"spec.fencing[0].parameters", "Quorate sets action"}},
 		"fencing line break":  {`{spec: {fencing: [{level: 1, driver: fence_x, parameters: [{name: ip, value: "x\naction=on"}]}]}}`, []string{"spec.fencing[0].parameters", "line break"}},
 		"fencing timeout":     {`{spec: {fencing: [{level: 1, driver: fence_x, timeout: 11m}]}}`, []string{"spec.fencing[0].timeout", "at most 10m"}},
+		"no fence device":     {`{spec: {fencing: [{level: 1}]}}`, []string{"spec.fencing[0]", "either driver or devices"}},
+		"driver and devices":  {`{spec: {fencing: [{level: 1, driver: fence_x, devices: [{driver: fence_x}, {driver: fence_y}]}]}}`, []string{"either driver or devices"}},
+		"level parameters":    {`{spec: {fencing: [{level: 1, parameters: [{name: ip}], devices: [{driver: fence_x}, {driver: fence_y}]}]}}`, []string{"on each device"}},
+		"device line break":   {`{spec: {fencing: [{level: 1, devices: [{driver: fence_x}, {driver: fence_y, parameters: [{name: ip, value: "x\ny"}]}]}]}}`, []string{"line break"}},
 		"fencing policy":      {`{spec: {fencingPolicy: Never}}`, []string{"spec.fencingPolicy"}},
 		"name too long":       {`{metadata: {name: a123456789012345678901234567890123456789012345678901234567890123}}`, []string{"metadata.name", "DNS label"}},
 	})
