@@ -13,6 +13,13 @@ func InParallel(width, n int, work func(int) error) error {
 	if width <= 0 {
 		width = Parallel
 	}
+	if width == 1 {
+		errs := make([]error, n)
+		for i := range n {
+			errs[i] = work(i)
+		}
+		return errors.Join(errs...)
+	}
 	var (
 		group  sync.WaitGroup
 		mu     sync.Mutex

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -82,26 +83,14 @@ func (k *checker) excused(n *node) bool {
 
 // s1 checks that nothing of a group serves or writes from two nodes.
 func (k *checker) s1() {
-	byResource := map[string][]*instance{}
-	for _, n := range k.c.nodes {
-		for uid, inst := range n.instances {
-			byResource[uid] = append(byResource[uid], inst)
-		}
-	}
-	for _, list := range byResource {
-		if len(list) < 2 || shared(list[0]) {
-			continue
-		}
-		var harmful []*instance
-		for _, inst := range list {
-			if k.harmful(inst) {
-				harmful = append(harmful, inst)
+	for i, n := range k.c.nodes {
+		for _, a := range n.all() {
+			for _, other := range k.c.nodes[i+1:] {
+				if b := other.instances[a.resource]; b != nil && !shared(a) && k.harmful(a) && k.harmful(b) {
+					k.c.Fail("S1: %s is on node %d at epoch %d (since %v) and on node %d at epoch %d (since %v)", a.name, a.node.id, a.epoch, a.since,
+						b.node.id, b.epoch, b.since)
+				}
 			}
-		}
-		if len(harmful) > 1 {
-			a, b := harmful[0], harmful[1]
-			k.c.Fail("S1: %s is on node %d at epoch %d (since %v) and on node %d at epoch %d (since %v)", a.name, a.node.id, a.epoch, a.since,
-				b.node.id, b.epoch, b.since)
 		}
 	}
 }
@@ -289,11 +278,12 @@ func (k *checker) possible(g *v1alpha1.ResourceGroup, node string) {
 
 func (k *checker) resources(group string) []*v1alpha1.Resource {
 	var list []*v1alpha1.Resource
-	for _, r := range k.c.api.refs() {
-		if o, ok := k.c.api.objects[r].(*v1alpha1.Resource); ok && o.Spec.GroupName == group {
-			list = append(list, o)
+	for _, o := range k.c.api.objects {
+		if r, ok := o.(*v1alpha1.Resource); ok && r.Spec.GroupName == group {
+			list = append(list, r)
 		}
 	}
+	slices.SortFunc(list, func(a, b *v1alpha1.Resource) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"reflect"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -169,7 +170,7 @@ func (s *statusClient) write(o client.Object, locked bool) error {
 	if err != nil {
 		return err
 	}
-	changed := now.DeepCopyObject().(client.Object)
+	changed := shallowCopy(now)
 	written := o.DeepCopyObject()
 	switch changed := changed.(type) {
 	case *v1alpha1.Cluster:
@@ -190,6 +191,13 @@ func (s *statusClient) write(o client.Object, locked bool) error {
 	s.c.m.c.api.put(changed)
 	o.SetResourceVersion(changed.GetResourceVersion())
 	return s.c.answered()
+}
+
+// shallowCopy is enough to replace fields of a stored object, because nothing changes such an object in place.
+func shallowCopy(o client.Object) client.Object {
+	copied := reflect.New(reflect.TypeOf(o).Elem())
+	copied.Elem().Set(reflect.ValueOf(o).Elem())
+	return copied.Interface().(client.Object)
 }
 
 // discard takes the controllers' Events.

@@ -2,13 +2,19 @@ package groups
 
 import (
 	"context"
-	"fmt"
 	"maps"
+	"reflect"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/kube"
 )
+
+// specKey identifies a Node or a Cluster.
+type specKey struct {
+	kind reflect.Type
+	name string
+}
 
 // Touch queues the groups that a changed object affects. nil stands for all objects.
 func (rec *Reconciler) Touch(obj kube.Object) {
@@ -20,7 +26,7 @@ func (rec *Reconciler) Touch(obj kube.Object) {
 		rec.shared.dirty[kube.Key{Namespace: o.Namespace, Name: o.Spec.GroupName}] = true
 	case *v1alpha1.Node, *v1alpha1.Cluster:
 		// Their statuses change often and say nothing about groups; their specs may (maintenance, timing).
-		name := fmt.Sprintf("%T %s", o, o.GetName())
+		name := specKey{reflect.TypeOf(o), o.GetName()}
 		rec.shared.all = rec.shared.all || rec.shared.specs[name] != o.GetGeneration()
 		rec.shared.specs[name] = o.GetGeneration()
 	case nil:

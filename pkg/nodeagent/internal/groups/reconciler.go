@@ -42,7 +42,7 @@ type sharedState struct {
 	dirty map[kube.Key]bool
 	all   bool
 	known map[string]state.Applied // by group UID
-	specs map[string]int64         // generations of Nodes and Clusters
+	specs map[specKey]int64        // generations of Nodes and Clusters
 }
 
 // loopState belongs to the goroutine of Run.
@@ -68,7 +68,7 @@ type loopState struct {
 func New(cfg Config) *Reconciler {
 	return &Reconciler{
 		cfg: cfg, fencing: cmp.Or[sync.Locker](cfg.FenceLock, &sync.Mutex{}), wake: make(chan struct{}, 1), lost: make(chan struct{}, 1),
-		shared: sharedState{dirty: map[kube.Key]bool{}, known: map[string]state.Applied{}, specs: map[string]int64{}},
+		shared: sharedState{dirty: map[kube.Key]bool{}, known: map[string]state.Applied{}, specs: map[specKey]int64{}},
 		loop:   loopState{waiting: map[kube.Key]bool{}},
 	}
 }
