@@ -31,6 +31,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/secrets"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/shutdown"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/storageprobe"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/runstate"
 )
@@ -79,6 +80,7 @@ type agent struct {
 	scanner    *inventory.Scanner
 	unused     *inventory.UnusedDisks
 	clearer    *override.Clearer
+	diskTest   *storageprobe.Runner
 	forcer     *override.Forcer
 	shutdown   *shutdown.Coordinator
 }

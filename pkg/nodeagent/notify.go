@@ -66,6 +66,7 @@ func (o apiObserver) ObjectChanged(obj kube.Object) {
 	a.fencer.WakeUp()
 	a.clearer.ObjectChanged(obj)
 	a.forcer.ObjectChanged(obj)
+	a.diskTest.ObjectChanged(obj)
 	a.scanner.ObjectChanged(obj)
 	a.balancers.ObjectChanged(obj)
 	if obj == nil {

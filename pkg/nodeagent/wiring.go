@@ -28,6 +28,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/repair"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/shutdown"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/storageprobe"
 	"github.com/quorate/quorate/pkg/powerfence"
 	"github.com/quorate/quorate/pkg/resourcetype/networkloadbalancer"
 	"github.com/quorate/quorate/pkg/runstate"
@@ -121,6 +122,10 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 		Log: a.log.WithName("disks"), NodeName: node, Cluster: cluster, Now: time.Now, Snapshot: a.member.Snapshot, API: connection,
 		Types: a.types, OnChange: a.nodeChanged,
 	})
+	a.diskTest = storageprobe.New(storageprobe.Config{
+		Log: a.log.WithName("disks"), NodeName: node, OnChange: a.nodeChanged,
+		Host: storageprobe.LocalHost{NodeName: node, Cluster: cluster, Objects: connection.Reader, Settings: a.enroller.Settings},
+	})
 	a.forcer = override.NewForcer(override.ForcerConfig{
 		Log: a.log.WithName("quorum"), NodeName: node, Cluster: cluster, Path: a.files.StatePath(override.ForcingFile),
 		Snapshot: a.member.Snapshot, Objects: connection.Reader, Quorum: a.member, Now: connection.ServerTime, OnChange: a.nodeChanged,
@@ -192,6 +197,6 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 		health.Run, a.witness.Run, a.journal.Run, a.links.Run, a.balancers.Run, a.balancers.Hub().Run, clients.Run,
 		a.groups.Run, a.publisher.Run, reporter.Run, a.scanner.Run, a.unused.Run, a.reach.Run, a.api.Run, a.writeLocalStatus,
 		heartbeats.Run, a.serveSocket, a.groups.RunSelfFence, a.fencer.Run, a.clearer.Run, a.forcer.Run, a.secrets.Run,
-		a.repairer.Run, guardian.Run,
+		a.repairer.Run, a.diskTest.Run, guardian.Run,
 	}
 }

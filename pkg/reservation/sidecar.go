@@ -38,6 +38,9 @@ func openSidecar(file, nexus string) Device {
 
 func (d *sidecar) Name() string { return d.file }
 
+// Advisory marks the device as not enforced, for callers that must know before a read creates the sidecar.
+func (d *sidecar) Advisory() {}
+
 func (d *sidecar) ReadStatus(ctx context.Context) (st Status, err error) {
 	err = d.locked(ctx, func(a *Array) (bool, error) {
 		st = a.Status()

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,7 @@ type validateOptions struct {
 	load.Source
 	output     cli.Output
 	categories []string
+	storage    storageOptions
 }
 
 func validateCommand(env *cli.Env) *cobra.Command {
@@ -38,6 +40,10 @@ need; that quorum and every group survive the loss of any node; and that the con
 It only reads what the agents and the API server already report, so it is safe on a cluster in use.
 docs/reference/validate.md describes each check and its fix.
 
+With --storage it also tests fencing on a free, blank disk: between each pair of nodes it reserves the
+disk, preempts the holder, and checks that the disk refuses the fenced node's write. It refuses a disk
+that is in use, and restores the block that it writes. It needs the test-storage verb on the Nodes.
+
 The manager runs the same checks after each change (Cluster.status.validation, condition Validated).
 With -f the command needs no cluster, and skips the checks that need agents.
 
@@ -47,6 +53,7 @@ Exit codes:
   2  no check failed but some could not run, or the command failed`,
 		Example: `  kubectl quorate validate
   kubectl quorate validate demo --category storage --category networks
+  kubectl quorate validate --storage /dev/disk/by-id/wwn-0x6001405a1b2c3d4e
   kubectl quorate validate -o html >validation.html
   kubectl quorate validate -f config/samples/demo`,
 		Args: cobra.MaximumNArgs(1),
@@ -61,6 +68,7 @@ Exit codes:
 	c.SetFlagErrorFunc(cli.BadFlag)
 	f := c.Flags()
 	o.AddFlags(f)
+	o.storage.addFlags(f)
 	o.output.AddFlag(c, report.Table, report.JSON, report.YAML, formatHTML)
 	f.StringSliceVar(&o.categories, "category", nil, "run only the checks of this category: networks, storage, system or configuration (repeatable)")
 	_ = c.RegisterFlagCompletionFunc("category", cobra.FixedCompletions([]string{"networks", "storage", "system", "configuration"}, cobra.ShellCompDirectiveNoFileComp))
@@ -68,7 +76,7 @@ Exit codes:
 }
 
 func (o *validateOptions) run(c *cobra.Command, args []string) error {
-	if err := o.output.Check(); err != nil {
+	if err := cmp.Or(o.output.Check(), o.storage.check(c.Flags(), o.Live())); err != nil {
 		return cli.BadInput(err)
 	}
 	opts := assessment.Options{}
@@ -100,6 +108,9 @@ func (o *validateOptions) run(c *cobra.Command, args []string) error {
 		opts.Stale = causes[0].Reason
 	}
 	r := assessment.Run(assessment.FactsOf(objects), opts)
+	if err := o.storage.run(c, o.Env, objects, r); err != nil {
+		return err
+	}
 	if err := o.write(c.OutOrStdout(), r); err != nil {
 		return err
 	}

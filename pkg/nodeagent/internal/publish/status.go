@@ -35,6 +35,7 @@ type Observation struct {
 	Fencings      []v1alpha1.AgentFencing
 	Confirmations []v1alpha1.AgentConfirmation
 	Clearings     []v1alpha1.AgentClearing
+	StorageTest   *v1alpha1.AgentStorageTest
 	Forcing       *v1alpha1.AgentForcing
 	Shutdown      *v1alpha1.AgentShutdown
 	// Assignments is the node's assignment source; nil means the API server.
@@ -66,7 +67,7 @@ func AgentStatus(o *Observation) *v1alpha1.AgentStatus {
 		}
 		out.WitnessVotes, out.WitnessOnly, out.Forced = s.Committed.Witness != 0, s.Committed.WitnessOnly, s.Committed.Forced
 	}
-	out.PreventsQuorum = s.Prevented
+	out.PreventsQuorum, out.StorageTest = s.Prevented, o.StorageTest
 	for i := range o.Reports {
 		out.Groups = append(out.Groups, groupStatus(&o.Reports[i], o.Boot))
 	}
