@@ -24,6 +24,8 @@ type agent struct {
 	thawed []func()
 	// boot is the wall-clock time at which the host's clock was 0.
 	boot time.Time
+	// survey is which disks the agent reports as hidden.
+	survey survey
 
 	threads map[*thread]bool
 	// current is the thread that runs now, and waiters are those that wait for a condition.

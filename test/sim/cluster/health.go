@@ -30,7 +30,7 @@ func (g *group) watch(act lifecycle.Action) {
 	g.watches[act.UID] = w
 	t := g.agent.spawn(func(t *thread) {
 		w.op.thread = t
-		reason, err := w.op.check()
+		reason, err := w.op.check(act.Serial)
 		if t.err() != nil || err == nil {
 			return
 		}
@@ -40,7 +40,7 @@ func (g *group) watch(act lifecycle.Action) {
 }
 
 // check returns when the resource has failed, or the checks have ended.
-func (o *operation) check() (lifecycle.Reason, error) {
+func (o *operation) check(serial uint64) (lifecycle.Reason, error) {
 	next := o.node().now() + o.between(resourcetype.VerifyInterval/2, resourcetype.VerifyInterval)
 	for {
 		if err := o.sleep(o.between(200*time.Millisecond, 500*time.Millisecond)); err != nil {
@@ -49,13 +49,13 @@ func (o *operation) check() (lifecycle.Reason, error) {
 		if inst := o.instance(); inst == nil || inst.failed {
 			return lifecycle.ReasonExited, errors.New("it is not there, or does not take writes")
 		}
-		if o.spec.Kind != lifecycle.KindDisk || o.node().now() < next {
+		if o.spec.Kind != lifecycle.KindDisk || o.node().now() < next && !o.g.machine.IsPaused(o.spec.UID) {
 			continue
 		}
 		next = o.node().now() + resourcetype.VerifyInterval
-		err := o.verify()
+		err := o.verifyOrPause(serial)
 		if err != nil && !errors.Is(err, reservation.ErrLost) && o.err() == nil {
-			err = o.verify() // LooksAlive has failed, so IsAlive decides
+			err = o.verifyOrPause(serial) // LooksAlive has failed, so IsAlive decides
 		}
 		switch {
 		case o.err() != nil:

@@ -107,6 +107,7 @@ func (m monitorOf) Apply(d monitor.GroupDesired) error {
 // translate converts an assignment for the lifecycle machine.
 func (m monitorOf) translate(d monitor.GroupDesired) lifecycle.Desired {
 	wants := lifecycle.Desired{Run: d.Run, Epoch: d.Epoch, View: d.View, Unproven: d.Unproven, Frozen: d.Frozen, Departing: d.Departing}
+	wants.Awaited = d.Awaited && !d.Run
 	for i := range d.Resources {
 		r := &d.Resources[i]
 		spec := lifecycle.Resource{
@@ -115,7 +116,7 @@ func (m monitorOf) translate(d monitor.GroupDesired) lifecycle.Desired {
 		}
 		switch {
 		case spec.Device != "":
-			spec.Kind = lifecycle.KindDisk
+			spec.Kind, spec.Timing.Pause = lifecycle.KindDisk, pauseTimeout
 		case r.Type == string(v1alpha1.TypeIPAddress):
 			spec.Kind = lifecycle.KindAddress
 		}

@@ -49,6 +49,8 @@ type diskRecord struct {
 	epoch  model.Epoch
 	result reservation.Result
 	online bool
+	// advancing says that a change of epoch got no answer, so the disk may carry either key.
+	advancing bool
 }
 
 // node is a host: what outlives its agent.

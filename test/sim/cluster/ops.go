@@ -37,7 +37,7 @@ func (g *group) launch(act lifecycle.Action) {
 	t := g.agent.spawn(func(t *thread) {
 		o.thread = t
 		result := lifecycle.Result{UID: act.UID, Serial: act.Serial}
-		err := o.run(act.Op, &result)
+		err := o.run(act, &result)
 		if t.killed {
 			return
 		}
@@ -56,7 +56,7 @@ func (g *group) finish(act lifecycle.Action, result lifecycle.Result, err error)
 	case errors.As(err, &stale):
 		result.Stale, result.Floor, result.Err = true, stale.Epoch, err.Error()
 	default:
-		result.Err, result.Unmet = err.Error(), preconditionOf(err)
+		result.Err, result.Unmet, result.Paused = err.Error(), preconditionOf(err), errors.Is(err, errPath)
 	}
 	if err != nil {
 		g.agent.node.c.Trace("node %d %s of %s: %v", g.agent.node.id, act.Op, g.spec(act.UID).Name, err)
@@ -67,10 +67,10 @@ func (g *group) finish(act lifecycle.Action, result lifecycle.Result, err error)
 	g.step(result)
 }
 
-func (o *operation) run(op lifecycle.Op, result *lifecycle.Result) error {
-	switch op {
+func (o *operation) run(act lifecycle.Action, result *lifecycle.Result) error {
+	switch act.Op {
 	case lifecycle.OpReserve:
-		return o.reserve(result)
+		return o.pauseIfSlow(act.Serial, func() error { return o.reserve(result) })
 	case lifecycle.OpOnline:
 		if err := o.mayAct(); err != nil {
 			return err
@@ -81,7 +81,7 @@ func (o *operation) run(op lifecycle.Op, result *lifecycle.Result) error {
 	case lifecycle.OpTerminate:
 		return o.terminate()
 	case lifecycle.OpAdopt:
-		return o.adopt()
+		return o.pauseIfSlow(act.Serial, o.adopt)
 	case lifecycle.OpCancel, lifecycle.OpWatch, lifecycle.OpUnwatch:
 	}
 	return nil
@@ -112,6 +112,10 @@ func (o *operation) reserve(result *lifecycle.Result) error {
 	me := key(n, o.epoch)
 	if inst := o.instance(); inst != nil && record.online && record.epoch > 0 && record.epoch <= o.epoch {
 		if err := reservation.Advance(context.Background(), o.path(), key(n, record.epoch), me); err != nil || o.killed {
+			if errors.Is(err, errPath) && !o.killed {
+				record.advancing = true
+				n.disks[o.spec.UID] = record
+			}
 			return err
 		}
 		record.result.EpochFound = max(record.result.EpochFound, record.epoch)
@@ -130,6 +134,7 @@ func (o *operation) reserve(result *lifecycle.Result) error {
 		}
 		record.epoch, record.result = o.epoch, found
 	}
+	record.advancing = false
 	n.disks[o.spec.UID] = record
 	result.Reservation = lifecycle.Reservation{Enforced: record.result.Enforced, Proof: record.result.Proof()}
 	result.Floor = min(record.result.EpochFound, o.epoch)

@@ -42,6 +42,7 @@ func (a *agent) wire() {
 		Observer: groupsObserver{a}, Objects: a.api.Reader, JournalAnnounced: a.journal.Announced, Proofs: noFencing, ResetHost: n.resetHost,
 		FenceLock: &threadLock{agent: a},
 	})
+	a.after(surveyInterval, a.surveyDisks)
 }
 
 // noFencing is the fencer of a cluster without power fencing.
@@ -134,7 +135,7 @@ func (s statusSource) Observe() *agentsim.Observation {
 		o.Guards.WatchdogTimeout = &metav1.Duration{Duration: n.c.watchdogTimeout}
 	}
 	for _, d := range n.c.diskList {
-		o.Disks = append(o.Disks, v1alpha1.AgentDisk{Device: d.device, Visible: true, Reservation: v1alpha1.ReservationNone})
+		o.Disks = append(o.Disks, v1alpha1.AgentDisk{Device: d.device, Visible: !a.survey.hidden[d.device], Reservation: v1alpha1.ReservationNone})
 	}
 	return o
 }

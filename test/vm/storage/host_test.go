@@ -117,8 +117,8 @@ func (h *host) restartAgent() {
 func (h *host) assign(run bool, epoch model.Epoch) {
 	h.t.Helper()
 	writer := fmt.Sprintf("cd %s; echo $$ >>starts; while :; do echo row | dd of=rows conv=fsync,notrunc oflag=append status=none; sleep 1; done", h.mount)
-	app := fmt.Appendf(nil, `{"type":"GenericApplication","genericApplication":{"command":["sh","-c",%q],`+
-		`"health":{"isAlive":{"exec":{"command":["sh","-c",%q]}}}}}`,
+	app := fmt.Appendf(nil, `{"type":"GenericApplication","genericApplication":{"command":["/bin/sh","-c",%q],`+
+		`"health":{"isAlive":{"exec":{"command":["/bin/sh","-c",%q]}}}}}`,
 		writer, "echo ok | dd of="+h.mount+"/health conv=fsync status=none")
 	timing := lifecycle.Timing{IsAlive: 3 * time.Second, Pause: h.pause, RetryPeriod: time.Hour}.WithDefaults()
 	named := func(name string) resourcetype.Identity {
