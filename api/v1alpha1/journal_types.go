@@ -9,6 +9,9 @@ type AgentJournal struct {
 	// view last ran.
 	// +optional
 	Lost bool `json:"lost,omitempty"`
+	// lastView is the number of the view in which the newest entry of the node's journal was made.
+	// +optional
+	LastView int64 `json:"lastView,omitempty"`
 	// token identifies the page.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256

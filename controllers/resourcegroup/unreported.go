@@ -8,7 +8,7 @@ import (
 
 // journalTimeout is how long a Node's status may lag behind its resources'. The wait is bounded because a restore can leave
 // statuses that no agent accounts for.
-const journalTimeout = 2 * time.Second
+const journalTimeout = 10 * time.Second
 
 // unreportedWait is a wait for the Nodes to account for the epochs in their resources' statuses.
 type unreportedWait struct {

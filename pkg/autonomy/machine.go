@@ -170,6 +170,14 @@ func (m *Machine) Journal() []replica.Entry {
 	return nil
 }
 
+// LastView returns the number of the view in which the newest entry of this node's journal was made; 0 if there is none.
+func (m *Machine) LastView() uint64 {
+	if n := len(m.saved.Journal); n > 0 {
+		return m.saved.Journal[n-1].ID.View.Number
+	}
+	return 0
+}
+
 // Deciding says that this node leads a session and may decide.
 func (m *Machine) Deciding(now time.Duration) bool {
 	return m.lead != nil && m.lead.running && m.mayDecide(now)

@@ -182,14 +182,14 @@ func TestLostMemberIsANeedFromLevel2(t *testing.T) {
 	}
 }
 
-// A manager that has not noticed the session continues from the floor, and may skip a session's epochs too.
+// A manager that has not noticed the session continues from the floor.
 func TestSessionStartsAboveFloors(t *testing.T) {
 	const floor = 9000
 	w := unmanaged(t)
 	w.edit(func(g *v1alpha1.ResourceGroup) { g.Status.EpochFloor = floor })
 	w.install(9, 1, 2)
 	w.pass(time.Second)
-	if a := w.assignment(1); a.Node == "c" || a.Epoch <= floor+2*int64(model.SessionEpochs) {
+	if a := w.assignment(1); a.Node == "c" || a.Epoch <= floor+epochJump {
 		t.Errorf("assignment %+v", a)
 	}
 }

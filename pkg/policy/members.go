@@ -343,7 +343,6 @@ func (b *membership) withdraw(m *model.GroupMember, reason model.Reason) {
 
 // give writes the member at the next epoch. When there is none left the member stays as it is (O7).
 func (b *membership) give(m model.GroupMember, kind ChangeKind, reason model.Reason) {
-	b.epoch = max(b.epoch, b.p.lastEpoch(b.g.Group))
 	if b.epoch >= model.MaxEpoch {
 		b.spent = true
 		if m.Epoch > 0 { // it was a member before

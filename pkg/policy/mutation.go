@@ -7,6 +7,4 @@ type Rule string
 const (
 	RuleSaid   Rule = "O1" // an owner has released only what it says
 	RuleListed Rule = "O2" // every earlier owner is listed until it is proven harmless
-	// RuleApart keeps the manager's epochs apart from those of a session of the agents.
-	RuleApart Rule = "J14"
 )

@@ -152,7 +152,7 @@ func knownEpoch(g *model.Group) model.Epoch {
 
 // nextEpoch returns the epoch of the next assignment, or false, with a note, when there is none left (rule O7: it never wraps).
 func (p *planner) nextEpoch(g *groupState) (model.Epoch, bool) {
-	e := p.lastEpoch(g.Group)
+	e := knownEpoch(g.Group)
 	if e >= model.MaxEpoch {
 		p.note(g.Key, model.ReasonEpochExhausted, "the group's epochs are exhausted; delete the group and recreate it on new disks")
 		return 0, false

@@ -7,10 +7,23 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 )
 
+// sessionGap is less than the distance of a session's epochs from the last assignment (J4), and more than the manager's steps.
+const sessionGap = 128
+
 // JournalPending says that a member of the last view goes by what was decided without the API server: that is written here before
 // anything new is decided.
 func (o *Objects) JournalPending() bool {
-	return o.anyMember(func(j *v1alpha1.AgentJournal) bool { return j.Pending })
+	return o.anyMember(func(j *v1alpha1.AgentJournal) bool { return j.Pending }) || o.journalAhead()
+}
+
+// journalAhead reports whether any node, member or not, has a journal entry from the published view or a later one. The epochs
+// that such a node reports are a session's, and the manager must not continue from them (J14).
+func (o *Objects) journalAhead() bool {
+	published, _ := o.Published()
+	return published != nil && slices.ContainsFunc(o.Nodes, func(n *v1alpha1.Node) bool {
+		a := n.Status.Agent
+		return a != nil && a.Journal != nil && a.Journal.Pending && a.Journal.LastView > 0 && a.Journal.LastView >= published.ID.Number
+	})
 }
 
 // UnreportedEpochs returns the sum of the epochs of sessions that members show in resource statuses but not yet in their Nodes;
@@ -26,7 +39,7 @@ func (o *Objects) UnreportedEpochs() (sum int64) {
 	}
 	for _, r := range o.Resources {
 		g, st := groups[model.GroupKey{Namespace: r.Namespace, Name: r.Spec.GroupName}], &r.Status
-		if g == nil || g.Status.Assignment == nil || Moving(r) || st.Epoch <= g.Status.Assignment.Epoch+int64(model.SessionEpochs) {
+		if g == nil || g.Status.Assignment == nil || Moving(r) || st.Epoch <= g.Status.Assignment.Epoch+sessionGap {
 			continue
 		}
 		n := o.Node(st.Node)

@@ -15,6 +15,13 @@ func TestJournalPending(t *testing.T) {
 			o.Nodes[0].Status.Agent.Generation, o.Nodes[0].Status.Agent.Journal = generation, &v1alpha1.AgentJournal{Pending: true}
 		}
 	}
+	outsider := func(lastView int64) func(*Objects) {
+		return func(o *Objects) {
+			o.Nodes[0].Status.Agent.View.ID.Number = 12
+			agent := &v1alpha1.AgentStatus{Journal: &v1alpha1.AgentJournal{Pending: true, LastView: lastView}}
+			o.Nodes = append(o.Nodes, &v1alpha1.Node{Status: v1alpha1.NodeStatus{ID: 2, Agent: agent}})
+		}
+	}
 	runs := func(o *Objects) { o.Resources[0].Status.Epoch = sessionEpoch }
 	cases := map[string]struct {
 		change func(*Objects)
@@ -22,6 +29,8 @@ func TestJournalPending(t *testing.T) {
 	}{
 		"no journal":                              {func(*Objects) {}, false},
 		"a member's generation":                   {pendingIn(2), true},
+		"a node that has joined since":            {outsider(12), true},
+		"a node that left before":                 {outsider(11), false},
 		"a later generation":                      {pendingIn(3), true},
 		"an earlier generation":                   {pendingIn(1), false},
 		"a resource's status ahead of the Node's": {runs, true},

@@ -347,6 +347,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.AgentJournal
   map:
     fields:
+    - name: lastView
+      type:
+        scalar: numeric
     - name: lost
       type:
         scalar: boolean

@@ -12,6 +12,8 @@ type AgentJournalApplyConfiguration struct {
 	// lost is true if the node has been in a view whose journal no node has any more. It is then unknown what a node outside the
 	// view last ran.
 	Lost *bool `json:"lost,omitempty"`
+	// lastView is the number of the view in which the newest entry of the node's journal was made.
+	LastView *int64 `json:"lastView,omitempty"`
 	// token identifies the page.
 	Token *string `json:"token,omitempty"`
 	// page is the first part of the journal, compressed. Only the view's reporter publishes it.
@@ -37,6 +39,14 @@ func (b *AgentJournalApplyConfiguration) WithPending(value bool) *AgentJournalAp
 // If called multiple times, the Lost field is set to the value of the last call.
 func (b *AgentJournalApplyConfiguration) WithLost(value bool) *AgentJournalApplyConfiguration {
 	b.Lost = &value
+	return b
+}
+
+// WithLastView sets the LastView field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the LastView field is set to the value of the last call.
+func (b *AgentJournalApplyConfiguration) WithLastView(value int64) *AgentJournalApplyConfiguration {
+	b.LastView = &value
 	return b
 }
 

@@ -1054,6 +1054,11 @@ spec:
                       journal is set while the node, or a member of its view, follows decisions made without the API server instead of the assignments in the API. It also
                       stays set while the API may be missing some of those decisions.
                     properties:
+                      lastView:
+                        description: lastView is the number of the view in which the
+                          newest entry of the node's journal was made.
+                        format: int64
+                        type: integer
                       lost:
                         description: |-
                           lost is true if the node has been in a view whose journal no node has any more. It is then unknown what a node outside the

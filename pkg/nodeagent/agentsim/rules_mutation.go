@@ -9,10 +9,11 @@ import (
 
 // Rules of the components that can be switched off.
 const (
-	RuleStop  = groups.RuleStop
-	RuleLease = groups.RuleLease
-	RuleFeed  = journal.RuleFeed
-	RuleShown = journal.RuleShown
+	RuleStop     = groups.RuleStop
+	RuleLease    = groups.RuleLease
+	RuleFeed     = journal.RuleFeed
+	RuleShown    = journal.RuleShown
+	RuleLastView = journal.RuleLastView
 )
 
 // The rule that the mutation check has switched off in each component; empty for none.

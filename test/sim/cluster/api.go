@@ -28,6 +28,8 @@ type api struct {
 	restores   int
 	restoredAt time.Duration
 	writes     int
+	// readOnly makes every write fail while reads and probes succeed, as when etcd has exceeded its quota.
+	readOnly bool
 }
 
 // cache is what one client has seen: it lags, and while it is cut off it stays as it was.

@@ -89,7 +89,7 @@ func (c *apiClient) mayWrite() error {
 	switch {
 	case !m.alive:
 		return errKilled
-	case m.c.api.down || m.cut:
+	case m.c.api.down || m.c.api.readOnly || m.cut:
 		return errUnreachable
 	}
 	if m.dieAfter > 0 {

@@ -55,6 +55,9 @@ type diskRecord struct {
 
 // node is a host: what outlives its agent.
 type node struct {
+	// writesRefused makes this host's writes to the API server fail.
+	writesRefused bool
+
 	c    *Cluster
 	id   model.NodeID
 	name string

@@ -74,7 +74,7 @@ func (q *queue[T]) drain() {
 func (c *connection) Apply(_ context.Context, applied kube.Applied) (string, error) {
 	n := c.agent.node
 	server := n.c.api
-	if !server.reachable(n) {
+	if !server.reachable(n) || server.readOnly || n.writesRefused {
 		return "", errUnreachable
 	}
 	switch before := server.objects[ref{applied.Kind, applied.Key.Name}].(type) {

@@ -4,8 +4,9 @@ package journal
 
 // Rules that can be switched off.
 const (
-	RuleFeed  = ruleFeed
-	RuleShown = ruleShown
+	RuleFeed     = ruleFeed
+	RuleShown    = ruleShown
+	RuleLastView = ruleLastView
 )
 
 // Disabled is the rule that the mutation check has switched off; empty for none.

@@ -67,6 +67,9 @@ func (j *Journal) agentStatus() *v1alpha1.AgentJournal {
 		return nil
 	}
 	out := &v1alpha1.AgentJournal{Pending: pending, Lost: m.Lost()}
+	if enforced(ruleLastView) {
+		out.LastView = int64(m.LastView())
+	}
 	entries := m.Journal()
 	if len(entries) == 0 || j.loop.last.Reporter != j.loop.last.Self.ID || j.grows(entries) {
 		return out
