@@ -71,9 +71,11 @@ func (m *Machine) usesDisk(r *resource, match func(*resource) bool) bool {
 // onPausedDisk reports whether the resource depends on a paused disk.
 func (m *Machine) onPausedDisk(r *resource) bool { return m.usesDisk(r, (*resource).paused) }
 
-// recovering reports whether the resource depends on a disk that is paused, or was a moment ago.
+// recovering reports whether the resource depends on a disk that is paused, was a moment ago, or has yet to answer a new agent.
 func (m *Machine) recovering(r *resource) bool {
-	return m.usesDisk(r, func(disk *resource) bool { return disk.paused() || m.now < disk.recoveredAt })
+	return m.usesDisk(r, func(disk *resource) bool {
+		return disk.paused() || m.now < disk.recoveredAt || disk.spec.Kind == KindDisk && disk.Phase == PhaseAdopting
+	})
 }
 
 // waitsForStorage reports whether the timeout of the resource's op is suspended.
@@ -222,4 +224,10 @@ func (m *Machine) pauseMessage(r *resource) string {
 func (m *Machine) IsPaused(uid string) bool {
 	r := m.find(uid)
 	return r != nil && r.paused()
+}
+
+// IsExcused reports whether the resource's last failed check was attributed to a pause of its disk.
+func (m *Machine) IsExcused(uid string) bool {
+	r := m.find(uid)
+	return r != nil && r.checksSuspended
 }

@@ -116,7 +116,8 @@ func (g *group) finish(a lifecycle.Action, began time.Duration, result lifecycle
 	}
 	g.monitor.opts.Log.V(1).Info("Resource operation finished", "group", g.id.String(), "resource", g.name(a.UID), "op", a.Op, "began", began.String(),
 		"took", (g.monitor.opts.Now() - began).String())
-	if err != nil && !g.repeatsUnmet(result) {
+	repeated := g.repeatsUnmet(result) || result.Paused && g.machine.IsPaused(a.UID)
+	if err != nil && !repeated {
 		g.monitor.opts.Log.Info("Resource operation failed", "group", g.id.String(), "resource", g.name(a.UID), "op", a.Op, "error", err.Error())
 	}
 	if result.Floor > 0 {
@@ -153,6 +154,7 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 		return t.Terminate(ctx, inst)
 	case lifecycle.OpAdopt:
 		if err := t.Adopt(ctx, inst); err != nil || !unfinished {
+			g.checkProviders(ctx, inst.Resource.UID, err)
 			return err
 		}
 		// The agent died while it was starting: it counts as online only if it serves.

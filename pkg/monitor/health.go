@@ -267,7 +267,10 @@ func (c *checker) fail(ctx context.Context, reason lifecycle.Reason, err error) 
 	}
 	c.group.mu.Lock()
 	defer c.group.mu.Unlock()
-	c.group.monitor.opts.Log.Info("Resource failed", "group", c.group.id.String(),
-		"resource", c.inst.Resource.Name, "reason", reason, "message", in.Message)
 	c.group.step(in)
+	what := "Resource failed"
+	if c.group.machine.IsExcused(c.uid) {
+		what = "Ignoring a health check that failed during a storage pause"
+	}
+	c.group.monitor.opts.Log.Info(what, "group", c.group.id.String(), "resource", c.inst.Resource.Name, "reason", reason, "message", in.Message)
 }

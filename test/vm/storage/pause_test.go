@@ -85,6 +85,9 @@ func TestGuestControllerFailover(t *testing.T) {
 	transition(func() {})
 	transition(func() { h.assign(true, 2) })
 	transition(h.restartAgent)
+	time.Sleep(pauseLength) // the writer's checks start again
+	h.awaitRows()
+	h.wantStarts(1)
 	if holder := guest.Run(t, "sg_persist", "--in", "--read-reservation", a.other); !strings.Contains(holder, "0xabcdef0010000002") {
 		t.Errorf("the disk does not carry the new epoch:\n%s", holder)
 	}

@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
@@ -97,8 +96,8 @@ func TestArrayPause(t *testing.T) {
 	for _, host := range bed.Hosts {
 		must(t, bed.DiskHang(ctx, host, 0))
 	}
-	awaitResource(t, ctx, "shop-disk", "is paused", func(r *v1alpha1.Resource) bool {
-		return r.Status.State == v1alpha1.ResourceOnline && r.Status.Reason == string(lifecycle.ReasonStoragePaused)
+	awaitResource(t, ctx, "shop-disk", "stays online past the timeout", func(r *v1alpha1.Resource) bool {
+		return r.Status.State == v1alpha1.ResourceOnline && r.Status.Reason == string(model.PreconditionStorage)
 	})
 	must(t, bed.Cluster.WaitGroup(ctx, beside.Recovery, shop.Group, "waits for its storage", func(g *v1alpha1.ResourceGroup) bool {
 		ready := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.ConditionReady)
