@@ -112,6 +112,9 @@ func quorumTable(w io.Writer, s *nodeagent.QuorumStatus) error {
 	if s.Prevented {
 		row("Prevented", "yes: this node forms no quorum and waits to join an existing one")
 	}
+	if s.FrozenFor != "" {
+		row("Blackout", "protected groups stay frozen; they are killed in "+s.FrozenFor+" unless quorum returns")
+	}
 	if s.StopsIn != "" {
 		row("Quorum lost", "resources stop in "+s.StopsIn+" unless this node wins the challenge for the witness")
 	}

@@ -92,7 +92,7 @@ func leftOver(s *scene) []suspicion {
 		for _, r := range g.resources {
 			for i := range s.Hosts {
 				h := &s.Hosts[i]
-				if g.epochAt(h.Node) > 0 || h.Halted {
+				if g.epochAt(h.Node) > 0 || h.Halted || h.waitsFrozen() {
 					continue
 				}
 				facts := traces(h, r)
@@ -240,14 +240,17 @@ func withoutQuorum(s *scene) []suspicion {
 	var all []suspicion
 	for i := range s.Hosts {
 		h := &s.Hosts[i]
-		if h.Lease == nil || h.Halted || -h.Lease.Left < h.Lease.SelfFence+h.Lease.Witness {
+		if h.Lease == nil || h.Halted || -h.Lease.Left < s.runningTime(h.Lease) {
 			continue
 		}
-		facts := h.liveTraces()
+		facts, allowed := h.liveTraces(), h.Lease.SelfFence+h.Lease.Witness
+		if -h.Lease.Left < allowed {
+			facts, allowed = h.runningProcesses(), s.runningTime(h.Lease)
+		}
 		if len(facts) == 0 {
 			continue
 		}
-		facts = append(facts, fmt.Sprintf("its lease expired %s ago, and all resources had to be offline %s after that", -h.Lease.Left, h.Lease.SelfFence+h.Lease.Witness))
+		facts = append(facts, fmt.Sprintf("its lease expired %s ago, and all resources had to be offline %s after that", -h.Lease.Left, allowed))
 		all = append(all, s.suspect("S4", "Node "+h.Node, "without quorum",
 			"it has no quorum, but resources still run there past the self-fence deadline",
 			"Power off the host, or stop its resources by hand; then find out why neither the agent nor the guardian stopped them", onHost(h, facts)...).

@@ -63,7 +63,8 @@ type Host struct {
 type Lease struct {
 	// Left is how long it still runs; negative since it has ended.
 	Left time.Duration `json:"left"`
-	// SelfFence and Witness are how long after its end everything must be offline.
+	// SelfFence and Witness are how long after its end everything must be offline. In a blackout, Witness includes the time for
+	// which groups may stay frozen.
 	SelfFence time.Duration `json:"selfFence"`
 	Witness   time.Duration `json:"witness,omitempty"`
 	// Acting says that the host may start things; Members are the nodes of its view. Both are the agent's own words.
@@ -97,6 +98,8 @@ type Process struct {
 	Command string `json:"command"`
 	// Resource is the UID of the Resource in whose control group it is; empty for none.
 	Resource string `json:"resource,omitempty"`
+	// Frozen says that the kernel has frozen that control group.
+	Frozen bool `json:"frozen,omitempty"`
 }
 
 // Record is the run state's word about one resource.

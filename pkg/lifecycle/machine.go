@@ -33,6 +33,8 @@ type Machine struct {
 	wake      time.Duration
 	proven    model.Epoch
 	turnEnds  time.Duration // of the reported failover request
+	// held is set by Freeze; halted says that burn lasts only until Thaw.
+	held, halted bool
 }
 
 // verdict is what one look at a resource has found; see evaluate.
@@ -173,7 +175,7 @@ func (e *RefusedError) Error() string { return e.Message }
 func (m *Machine) Refuses(d Desired) error {
 	current := m.saved.Desired
 	switch {
-	case m.burn != nil:
+	case m.burn != nil && !m.halted:
 		return &RefusedError{"this node generation has lost quorum and cannot start resources again"}
 	case d.Epoch < current.Epoch:
 		return &RefusedError{fmt.Sprintf("epoch %d is older than this node's current epoch %d", d.Epoch, current.Epoch)}
@@ -251,7 +253,13 @@ func (m *Machine) Step(now time.Duration, in Input) []Action {
 	case Facts:
 		m.facts = in
 	case Burn:
-		m.burn = &in
+		m.onBurn(in, false)
+	case Freeze:
+		m.onFreeze()
+	case Halt:
+		m.onHalt(in)
+	case Thaw:
+		m.onThaw()
 	case Tick:
 	}
 	m.settle()

@@ -8,4 +8,5 @@ const (
 	RuleWait      Rule = "O4"  // what nothing else proves waits for the self-fence deadline
 	RuleAllDisks  Rule = "O12" // all disks are reserved before anything starts
 	RuleViewFirst Rule = "R10" // an assignment from before a life first acted is not obeyed
+	RuleProtected Rule = "O22" // only groups that a successor can fence are frozen
 )

@@ -51,6 +51,8 @@ func (m *Machine) shownQuiet(r *resource) (model.ResourceState, Reason, string) 
 		return m.shownBroken(r)
 	case PhaseOnline:
 		switch {
+		case m.held:
+			return model.ResourceOnline, ReasonBlackout, "the node has lost quorum; the group resumes if no other node takes over"
 		case r.doomed:
 			return m.shownBroken(r)
 		case !r.verdict.keep && !m.frozen():

@@ -18,7 +18,7 @@ func (m *Machine) settle() {
 	m.abandon()
 	for range 4 * (len(m.resources) + 1) {
 		m.evaluateAll()
-		if !slices.ContainsFunc(m.resources, m.advance) {
+		if m.held || !slices.ContainsFunc(m.resources, m.advance) {
 			break
 		}
 	}

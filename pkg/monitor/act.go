@@ -153,6 +153,9 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 	case lifecycle.OpTerminate:
 		return t.Terminate(ctx, inst)
 	case lifecycle.OpAdopt:
+		if err := g.monitor.leftFrozen(inst); err != nil {
+			return err
+		}
 		if err := t.Adopt(ctx, inst); err != nil || !unfinished {
 			g.checkProviders(ctx, inst.Resource.UID, err)
 			return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/pkg/lifecycle"
@@ -35,6 +36,11 @@ type group struct {
 	saved     *lifecycle.SavedGroup
 	report    GroupReport
 	announced bool
+	// hold is valid while the machine is held; takenOver says that it ended because another node had reserved a disk.
+	hold      *hold
+	takenOver bool
+	// checks counts the health checks under way that may start a process. It needs no lock.
+	checks atomic.Int32
 }
 
 // resource is what the monitor keeps of a resource beside its machine.

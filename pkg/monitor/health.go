@@ -220,7 +220,7 @@ func (c *checker) start(ctx context.Context, f func(context.Context, *resourcety
 				done <- fmt.Errorf("the health check panicked: %v", p)
 			}
 		}()
-		done <- f(ctx, c.inst)
+		done <- c.counted(ctx, f)
 	}()
 	return done
 }

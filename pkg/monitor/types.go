@@ -26,6 +26,8 @@ type Options struct {
 	// MayAct is the lease check of rule O8, called immediately before each Reserve and Online, and by types before each
 	// irreversible step: an error says why nothing may be started now. It must be fast and safe for concurrent use.
 	MayAct func() error
+	// GuardsAddresses says that the kernel drops the traffic of addresses without a lease. Otherwise no group with one is frozen.
+	GuardsAddresses bool
 	// Isolated says why clients on the network cannot reach what the group has on this host while they could elsewhere, in a
 	// *resourcetype.NetworkLostError; nil when it is as well here, or when it is not known. It must be fast and safe for concurrent use.
 	// Nil means that nothing is known.

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/metrics/endpoint"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
@@ -70,6 +71,8 @@ type agent struct {
 	store      lateStore
 	guard      addressguard.Guard
 	repairer   *repair.Repairer
+	freezer    *blackout.Freezer
+	blackouts  *blackout.Reporter
 	types      *resourcetype.Registry
 	secrets    *secrets.Cache
 	monitor    lateMonitor

@@ -46,6 +46,7 @@ type Settings struct {
 	Port             uint16            `json:"port"`
 	SelfFence        time.Duration     `json:"selfFence"`
 	FunctionalLevel  int32             `json:"functionalLevel,omitempty"`
+	FreezeTimeout    time.Duration     `json:"freezeTimeout,omitempty"`
 	WatchdogDevice   string            `json:"watchdogDevice,omitempty"`
 	DynamicVotes     bool              `json:"dynamicVotes"`
 	Autonomy         bool              `json:"autonomy,omitempty"`

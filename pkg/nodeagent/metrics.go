@@ -36,6 +36,9 @@ var (
 	descPending = prometheus.NewDesc("quorate_agent_status_writes_pending", "Statuses queued to be written to the API server.", []string{"kind"}, nil)
 	descGuard   = prometheus.NewDesc("quorate_guard_active",
 		"1 while the guard would stop this host if its agent did not: addresses, guardian, watchdog.", []string{"guard"}, nil)
+	descFrozen    = prometheus.NewDesc("quorate_groups_frozen", "Groups that are frozen on this host until quorum returns.", nil, nil)
+	descBlackouts = prometheus.NewDesc("quorate_blackouts_total",
+		"Waits for quorum during which groups were frozen or stopped, by outcome: resumed, lost.", []string{"outcome"}, nil)
 	descGroups = prometheus.NewDesc("quorate_groups_running", "Groups with at least one resource running on this host.", nil, nil)
 	descGroup  = prometheus.NewDesc("quorate_agent_group_online",
 		"1 while the whole group is online on this host; 0 while it is here but not online.", []string{"namespace", "group"}, nil)
@@ -45,6 +48,7 @@ var (
 func (a *agent) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descInfo, descKeeping, descActing, descView, descMembers, descLease, descWitness, descAPI, descPending, descGuard, descGroups, descGroup,
+		descFrozen, descBlackouts,
 	} {
 		ch <- d
 	}
@@ -92,12 +96,20 @@ func (a *agent) Collect(ch chan<- prometheus.Metric) {
 		truth(descGroup, r.State == model.GroupOnline, r.Group.Namespace, r.Group.Name)
 	}
 	gauge(descGroups, float64(running))
+	a.collectBlackouts(ch)
 	a.metrics.Collect(ch)
 	name := func(model.NodeID) string { return "" }
 	if s.Settings != nil {
 		name = func(id model.NodeID) string { return state.NodeName(s.Settings, id) }
 	}
 	heartbeat.Collect(ch, s.Heartbeat, s.Links, name)
+}
+
+func (a *agent) collectBlackouts(ch chan<- prometheus.Metric) {
+	resumed, lost := a.blackouts.Counts()
+	ch <- prometheus.MustNewConstMetric(descFrozen, prometheus.GaugeValue, float64(a.freezer.Frozen()))
+	ch <- prometheus.MustNewConstMetric(descBlackouts, prometheus.CounterValue, float64(resumed), "resumed")
+	ch <- prometheus.MustNewConstMetric(descBlackouts, prometheus.CounterValue, float64(lost), "lost")
 }
 
 // profiles serves what the process does with its CPU time and memory, for go tool pprof.

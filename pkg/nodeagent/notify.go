@@ -12,6 +12,7 @@ import (
 
 // membershipChanged runs on the membership loop: it only wakes others, the reporter's status first.
 func (a *agent) membershipChanged() {
+	a.freezer.WakeUp()
 	a.journal.WakeUp()
 	a.balancers.MembershipChanged()
 	a.groups.WakeUp()

@@ -40,6 +40,8 @@ type QuorumStatus struct {
 	Prevented bool `json:"prevented,omitempty"`
 	// StopsIn is set while quorum is lost and the stop waits for the challenge under way (R8).
 	StopsIn string `json:"stopsIn,omitempty"`
+	// FrozenFor is set while quorum is lost and the node waits for it to return: how long protected groups may stay frozen (R13).
+	FrozenFor string `json:"frozenFor,omitempty"`
 	// Witness is nil when none is configured.
 	Witness *QuorumWitness `json:"witness,omitempty"`
 	Peers   []QuorumVote   `json:"peers,omitempty"`
@@ -107,7 +109,8 @@ func quorumStatusOf(s *membership.Status, settings *state.Settings, now time.Dur
 		out.Tentative = s.Tentative.String()
 	}
 	out.Forced, out.Prevented = s.Committed != nil && s.Committed.Forced, s.Prevented
-	if s.Suspended {
+	out.FrozenFor = left(s.BlackoutUntil, now)
+	if s.Suspended || s.Blackout {
 		out.StopsIn = left(s.StopAt, now)
 	}
 	if w := s.Witness; w.ID != 0 {

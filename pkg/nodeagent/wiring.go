@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
@@ -84,6 +85,15 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 		Clock: systemClock{}, Membership: a.member, Lease: a.lease, Guardian: guardian, Monitor: &a.monitor, Enroller: a.enroller,
 		Assignments: &a.gate, Observer: &groupsObserver{a: a},
 		Objects: a.cachedObjects, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: resetHost,
+	})
+	a.initBlackout(now)
+}
+
+func (a *agent) initBlackout(now func() time.Duration) {
+	log := a.log.WithName("blackout")
+	a.blackouts = blackout.NewReporter(blackout.ReporterConfig{Log: log, NodeName: a.opts.Node, Objects: a.cachedObjects, Events: &a.client})
+	a.freezer = blackout.NewFreezer(blackout.Config{
+		Log: log, Now: now, Membership: a.member, Lease: a.lease, Monitor: &a.monitor, HasBegun: a.groups.HasBegun, OnEnd: a.blackouts.Record,
 	})
 }
 
@@ -164,6 +174,7 @@ func (a *agent) initMonitor(now func() time.Duration) error {
 		Types: a.types, Hosts: monitorHosts(&a.opts, log), Store: a.store.Store, Now: now, MayAct: a.groups.MayAct,
 		Variables: a.secrets.Variables, Isolated: a.reach.Isolated, OnChange: a.groupReported, NodeName: a.opts.Node,
 		Cluster: a.opts.Cluster, BootID: a.bootID, CgroupRoot: a.opts.CgroupRoot, RunDir: a.opts.RunDir, Log: log,
+		GuardsAddresses: a.guards.Get().Addresses,
 	}
 	if s := a.enroller.Settings(); s != nil {
 		options.Node, options.ClusterID = s.Self, s.ClusterID
@@ -197,6 +208,6 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 		health.Run, a.witness.Run, a.journal.Run, a.links.Run, a.balancers.Run, a.balancers.Hub().Run, clients.Run,
 		a.groups.Run, a.publisher.Run, reporter.Run, a.scanner.Run, a.unused.Run, a.reach.Run, a.api.Run, a.writeLocalStatus,
 		heartbeats.Run, a.serveSocket, a.groups.RunSelfFence, a.fencer.Run, a.clearer.Run, a.forcer.Run, a.secrets.Run,
-		a.repairer.Run, a.diskTest.Run, guardian.Run,
+		a.repairer.Run, a.diskTest.Run, guardian.Run, a.freezer.Run, a.blackouts.Run,
 	}
 }

@@ -127,25 +127,29 @@ func join(t *testing.T, ctx context.Context, host, group, script string) {
 	must(t, err)
 }
 
-// groupGone waits until no process is in the control group of a host, and returns when one was seen last and the deadline that the host's
-// lease sets, both in time since boot.
+// groupGone waits until no process is in the control group of a host, and returns when one was last seen not frozen and the deadline that
+// the host's lease sets, both in time since boot.
 func groupGone(t *testing.T, ctx context.Context, host, group string) (seen, deadline time.Duration) {
 	t.Helper()
-	script := "grep -qs '^populated 1' " + group + "/cgroup.events && echo alive; base64 -w 0 /run/quorate/lease"
+	script := "grep -qs '^populated 1' " + group + "/cgroup.events && echo alive; grep -qs '^frozen 1' " + group +
+		"/cgroup.events && echo frozen; base64 -w 0 /run/quorate/lease"
 	for begin := time.Now(); time.Since(begin) < 30*time.Second; {
 		at := runstate.BootTime()
 		out, err := theLab.Exec(ctx, host, "sh", "-c", script)
 		must(t, err)
 		rest, alive := strings.CutPrefix(out, "alive\n")
-		if alive {
+		rest, frozen := strings.CutPrefix(rest, "frozen\n")
+		if alive && !frozen {
 			seen = at
+		}
+		if alive {
 			continue
 		}
 		raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(rest))
 		must(t, err)
 		lease, err := runstate.ParseLease(raw)
 		must(t, err)
-		return seen, lease.StopBegins() + lease.SelfFence
+		return seen, lease.KeepingUntil + lease.SelfFence // StopBegins is later for frozen groups
 	}
 	t.Fatalf("processes of %s still run on %s", group, host)
 	return 0, 0

@@ -150,11 +150,11 @@ func processes(o HostOptions, h *audit.Host) error {
 			continue
 		}
 		namespace, err := os.Readlink(filepath.Join("/proc", e.Name(), "ns/pid"))
-		if uid := byResource[pid]; err != nil || namespace != own && uid == "" {
+		if uid := byResource[pid].Resource; err != nil || namespace != own && uid == "" {
 			continue // it has ended, or is another host's
 		}
 		if p, ok := process(pid); ok {
-			p.Resource = byResource[pid]
+			p.Resource, p.Frozen = byResource[pid].Resource, byResource[pid].Frozen
 			h.Processes = append(h.Processes, p)
 		}
 	}
@@ -172,23 +172,25 @@ func process(pid int) (audit.Process, bool) {
 }
 
 // resourceProcesses are the processes in control groups of resources, which are named TYPE-UID, with the UID.
-func resourceProcesses(root string) (map[int]string, error) {
+func resourceProcesses(root string) (map[int]audit.Process, error) {
 	entries, err := os.ReadDir(root)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("listing control groups: %w", err)
 	}
-	byResource := map[int]string{}
+	byResource := map[int]audit.Process{}
 	for _, e := range entries {
 		_, uid, named := strings.Cut(e.Name(), "-")
 		if !e.IsDir() || !named {
 			continue
 		}
-		pids, err := cgroup.At(filepath.Join(root, e.Name())).Processes()
-		if err != nil {
+		group := cgroup.At(filepath.Join(root, e.Name()))
+		pids, err := group.Processes()
+		frozen, frozenErr := group.Frozen()
+		if err = errors.Join(err, frozenErr); err != nil {
 			return nil, err
 		}
 		for _, pid := range pids {
-			byResource[pid] = uid
+			byResource[pid] = audit.Process{Resource: uid, Frozen: frozen && group.FreezeRequested()}
 		}
 	}
 	return byResource, nil

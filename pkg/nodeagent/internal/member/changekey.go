@@ -2,6 +2,7 @@ package member
 
 import (
 	"reflect"
+	"time"
 
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/membership"
@@ -29,6 +30,7 @@ type changeKey struct {
 	trouble              string
 	witness              witnessKeyed
 	suspended, prevented bool
+	blackoutUntil        time.Duration
 }
 
 // witnessKeyed is the witness's part of a changeKey.
@@ -50,7 +52,7 @@ func keyOf(s *state.Snapshot) changeKey {
 		settings: s.Settings, self: s.Self, incarnation: s.Incarnation, ready: s.Ready, left: s.Left, acting: s.Acting,
 		keeping: s.Keeping, reporter: s.Reporter, listening: s.Listening, speech: s.Speech, keys: s.Keys, trouble: s.Trouble,
 		witness:   witnessKeyed{s.Witness.Holder, s.Witness.Counts, s.Witness.Reached},
-		suspended: s.Suspended, prevented: s.Prevented,
+		suspended: s.Suspended, prevented: s.Prevented, blackoutUntil: s.BlackoutUntil,
 	}
 	if s.View != nil {
 		k.view = *s.View

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
@@ -50,6 +51,16 @@ func (l *Loop) SetReady(ctx context.Context, generation model.Generation) error 
 			return fmt.Errorf("generation %d has ended", generation)
 		}
 		l.machine.SetReady(true, l.cfg.Now())
+		return nil
+	})
+}
+
+// Abandon ends the blackout that would last until the given time, and with it the generation (R14).
+func (l *Loop) Abandon(ctx context.Context, until time.Duration) error {
+	return l.do(ctx, func() error {
+		if l.machine != nil && l.machine.Status(l.cfg.Now()).BlackoutUntil == until {
+			l.machine.Abandon(l.cfg.Now())
+		}
 		return nil
 	})
 }

@@ -32,6 +32,8 @@ type Lease struct {
 
 	mu      sync.Mutex
 	content runstate.Lease
+	// blackoutUntil identifies the blackout under way; 0 if there is none.
+	blackoutUntil time.Duration
 }
 
 // OpenLease records this process in the lease file. It keeps everything else that an earlier agent of this boot wrote.
@@ -60,6 +62,7 @@ func OpenLease(runDir, bootID string, now func() time.Duration, log logr.Logger)
 
 // renew is called by the loop after each step.
 func (l *Lease) renew(s *membership.Status) {
+	l.record(s) // first: nothing may be thawed while the guardian still knows a postponed stop
 	l.actingGeneration.Store(uint64(s.Self.Generation))
 	l.actingUntil.Store(int64(s.ActingUntil))
 	until := time.Duration(0)
@@ -72,16 +75,36 @@ func (l *Lease) renew(s *membership.Status) {
 		default:
 		}
 	}
+}
+
+// record tells the guardian when the stop begins.
+func (l *Lease) record(s *membership.Status) {
 	switch {
 	case s.Suspended:
 		// The addresses are silent, the stop waits for the end of a challenge (R8).
 		l.write(func(c *runstate.Lease) { c.StopAt = s.StopAt })
+	case s.Blackout:
+		// The agent freezes or stops everything by the usual deadline, and only then calls Postpone (O22).
+		l.write(func(c *runstate.Lease) {
+			c.StopAt, c.Stopping, l.blackoutUntil = max(c.StopAt, s.StopAt), c.Active, s.BlackoutUntil
+		})
 	case s.Keeping:
 		// Without keeping the lease stays as it was: it has run out, and the guardian knows for which generation.
 		l.write(func(c *runstate.Lease) {
 			c.KeepingUntil, c.StopAt, c.Generation = s.KeepingUntil, s.KeepingUntil, s.Self.Generation
+			c.Stopping, l.blackoutUntil = false, 0
 		})
 	}
+}
+
+// Postpone moves the stop to the end of the blackout that lasts until the given time, unless that blackout is over. Every group must
+// be frozen or stopped.
+func (l *Lease) Postpone(until time.Duration) {
+	l.write(func(c *runstate.Lease) {
+		if l.blackoutUntil == until {
+			c.StopAt = until
+		}
+	})
 }
 
 func (l *Lease) write(change func(*runstate.Lease)) {
@@ -108,7 +131,12 @@ func (l *Lease) SetActive(active bool) {
 
 // setStopping tells the guardian that the agent is stopping everything itself.
 func (l *Lease) setStopping() {
-	l.write(func(c *runstate.Lease) { c.Stopping = c.Active })
+	l.write(func(c *runstate.Lease) {
+		if c.StopAt == l.blackoutUntil {
+			c.StopAt = min(c.StopAt, l.now()) // the postponed stop begins now
+		}
+		c.Stopping, l.blackoutUntil = c.Active, 0
+	})
 }
 
 // Generation returns the generation in the lease file: after a start, that of the previous agent.

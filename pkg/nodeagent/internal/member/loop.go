@@ -302,6 +302,11 @@ func (l *Loop) events(events []membership.Event) {
 		case membership.Suspended:
 			l.cfg.Log.Info("Quorum lost during the challenge for the witness; dropping the traffic of virtual IPs and delaying the stop",
 				"view", e.View.ID.String(), "until", (e.Until - e.At).String())
+		case membership.BlackoutBegan:
+			l.cfg.Log.Info("Quorum lost; dropping the traffic of virtual IPs and freezing or stopping all groups",
+				"view", e.View.ID.String(), "timeout", (e.Until - e.At).String())
+		case membership.BlackoutEnded:
+			l.cfg.Log.Info("Quorum returned before any node took over; resuming all groups", "after", e.Lasted.String())
 		case membership.QuorumLost:
 			l.cfg.Lease.setStopping()
 			l.cfg.Log.Info("Quorum lost; stopping all resources on this node", "burntGeneration", e.Burnt, "generation", e.Generation)

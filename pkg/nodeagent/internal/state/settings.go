@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // Built-in values of what a Cluster may leave out.
@@ -22,6 +23,8 @@ const (
 	defaultInterval  = 250 * time.Millisecond
 	defaultThreshold = 4
 	defaultSelfFence = time.Second
+
+	defaultFreezeTimeout = 45 * time.Second
 )
 
 // Settings are what the agent needs from the API to take part in its cluster. They are kept in the state directory, so that
@@ -40,6 +43,8 @@ type Settings struct {
 	SelfFence time.Duration `json:"selfFence"`
 	// FunctionalLevel is the highest status.functionalLevel of the Cluster that this host has seen; 0 before it has seen one.
 	FunctionalLevel int32 `json:"functionalLevel,omitempty"`
+	// FreezeTimeout is selfFence.freezeTimeout; 0 disables freezing.
+	FreezeTimeout time.Duration `json:"freezeTimeout,omitempty"`
 	// WatchdogDevice is the one that the guardian arms; empty for none.
 	WatchdogDevice string `json:"watchdogDevice,omitempty"`
 	DynamicVotes   bool   `json:"dynamicVotes"`
@@ -113,6 +118,10 @@ func SettingsFrom(
 	}
 	if t := cluster.Spec.SelfFence.Timeout; t != nil {
 		s.SelfFence = t.Duration
+	}
+	s.FreezeTimeout = defaultFreezeTimeout
+	if t := cluster.Spec.SelfFence.FreezeTimeout; t != nil {
+		s.FreezeTimeout = t.Duration
 	}
 	s.WatchdogDevice, s.FunctionalLevel = cluster.Spec.SelfFence.WatchdogDevice, cluster.Status.FunctionalLevel
 	if quorum != nil && quorum.Spec.DynamicVotes != nil {
@@ -214,6 +223,9 @@ func SilenceTimeout(s *Settings) time.Duration { return MembershipConfig(s).Hold
 func MembershipConfig(s *Settings) membership.Config {
 	c := membership.Config{Self: s.Self, Interval: s.Interval, Threshold: s.Threshold, DynamicVotes: s.DynamicVotes}
 	c.Witness = s.witnessConfig()
+	if s.FunctionalLevel >= version.Level2 {
+		c.Blackout = s.FreezeTimeout
+	}
 	for _, n := range s.Nodes {
 		c.Nodes = append(c.Nodes, membership.NodeConfig{ID: n.ID, Votes: n.Votes})
 	}

@@ -1,0 +1,38 @@
+package member
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/membership"
+	"github.com/quorate/quorate/pkg/runstate"
+)
+
+// The guardian's deadline moves only for the blackout in which the groups were frozen, and returns when that ends (O22).
+func TestPostpone(t *testing.T) {
+	l, now := newLease(t), runstate.BootTime()
+	keeping := &membership.Status{Keeping: true, KeepingUntil: now}
+	first := &membership.Status{Blackout: true, StopAt: now, BlackoutUntil: now + time.Hour}
+	second := &membership.Status{Blackout: true, StopAt: now, BlackoutUntil: now + 2*time.Hour}
+	for _, step := range []struct {
+		name string
+		do   func()
+		want time.Duration
+	}{
+		{"not frozen yet", func() { l.renew(keeping); l.renew(first) }, now},
+		{"frozen", func() { l.Postpone(first.BlackoutUntil); l.renew(first) }, first.BlackoutUntil},
+		{"resumed", func() { l.renew(keeping); l.Postpone(first.BlackoutUntil) }, now},
+		{"late for the first blackout", func() { l.renew(second); l.Postpone(first.BlackoutUntil) }, now},
+		{"frozen again", func() { l.Postpone(second.BlackoutUntil) }, second.BlackoutUntil},
+	} {
+		step.do()
+		if got := l.StopBegins(); got != step.want {
+			t.Fatalf("%s: the stop begins in %v, want %v", step.name, got-now, step.want-now)
+		}
+	}
+	l.setStopping()
+	l.Postpone(second.BlackoutUntil)
+	if got := l.StopBegins(); got > runstate.BootTime() {
+		t.Errorf("the generation has ended, but the stop begins in %v", got-now)
+	}
+}

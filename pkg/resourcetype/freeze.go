@@ -1,0 +1,16 @@
+package resourcetype
+
+import "context"
+
+// Freezable is a Type whose resources do nothing while their control group is frozen (rule O22).
+type Freezable interface {
+	// FreezerPath returns the control group that holds all processes of an online resource, or "" if it has no processes. It returns
+	// false if freezing would not stop this resource.
+	FreezerPath(inst *Instance) (path string, ok bool)
+}
+
+// Reannouncer is a Guarded type whose address can stay on its interface during a blackout.
+type Reannouncer interface {
+	// Reannounce tells the network where an online address is, once its lease has been renewed.
+	Reannounce(ctx context.Context, inst *Instance) error
+}
