@@ -5,6 +5,7 @@ package agentsim
 import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/member"
@@ -18,6 +19,8 @@ import (
 type (
 	Reader          = apicache.Reader
 	Gate            = assignment.Gate
+	BlackoutOutcome = blackout.Outcome
+	FreezerConfig   = blackout.Config
 	Reconciler      = groups.Reconciler
 	GroupsConfig    = groups.Config
 	StuckConfig     = groups.StuckConfig
@@ -53,6 +56,7 @@ var (
 	AsCached         = apicache.AsCached
 	Objects          = apicache.Objects
 	ResourceIndexes  = apicache.ResourceIndexes
+	NewFreezer       = blackout.NewFreezer
 	NewReconciler    = groups.New
 	NewStuckWatcher  = groups.NewStuckWatcher
 	NewJournal       = journal.New

@@ -42,6 +42,7 @@ type agent struct {
 	witness    *agentsim.WitnessStore
 	publisher  *agentsim.Publisher
 	loops      struct{ groups, selfFence, journal, witness loop }
+	freezer    loop
 
 	api    connection
 	floors floorStore
@@ -127,6 +128,7 @@ func (a *agent) serve() {
 		NodeName: a.node.name, Cluster: clusterName, Writer: &a.api, Snapshot: a.Snapshot, Reachable: a.api.Reachable, Source: a.gate.Current,
 	})
 	a.every(agentsim.ReporterTick, func() { reporter.Step(ctx, a.node.c.wall()) })
+	a.startFreezer()
 	a.api.probe()
 }
 

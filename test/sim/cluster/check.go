@@ -78,7 +78,7 @@ func (n *node) deadline() time.Duration { return n.lease.StopBegins() + selfFenc
 // excused says that the host stood still, or has only just gone on, with nothing to reset it: what it has may outlast its deadline,
 // which is what the condition UnsafeFencing tells (O14).
 func (k *checker) excused(n *node) bool {
-	return !n.watchdog && n.now() > n.deadline() && (n.frozen || k.c.Now()-k.late[n.id] < thawGrace)
+	return !n.watchdog && n.now() > n.runDeadline() && (n.frozen || k.c.Now()-k.late[n.id] < thawGrace)
 }
 
 // s1 checks that nothing of a group serves or writes from two nodes.
@@ -124,7 +124,7 @@ func (k *checker) s4() {
 			case inst.shutDown:
 			case inst.life < n.lease.Generation:
 				k.c.Fail("O3: node %d has %s of life %d in life %d", n.id, inst.name, inst.life, n.lease.Generation)
-			case n.now() > n.deadline()+grace:
+			case n.now() > n.runDeadline()+grace && !n.mayRemain(inst):
 				k.c.Fail("S4: node %d still has %s of epoch %d %v after its lease", n.id, inst.name, inst.epoch, n.now()-n.lease.KeepingUntil)
 			}
 		}
@@ -296,7 +296,7 @@ func (k *checker) serving(group string) *node {
 		}
 		if !slices.ContainsFunc(resources, func(r *v1alpha1.Resource) bool {
 			inst := n.instances[string(r.UID)]
-			return inst == nil || inst.shutDown || inst.failed || inst.kind == lifecycle.KindAddress && !n.serves(inst)
+			return inst == nil || inst.shutDown || inst.failed || inst.frozen || inst.kind == lifecycle.KindAddress && !n.serves(inst)
 		}) {
 			return n
 		}

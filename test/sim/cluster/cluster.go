@@ -36,6 +36,8 @@ type Options struct {
 	// Halves makes a cluster of two or four nodes with a witness, whose votes never change and whose nodes decide without the API server:
 	// half of them is quorate by the witness's vote alone.
 	Halves bool
+	// Freeze lets nodes without quorum freeze their protected groups (docs/design/blackout.md).
+	Freeze bool
 }
 
 // Cluster is one simulated cluster with all that belongs to it.
@@ -104,6 +106,9 @@ func New(opts Options) *Cluster {
 	if opts.Halves {
 		c.autonomy, shape.Nodes, shape.StaticVotes, shape.Witness, shape.WitnessOnly = true, 2+2*(shape.Nodes%2), true, true, false
 		shape.SlowSaves = time.Duration(opts.Seed/5%2) * slowSaves
+	}
+	if opts.Freeze {
+		shape.Blackout = freezeTimeout
 	}
 	c.World = sim.NewWorld(shape)
 	c.World.SetObserver(c.event)

@@ -25,6 +25,9 @@ type group struct {
 	report  monitor.GroupReport
 	// announced is true once a report was published.
 	announced bool
+	// hold and takenOver are as in package monitor.
+	hold      *hold
+	takenOver bool
 }
 
 func (a *agent) newGroup(uid, name string, m *lifecycle.Machine) *group {

@@ -34,6 +34,8 @@ type instance struct {
 	inFlight         int
 	// protected says that a process uses a fenced disk or a guarded address: when its owner is lost it may die a little later.
 	protected bool
+	// frozen says that a process is in a frozen control group.
+	frozen bool
 }
 
 // groupRecord is the run state of a group and of its resources, written as one.

@@ -281,7 +281,7 @@ func (o *operation) adopt() error {
 		return err
 	}
 	inst := o.instance()
-	if inst == nil || inst.failed {
+	if inst == nil || inst.failed || inst.frozen {
 		return errors.New("it is not there any more")
 	}
 	if inst.kind != lifecycle.KindDisk {

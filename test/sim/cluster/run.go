@@ -13,8 +13,9 @@ type Run struct {
 	APIOnly bool
 	// Alternatives is as in Options.
 	Alternatives bool
-	// Halves is as in Options.
+	// Halves and Freeze are as in Options.
 	Halves bool
+	Freeze bool
 	Faults []Fault
 	Trace  io.Writer
 }
@@ -47,7 +48,7 @@ func SeedRun(seed uint64) Run {
 		return HalvesRun(seed)
 	}
 	apiOnly := seed%8 == 0
-	return Run{Seed: seed, APIOnly: apiOnly, Alternatives: seed%3 == 0, Faults: Storm(seed, apiOnly, stormLength)}
+	return Run{Seed: seed, APIOnly: apiOnly, Alternatives: seed%3 == 0, Freeze: freezes(seed), Faults: Storm(seed, apiOnly, stormLength)}
 }
 
 // HalvesRun is the run of a seed in a cluster of which a half and the witness are quorate, with halves that die one after the other while
@@ -55,12 +56,15 @@ func SeedRun(seed uint64) Run {
 func HalvesRun(seed uint64) Run {
 	faults := append(Storm(seed, false, stormLength), successions(seed, stormLength)...)
 	slices.SortStableFunc(faults, byTime)
-	return Run{Seed: seed, Alternatives: seed%3 == 0, Halves: true, Faults: faults}
+	return Run{Seed: seed, Alternatives: seed%3 == 0, Halves: true, Freeze: freezes(seed), Faults: faults}
 }
+
+// freezes reports whether the cluster of a seed waits out blackouts, as most do.
+func freezes(seed uint64) bool { return seed%7 != 1 }
 
 // Do carries the run out.
 func (r Run) Do() Outcome {
-	c := New(Options{Seed: r.Seed, Trace: r.Trace, APIOnly: false, Alternatives: r.Alternatives, Halves: r.Halves})
+	c := New(Options{Seed: r.Seed, Trace: r.Trace, APIOnly: false, Alternatives: r.Alternatives, Halves: r.Halves, Freeze: r.Freeze})
 	defer c.Close()
 	c.Inject(r.Faults)
 	err := r.drive(c)

@@ -136,6 +136,9 @@ func (r Run) Scenario(err error) string {
 	if r.Halves {
 		b.WriteString(" halves")
 	}
+	if r.Freeze {
+		b.WriteString(" freeze")
+	}
 	b.WriteString("\n")
 	for _, f := range r.Faults {
 		fmt.Fprintln(&b, f)

@@ -21,6 +21,7 @@ func TestScenarios(t *testing.T) {
 				d.Fatalf(t, "%v", err)
 			}
 			r := Run{Faults: faults, APIOnly: d.HasArg("api-only"), Alternatives: d.HasArg("alternatives"), Halves: d.HasArg("halves")}
+			r.Freeze = d.HasArg("freeze")
 			d.ScanArgs(t, "seed", &r.Seed)
 			if *traceFlag {
 				r.Trace = os.Stdout

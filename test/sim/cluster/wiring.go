@@ -59,6 +59,7 @@ func (a *agent) objects() *agentsim.Reader {
 }
 
 func (a *agent) membershipChanged() {
+	a.freezer.wake()
 	a.journal.WakeUp()
 	a.reconciler.WakeUp()
 	a.publisher.MembershipChanged()

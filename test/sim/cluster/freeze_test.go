@@ -1,0 +1,72 @@
+package cluster
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/lifecycle"
+)
+
+// mixedCluster returns a settled cluster of three nodes in which node 3 has a protected process and an unprotected one.
+func mixedCluster() (*Cluster, error) {
+	for seed := uint64(1); seed <= 500; seed++ {
+		c := New(Options{Seed: seed, Freeze: true})
+		fenced := !slices.ContainsFunc(c.diskList, func(d *disk) bool { return !d.enforced })
+		if len(c.nodes) == 3 && len(c.groups) > 3 && fenced && c.nodes[2].guards && !c.nodes[2].watchdog && c.WitnessWait() == 0 {
+			err := errors.Join(c.settle("after the start", settleLimit), c.Run(c.Now()+2*time.Second))
+			if protected, others := processes(c.nodes[2]); err != nil || len(protected) > 0 && len(others) > 0 {
+				return c, err
+			}
+		}
+		c.Close()
+	}
+	return nil, errors.New("no seed has such a cluster")
+}
+
+// processes returns when the node's processes of failover groups started, by name.
+func processes(n *node) (protected, others map[string]time.Duration) {
+	protected, others = map[string]time.Duration{}, map[string]time.Duration{}
+	for _, inst := range n.all() {
+		switch {
+		case inst.kind != lifecycle.KindProcess || shared(inst):
+		case inst.protected:
+			protected[inst.name] = inst.since
+		default:
+			others[inst.name] = inst.since
+		}
+	}
+	return protected, others
+}
+
+// outage injects a fault of three seconds, and waits until the cluster has settled.
+func outage(c *Cluster, kind string) error {
+	c.Inject([]Fault{{At: c.Now(), Kind: kind, Node: 3, Other: 1, For: 3 * time.Second}})
+	return errors.Join(c.Run(c.Now()+4*time.Second), c.settle("after the outage", settleLimit))
+}
+
+func TestBlackoutRestartsOnlyUnprotectedProcesses(t *testing.T) {
+	c, err := mixedCluster()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	protected, others := processes(c.nodes[2])
+	if err := outage(c, "blackout"); err != nil {
+		t.Fatal(err)
+	}
+	protectedNow, othersNow := processes(c.nodes[2])
+	if !maps.Equal(protected, protectedNow) {
+		t.Errorf("the protected processes were %v, and are %v", protected, protectedNow)
+	}
+	for name, since := range others {
+		if othersNow[name] <= since {
+			t.Errorf("%s was not restarted in place: %v", name, othersNow)
+		}
+	}
+	if err := outage(c, "isolate"); err != nil {
+		t.Fatal(err)
+	}
+}
