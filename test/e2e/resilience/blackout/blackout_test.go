@@ -42,8 +42,8 @@ func TestBlackout(t *testing.T) {
 		name string
 		run  func(*testing.T)
 	}{
-		{"2s", func(t *testing.T) { riddenOut(t, ctx, 2*time.Second, orders, billing) }},
-		{"30s", func(t *testing.T) { riddenOut(t, ctx, 30*time.Second, orders, billing) }},
+		{"2s", func(t *testing.T) { riddenOut(t, ctx, 2*time.Second, nil, orders, billing) }},
+		{"30s", func(t *testing.T) { riddenOut(t, ctx, 30*time.Second, allOtherLinks(), orders, billing) }},
 		{"the agent dies", func(t *testing.T) { agentDies(t, ctx, orders, billing) }},
 		{"a host dies", func(t *testing.T) { hostDies(t, ctx, orders, billing) }},
 	} {
@@ -90,7 +90,16 @@ func batchRuns(ctx context.Context) bool {
 	return err == nil
 }
 
-func riddenOut(t *testing.T, ctx context.Context, length time.Duration, databases ...*database) {
+// allOtherLinks lead from the hosts to their clients and to the API server.
+func allOtherLinks() (links []lab.Link) {
+	for _, host := range bed.Hosts {
+		links = append(links, lab.Link{A: host, B: lab.Client, Network: "lan"}, lab.Link{A: host, B: "all", Network: "all"})
+	}
+	return links
+}
+
+// riddenOut cuts the heartbeats and the given links.
+func riddenOut(t *testing.T, ctx context.Context, length time.Duration, also []lab.Link, databases ...*database) {
 	must(t, bed.Cluster.WaitOnline(ctx, recovery, "batch", "node-a"))
 	servers := func() (list []string) {
 		for _, db := range databases {
@@ -106,10 +115,16 @@ func riddenOut(t *testing.T, ctx context.Context, length time.Duration, database
 	if out, err := bed.Exec(ctx, lab.Client, "curl", "-sS", "--max-time", "0.3", beside.Shop.URL); err == nil {
 		t.Errorf("a host without quorum has served %s", out)
 	}
+	for _, link := range also {
+		must(t, bed.Cut(ctx, link))
+	}
 	acked := databases[0].Progress().Acked
 	time.Sleep(time.Until(began.Add(length)))
 	if more := databases[0].Progress().Acked - acked; more > 0 {
 		t.Errorf("a frozen database has acknowledged %d rows", more)
+	}
+	for _, link := range also {
+		must(t, bed.Heal(ctx, link))
 	}
 	restoreHeartbeats(t, ctx)
 	for _, db := range databases {
