@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/test/lab/controlplane"
+	"github.com/quorate/quorate/test/lab/install"
 	"github.com/quorate/quorate/test/lab/protocol"
 )
 
@@ -27,5 +28,5 @@ func (d *Daemon) wipeAPI(ctx context.Context, machines controlplane.Machines) er
 		return err
 	}
 	d.setAPI(protocol.APIReady)
-	return d.installSystem(ctx)
+	return install.System(ctx, d.kubectl(d.cp.AdminKubeconfig()), d.options.ConfigDir, d.options.Cluster)
 }
