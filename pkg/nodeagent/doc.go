@@ -8,6 +8,7 @@
 //   - journal, peerlink: decisions without the API server, and the connections between agents
 //   - publish: status writes
 //   - fencing, override: power fencing; forced quorum and foreign reservations
+//   - storageprobe: the steps of validate --storage
 //   - inventory, netwatch, hosthealth: disks and images; networks; the agent's own directories and logs
 //   - secrets, nlb, repair: the Secret cache; load balancers; repair of network configuration
 //   - process, shutdown: the guardian, priority and handover; planned shutdown
