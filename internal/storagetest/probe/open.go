@@ -96,6 +96,15 @@ func (f *file) Claim() error {
 	return readOnly.Close()
 }
 
+// WriteAt implements Data. A file server has no error of its own for a reservation conflict, and refuses the write with EIO.
+func (f *file) WriteAt(p []byte, off int64) (int, error) {
+	n, err := f.File.WriteAt(p, off)
+	if f.device == nil && errors.Is(err, unix.EIO) {
+		err = fmt.Errorf("%w (%w)", unix.EBADE, err)
+	}
+	return n, err
+}
+
 // Signature implements Data.
 func (f *file) Signature() string {
 	buffered, err := os.Open(f.path)
@@ -120,7 +129,7 @@ func Overlaps(a, b string) bool {
 	return errA == nil && errB == nil && os.SameFile(first, second)
 }
 
-// disksOf returns the kernel names and WWIDs of the whole disks under a device; none if the name is not a device here.
+// disksOf returns the kernel names, paths and WWIDs of the whole disks under a device; none if the name is not a device here.
 func disksOf(name string) []string {
 	host := blockdev.Host()
 	d, err := host.Find(name)
@@ -131,8 +140,14 @@ func disksOf(name string) []string {
 	var names []string
 	for _, disk := range append(disks, d) {
 		names = append(names, disk.Name)
-		if wwid := host.WWID(disk); wwid != "" {
-			names = append(names, wwid)
+		if identity, _, _ := host.Identity(disk); identity != "" {
+			names = append(names, identity)
+		}
+		if disk.Kind == blockdev.Multipath {
+			paths, _ := host.Below(disk)
+			for _, path := range paths {
+				names = append(names, path.Name)
+			}
 		}
 	}
 	return names
