@@ -117,6 +117,8 @@ func (b *membership) obstacle() (model.Reason, string) {
 		return b.stop, stopNote(b.stop)
 	case g.Invalid != "":
 		return model.ReasonInvalid, g.Invalid
+	case g.Namesake != "":
+		return model.ReasonWaitingForStop, namesakeText(g)
 	case g.Priority == 0 && !b.startable():
 		return model.ReasonPriorityZero, priorityZeroMembers
 	}

@@ -27,7 +27,7 @@ func (p *planner) place(g *groupState) {
 		p.waits(g, model.ReasonWaitingForStop, p.stoppingText(g, p.stopping(g.Group)))
 		return
 	case g.Namesake != "":
-		p.waits(g, model.ReasonWaitingForStop, "a deleted group of the same name still runs on "+g.Namesake+"; the agent there is stopping it")
+		p.waits(g, model.ReasonWaitingForStop, namesakeText(g))
 		return
 	case !startsByItself(g) && g.Move == nil:
 		p.leaveOffline(g)
@@ -284,4 +284,8 @@ func nobody(found Candidates) (model.Reason, string) {
 		}
 	}
 	return reason, message
+}
+
+func namesakeText(g *groupState) string {
+	return "a deleted group of the same name still runs on " + g.Namesake + "; the agent there is stopping it"
 }

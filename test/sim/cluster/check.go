@@ -177,6 +177,13 @@ func (k *checker) began(inst *instance) {
 	}
 }
 
+// replaces checks S6 for a start that finds its resource still there: no other group may be stopping it in its own order.
+func (k *checker) replaces(old *instance, g *group) {
+	if old.group != g.uid {
+		k.c.Fail("S6: node %d starts %s while a deleted group of the same name still has it", old.node.id, old.name)
+	}
+}
+
 // holds says that the node's record has the disk reserved: it may have lost it since, which it has to find out.
 func (k *checker) holds(n *node, r lifecycle.Resource) bool { return n.disks[r.UID].epoch > 0 }
 

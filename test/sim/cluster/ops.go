@@ -149,6 +149,7 @@ func (o *operation) verify() error {
 
 func (o *operation) online() error {
 	if old := o.instance(); old != nil { // what an interrupted start has left
+		o.node().c.check.replaces(old, o.g)
 		if err := o.terminate(); err != nil {
 			return err
 		}

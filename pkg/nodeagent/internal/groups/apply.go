@@ -42,6 +42,9 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 	a := snapshot.AssignmentFor(g, rec.cfg.NodeName)
 	switch rec.duringShutdown(key, judge(a, s, rec.loop.since.number, known, running)) {
 	case lifecycle.VerdictRun:
+		if rec.waitsForNamesake(key, uid) {
+			return nil
+		}
 		if err := rec.confirmReplacements(ctx, w, g); err != nil {
 			return err
 		}

@@ -56,6 +56,8 @@ type loopState struct {
 	since   firstView
 	// waiting are the groups whose assignments wait for a later view.
 	waiting map[kube.Key]bool
+	// deferred are the UIDs of the groups whose starts wait for a deleted group of the same name.
+	deferred map[kube.Key]string
 	// view is the last one reported to the monitor.
 	view model.ViewID
 	// again is the delay until the next pass; 0 if none was requested.
@@ -69,7 +71,7 @@ func New(cfg Config) *Reconciler {
 	return &Reconciler{
 		cfg: cfg, fencing: cmp.Or[sync.Locker](cfg.FenceLock, &sync.Mutex{}), wake: make(chan struct{}, 1), lost: make(chan struct{}, 1),
 		shared: sharedState{dirty: map[kube.Key]bool{}, known: map[string]state.Applied{}, specs: map[specKey]int64{}},
-		loop:   loopState{waiting: map[kube.Key]bool{}},
+		loop:   loopState{waiting: map[kube.Key]bool{}, deferred: map[kube.Key]string{}},
 	}
 }
 
@@ -136,8 +138,9 @@ func (rec *Reconciler) pass(ctx context.Context) {
 	rec.evacuate(w)
 	rec.reconcileGroups(ctx, w != nil && rec.enrol(ctx, w))
 	rec.reportView(ctx)
-	if !rec.loop.leftover {
-		rec.cfg.Lease.SetActive(rec.active()) // with leftovers the guardian goes on watching, as the life before left it
+	// The monitor knows neither leftovers nor, before the first generation, what an earlier agent left running (O11).
+	if !rec.loop.leftover && rec.complete.Load() != 0 {
+		rec.cfg.Lease.SetActive(rec.active())
 	}
 	rec.cfg.Observer.Reconciled()
 }
@@ -145,6 +148,7 @@ func (rec *Reconciler) pass(ctx context.Context) {
 // reconcileGroups looks at every group that may have changed, as long as it is known whom to obey: the API server, which may not be used now, or a journal.
 func (rec *Reconciler) reconcileGroups(ctx context.Context, usable bool) {
 	all, dirty := rec.takeDirty()
+	rec.resumeDeferred(dirty)
 	// What the API shows is asked for only now: after it was out of reach it may come from another cache since this pass began, which has touched
 	// all groups, and the one before shows none of what happened meanwhile.
 	var api *apicache.Reader
