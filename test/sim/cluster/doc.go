@@ -1,9 +1,9 @@
-// Package cluster simulates whole clusters in one goroutine, with simulated time, all from one seed. Real code decides everything:
-// the membership machines (in the world of package sim, with its network and clocks), the lifecycle machines of the groups, the
-// reservation protocol against simulated disks, and the controllers, which read lagging caches of a simulated API server and write
-// with optimistic concurrency. What is simulated is what is outside of them: the hosts' kernels and processes, the array, the API
-// server, the network, and the thin shells (package nodeagent's loops and package monitor's goroutines).
+// Package cluster simulates whole clusters deterministically, with simulated time, from one seed.
 //
-// After every event the invariants S1 to S7 of the design are checked (check.go), after the faults L1 and S9; a storm of faults of the
-// API server alone also checks S8. Docs/testing.md says how to read a failure, replay, shrink and extend.
+// Real code makes every decision: the membership machines (in the world of package sim), the agent's group reconciler, journal, lease
+// and status publisher (wiring.go), the lifecycle machines, the reservation protocol and the controllers. The hosts' kernels, the
+// disk array, the API server, the network, the guardian and package monitor are simulated.
+//
+// check.go checks the invariants S1 to S7 after every event, and L1 and S9 after the faults. A storm that hits only the API server
+// also checks S8. docs/development/testing.md explains how to read a failure, and how to extend the simulation.
 package cluster

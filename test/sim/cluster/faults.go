@@ -115,7 +115,7 @@ var names = func() []string {
 // Storm draws the faults of a seed: for length, with pauses of up to gap.
 func Storm(seed uint64, apiOnly bool, length time.Duration) []Fault {
 	rng := rand.New(rand.NewPCG(seed, 0xfa17))
-	gap := 100*time.Millisecond + time.Duration(rng.Int64N(int64(2500*time.Millisecond)))
+	gap := 100*time.Millisecond + time.Duration(rng.Int64N(int64(2*time.Second)))
 	total := 0
 	for _, name := range names {
 		if !apiOnly || kinds[name].api {
