@@ -13,6 +13,9 @@ import (
 	"github.com/quorate/quorate/test/observe"
 )
 
+// OnlyLeader selects the failure of the host with etcd's leader, the leading manager and a group.
+const OnlyLeader = "leader"
+
 var autonomyHosts = []string{"node-a", "node-b", "node-c"}
 
 const (
@@ -24,6 +27,9 @@ const (
 // Autonomy measures what clients feel when a host dies in a cluster that has its control plane on its own hosts: with all API servers gone
 // long before, with all of them dying in the same instant, and with the one of the host dying with it. The nodes are allowed to decide.
 func Autonomy(ctx context.Context, options Options) (err error) {
+	if options.Only != "" && options.Only != OnlyLeader {
+		return fmt.Errorf("flag --only: with --autonomy, the only value is %q, not %q", OnlyLeader, options.Only)
+	}
 	options.Up.Hosts, options.Up.APIOnHosts, options.Up.Manifests = len(autonomyHosts), len(autonomyHosts), options.Samples
 	b := &bench{Options: options}
 	b.lab, err = lab.Up(ctx, options.Up, func(p lab.Progress) { fmt.Fprintln(b.Progress, p.Message) })
@@ -44,8 +50,12 @@ func Autonomy(ctx context.Context, options Options) (err error) {
 		return err
 	}
 	defer b.print()
+	measures := []func(context.Context) error{b.goneBefore, b.goneAtOnce, b.busiestDies}
+	if options.Only == OnlyLeader {
+		measures = []func(context.Context) error{b.busiestDies}
+	}
 	for i := range options.Repetitions {
-		for _, measure := range []func(context.Context) error{b.goneBefore, b.goneAtOnce, b.busiestDies} {
+		for _, measure := range measures {
 			fmt.Fprintf(b.Progress, "repetition %d of %d\n", i+1, options.Repetitions)
 			if err := b.controlled(ctx); err != nil {
 				return err
@@ -130,7 +140,7 @@ func (b *bench) busiestDies(ctx context.Context) error {
 		return err
 	}
 	time.Sleep(2 * time.Second)
-	return b.feels(ctx, busiest, "3 s", func() error {
+	return b.feels(ctx, busiest, "2.5 s in every run", func() error {
 		_, err := b.lab.Kill(ctx, leader)
 		return err
 	})
@@ -154,9 +164,14 @@ func (b *bench) feels(ctx context.Context, what, budget string, happen func() er
 	if err != nil {
 		return err
 	}
-	if len(report.Outages) == 0 || !report.Outages[0].Ended {
+	if len(report.Outages) == 0 || !report.Outages[len(report.Outages)-1].Ended {
 		return fmt.Errorf("%s: expected an outage that ends, got %+v", what, report.Outages)
 	}
-	b.add(what, budget, "Pacemaker 8232, tuned 3297", report.Outages[0].Length)
+	var total time.Duration
+	for _, o := range report.Outages { // a hand-back to the manager that interrupts the service counts too
+		total += o.Length
+	}
+	fmt.Fprintf(b.Progress, "%s: %s\n", what, total.Round(time.Millisecond))
+	b.add(what, budget, "Pacemaker 8232, tuned 3297", total)
 	return nil
 }

@@ -26,6 +26,9 @@ func Command() *cobra.Command {
 			if autonomy {
 				return Autonomy(c.Context(), options)
 			}
+			if resources && options.Only != "" {
+				return Resources(c.Context(), options)
+			}
 			if resources {
 				return errors.Join(Online(c.Context(), options), Resources(c.Context(), options))
 			}
@@ -68,7 +71,8 @@ func Command() *cobra.Command {
 	flags.BoolVar(&balancer, "balancer", false, "measure a load-balanced address on three hosts instead, compared with HAProxy")
 	flags.BoolVar(&mishaps, "mishaps", false, "measure stock hosts instead: reboots, firewall reloads, and recovery from network and storage outages")
 	flags.StringVar(&options.Profiles, "profiles", "", "directory for CPU profiles of all daemons, by phase (with --resources)")
-	flags.StringVar(&options.Only, "only", "", "with --resources, measure only the idle agent (\"rest\") or only the failover (\"death\")")
+	flags.StringVar(&options.Only, "only", "", "with --resources, measure only the idle agent (\"rest\"), the failover of 1,000 groups "+
+		"(\"failover\"), or that with and without autonomy (\"death\"); with --autonomy, only the loss of the leaders' host (\"leader\")")
 	command.MarkFlagsMutuallyExclusive("two-nodes", "autonomy", "resources", "balancer", "mishaps")
 	return command
 }

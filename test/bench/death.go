@@ -26,7 +26,7 @@ func (b *bench) scale(ctx context.Context) error {
 		return err
 	}
 	defer people.Close()
-	if err := b.death(ctx, people, v1alpha1.AutonomyEnabled); err != nil {
+	if err := b.death(ctx, people, v1alpha1.AutonomyEnabled); err != nil || b.Only == OnlyFailover {
 		return err
 	}
 	if err := b.lab.Start(ctx, "node-c"); err != nil {
@@ -76,7 +76,7 @@ func (b *bench) answered(ctx context.Context, policy v1alpha1.AutonomyPolicy, be
 		return err
 	}
 	shown := time.Since(began)
-	budget, peer := "detection + 5 s", "Pacemaker: its scheduler alone 28,000"
+	budget, peer := "detection + 4 s", "Pacemaker: its scheduler alone 28,000"
 	b.add(fmt.Sprintf("host with %d groups fails (autonomy: %s): outage", scaleGroups, policy), budget, peer, took)
 	g, err := b.cluster.Group(ctx, "g0")
 	if err != nil {
@@ -85,6 +85,6 @@ func (b *bench) answered(ctx context.Context, policy v1alpha1.AutonomyPolicy, be
 	if f := g.Status.LastFailover; f != nil && f.Phases.Detect != nil {
 		b.add(fmt.Sprintf("  phase detect (%s)", policy), "", "", f.Phases.Detect.Duration)
 	}
-	b.add(fmt.Sprintf("  until the API shows all online (%s)", policy), "", "", shown)
+	b.add(fmt.Sprintf("  until the API shows all online (%s)", policy), "30 s", "", shown)
 	return nil
 }

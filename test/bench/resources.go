@@ -38,13 +38,15 @@ const (
 const (
 	OnlyRest  = "rest"
 	OnlyDeath = "death"
+	// OnlyFailover is OnlyDeath without the comparison with a cluster that has no autonomy.
+	OnlyFailover = "failover"
 )
 
 // Resources measures what many groups cost: 200 groups of three resources on one host, at rest and from cold, and the death of a host with
 // 1,000 addresses.
 func Resources(ctx context.Context, options Options) (err error) {
-	if !slices.Contains([]string{"", OnlyRest, OnlyDeath}, options.Only) {
-		return fmt.Errorf("flag --only: %q is neither %q nor %q", options.Only, OnlyRest, OnlyDeath)
+	if !slices.Contains([]string{"", OnlyRest, OnlyDeath, OnlyFailover}, options.Only) {
+		return fmt.Errorf("flag --only: %q is none of %q, %q and %q", options.Only, OnlyRest, OnlyDeath, OnlyFailover)
 	}
 	options.Up.Hosts, options.Up.Manifests = 3, options.Samples
 	profiled(&options)
@@ -87,7 +89,7 @@ func Resources(ctx context.Context, options Options) (err error) {
 		return err
 	}
 	defer b.print()
-	if options.Only != OnlyDeath {
+	if options.Only != OnlyDeath && options.Only != OnlyFailover {
 		if err := b.crowdedHost(ctx); err != nil || options.Only == OnlyRest {
 			return err
 		}
