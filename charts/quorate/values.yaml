@@ -89,7 +89,8 @@ cluster:
   # With cluster.create, also generate the heartbeat key, once. If the chart is rendered without access to the cluster, as in Argo CD,
   # set this to false and create the Secret yourself. Otherwise every rendering generates a new key.
   createHeartbeatKey: true
-  # The Cluster's spec (docs/reference/api.md); networks is required. heartbeat.keySecretRef is set from heartbeatKeySecret.
+  # The Cluster's spec (docs/reference/api.md); networks is required. heartbeat.keySecretRef is set from heartbeatKeySecret. Unless
+  # autonomy is set here, a new Cluster gets Enabled and an existing one keeps its setting. In Argo CD, set it yourself.
   spec: {}
   # The QuorumConfig's spec, without clusterName.
   # @schema {additionalProperties: true}

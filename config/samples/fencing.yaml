@@ -11,6 +11,7 @@ kind: Cluster
 metadata: {name: fenced}
 spec:
   description: Three hosts with power fencing
+  autonomy: Enabled # the hosts fail groups over when the control plane cannot
   networks:
   - {name: hb, role: Internal, cidrs: [10.78.1.0/24]}
   - {name: lan, role: InternalAndClient, cidrs: [10.78.2.0/24]}

@@ -7,6 +7,7 @@ kind: Cluster
 metadata: {name: east}
 spec:
   description: Two hosts that share nothing but a network
+  autonomy: Enabled # the hosts fail groups over when the control plane cannot
   networks:
   - {name: lan, role: InternalAndClient, cidrs: [10.79.2.0/24]}
   heartbeat:

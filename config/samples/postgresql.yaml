@@ -3,6 +3,7 @@ apiVersion: quorate.io/v1alpha1
 kind: Cluster
 metadata: {name: prod}
 spec:
+  autonomy: Enabled # the hosts fail groups over when the control plane cannot
   networks:
   - {name: heartbeat, role: Internal, cidrs: [10.10.1.0/24]}
   - {name: lan, role: InternalAndClient, cidrs: [192.168.7.0/24]}

@@ -150,6 +150,7 @@ func TestLife(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.helm("install", "quorate", older(t), "--create-namespace", "--values", values)
+	s.expectAutonomy("the installation", "Enabled")
 	begun := s.uids()
 	for name, uid := range begun {
 		if uid == "missing" {
@@ -191,4 +192,5 @@ func TestLife(t *testing.T) {
 	same("removal", false)
 	s.helm("install", "quorate", path, "--values", values)
 	same("second installation", true)
+	s.expectAutonomy("the second installation", "Enabled")
 }

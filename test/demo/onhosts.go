@@ -23,7 +23,7 @@ func (d *demo) onHosts() []step {
 	o := &outage{demo: d}
 	return []step{
 		{"Start three hosts that also run etcd, the API servers and the managers", d.up},
-		{"Deploy shop and news, and allow failover without the API server (Cluster.spec.autonomy)", o.allow},
+		{"Deploy shop and news; they can fail over without the API server (Cluster.spec.autonomy)", o.allow},
 		{"Put the etcd leader and the leading manager on node-a, which also runs shop", o.gather},
 		{"Cut the power of node-a: shop fails over", o.busiest},
 		{"Stop all API servers: both sites keep running", o.gone},
@@ -42,9 +42,6 @@ type outage struct {
 
 func (o *outage) allow(ctx context.Context) error {
 	if err := o.apply(ctx); err != nil {
-		return err
-	}
-	if err := o.kubectl(ctx, "patch", "clusters.quorate.io", "demo", "--type", "merge", "-p", `{"spec":{"autonomy":"Enabled"}}`); err != nil {
 		return err
 	}
 	for _, host := range o.act.hosts {

@@ -150,8 +150,6 @@ func TestFailoverOnLastAcceptedSpec(t *testing.T) {
 func TestLastAcceptedSpecWithAutonomy(t *testing.T) {
 	atLength(t)
 	ctx := beginUnwatched(t) // the audit needs the API server
-	must(t, cluster.SetAutonomy(ctx, "demo", v1alpha1.AutonomyEnabled))
-	t.Cleanup(func() { must(t, cluster.SetAutonomy(ctx, "demo", v1alpha1.AutonomyDisabled)) })
 	createAndSpoil(t, ctx)
 	for _, host := range hosts { // each reboot restarts an agent, and the first two a manager
 		_, err := theLab.Kill(ctx, host)

@@ -16,12 +16,27 @@ stringData:
 ---
 {{- end }}
 {{- $heartbeat := merge (dict "keySecretRef" (dict "namespace" .Release.Namespace "name" $secret)) (.Values.cluster.spec.heartbeat | default dict) }}
+{{- /*
+A new Cluster gets autonomy unless the values say otherwise; an existing one keeps its setting. Helm removes a field that a later
+rendering omits, so the annotation marks a Cluster whose field this template must go on rendering. Without access to the API server,
+only a first installation that also generates the key is known to be new: repeated renderings, as in Argo CD, must not generate it.
+*/}}
+{{- $defaults := dict "heartbeat" $heartbeat }}
+{{- $marker := "quorate.io/autonomy-from-chart" }}
+{{- $existing := dict }}
+{{- if .Capabilities.APIVersions.Has "quorate.io/v1alpha1" }}{{ $existing = lookup "quorate.io/v1alpha1" "Cluster" "" $name }}{{ end }}
+{{- if .Values.cluster.spec.autonomy }}
+{{- else if $existing }}
+{{- if dig "metadata" "annotations" $marker "" $existing }}{{ $_ := set $defaults "autonomy" $existing.spec.autonomy }}{{ end }}
+{{- else if or (lookup "v1" "Namespace" "" "kube-system") (and .Release.IsInstall .Values.cluster.createHeartbeatKey) }}
+{{- $_ := set $defaults "autonomy" "Enabled" }}
+{{- end }}
 apiVersion: quorate.io/v1alpha1
 kind: Cluster
 metadata:
-  annotations: {{ toJson $keep }}
+  annotations: {{ merge (ternary (dict $marker "true") (dict) (hasKey $defaults "autonomy")) $keep | toJson }}
   name: {{ $name | quote }}
-spec: {{ merge (dict "heartbeat" $heartbeat) .Values.cluster.spec | toJson }}
+spec: {{ merge $defaults .Values.cluster.spec | toJson }}
 ---
 apiVersion: quorate.io/v1alpha1
 kind: QuorumConfig

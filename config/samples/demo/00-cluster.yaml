@@ -8,6 +8,7 @@ kind: Cluster
 metadata: {name: demo}
 spec:
   description: Three simulated hosts
+  autonomy: Enabled # the hosts fail groups over when the control plane cannot
   networks:
   - {name: hb, role: Internal, cidrs: [10.77.1.0/24]}
   - {name: lan, role: InternalAndClient, cidrs: [10.77.2.0/24, "fd77:2::/64"]}

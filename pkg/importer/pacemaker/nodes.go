@@ -103,6 +103,7 @@ func (im *importer) makeCluster() {
 		ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec: v1alpha1.ClusterSpec{
 			Description: "Imported from Pacemaker", Maintenance: truth(im.c.properties.value("maintenance-mode"), false),
+			Autonomy:  v1alpha1.AutonomyEnabled, // Pacemaker needs no control plane either
 			Heartbeat: v1alpha1.Heartbeat{KeySecretRef: v1alpha1.SecretReference{Namespace: v1alpha1.SystemNamespace, Name: bounded(name, 49) + "-heartbeat-key"}},
 		},
 	}
