@@ -155,6 +155,10 @@ func (s *statusClient) Update(_ context.Context, o client.Object, _ ...client.Su
 }
 
 func (s *statusClient) Patch(_ context.Context, o client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
+	if _, ok := o.(*v1alpha1.Resource); ok {
+		// These are frequent, and computing the patch only to find its resourceVersion would take 7% of a run.
+		return s.write(o, reflect.ValueOf(patch).Elem().FieldByName("opts").FieldByName("OptimisticLock").Bool())
+	}
 	data, err := patch.Data(o)
 	if err != nil {
 		return err

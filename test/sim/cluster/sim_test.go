@@ -3,8 +3,8 @@ package cluster
 import (
 	"flag"
 	"fmt"
-	"io"
 	"os"
+	"strings"
 	"testing"
 	"time"
 )
@@ -92,27 +92,18 @@ func TestHalvesDecide(t *testing.T) {
 
 // TestDeterministic runs a seed twice and compares everything that happens.
 func TestDeterministic(t *testing.T) {
-	for seed := uint64(1); seed <= 3; seed++ {
-		var traces [2]recorder
+	for seed := *firstFlag; seed < *firstFlag+max(3, *seedsFlag/100); seed++ {
+		var traces [2]strings.Builder
 		for i := range traces {
 			r := SeedRun(seed)
 			r.Trace = &traces[i]
 			r.Do()
 		}
-		if traces[0].text != traces[1].text {
+		if traces[0].String() != traces[1].String() {
 			t.Errorf("seed %d: two runs differ", seed)
 		}
 	}
 }
-
-type recorder struct{ text string }
-
-func (r *recorder) Write(p []byte) (int, error) {
-	r.text += string(p)
-	return len(p), nil
-}
-
-var _ io.Writer = (*recorder)(nil)
 
 // TestHasteDecides wants that views which have lost many groups decide about them beside an API server that is there (J11).
 func TestHasteDecides(t *testing.T) {

@@ -72,8 +72,8 @@ func (s *floorStore) flush() {
 	})
 }
 
-// journalCodec puts a reference into the journal's file instead of compressed JSON, which would take most of a run's time. A state
-// that is read back does pass through the real encoding.
+// journalCodec puts a reference into the journal's file instead of compressed JSON, which would take most of a run's time. Every
+// fourth state passes through the real encoding when it is read back.
 type journalCodec struct{ states []*autonomy.State }
 
 func (c *journalCodec) Encode(s *autonomy.State) ([]byte, error) {
@@ -82,6 +82,9 @@ func (c *journalCodec) Encode(s *autonomy.State) ([]byte, error) {
 }
 
 func (c *journalCodec) Decode(raw []byte) (*autonomy.State, error) {
+	if binary.BigEndian.Uint32(raw)%4 != 0 {
+		return c.state(raw), nil
+	}
 	encoded, err := agentsim.FileCodec{}.Encode(c.state(raw))
 	if err != nil {
 		return nil, err

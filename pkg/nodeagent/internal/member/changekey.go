@@ -2,6 +2,7 @@ package member
 
 import (
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pkg/heartbeat"
@@ -80,4 +81,9 @@ func keyOf(s *state.Snapshot) changeKey {
 	return k
 }
 
-func (k changeKey) equal(o changeKey) bool { return reflect.DeepEqual(k, o) }
+// equal runs for every snapshot, so it compares the longest list without reflection.
+func (k changeKey) equal(o changeKey) bool {
+	samePeers := slices.Equal(k.peers, o.peers)
+	k.peers, o.peers = nil, nil
+	return samePeers && reflect.DeepEqual(k, o)
+}
