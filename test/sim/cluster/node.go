@@ -241,7 +241,7 @@ func (n *node) look() time.Duration {
 		return n.reap(n.lock.Generation)
 	}
 	if due := guardian.Due(n.lease, n.now(), n.agent != nil); n.now() < due {
-		return due - n.now()
+		return min(due-n.now(), selfFence/8) // a lease can become shorter
 	}
 	n.c.Trace("node %d guardian stops everything of life %d", n.id, n.lease.Generation)
 	n.lock = &runstate.Lock{Generation: n.lease.Generation}
