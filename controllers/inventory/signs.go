@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -30,10 +29,6 @@ const silenceCheck = 250 * time.Millisecond
 // that it finds is told by another host's clock, a renewal every 2 s is not.
 const firstLook = 3 * time.Second
 
-// restoredPause is how long nothing is believed after the API server was set back. What its Nodes say then is from the past, and agents need up to
-// three seconds to find out and write it anew.
-const restoredPause = 5 * time.Second
-
 // Signs remembers when each cluster's reporter last gave a sign of life. Times are taken when a change is seen, so clocks of other
 // hosts do not matter; only the age of the first Lease that is seen is told by its own time.
 type Signs struct {
@@ -53,8 +48,6 @@ type Signs struct {
 	renewals    map[string]time.Time // renewTime of each cluster's Lease, as last seen
 	views       map[string]int64     // number of the view that each Node publishes, as last seen
 	highest     map[string]highest   // by cluster
-	restored    map[string]time.Time // when each cluster's Nodes were last seen to have gone back in time
-	versions    map[string]uint64    // resourceVersion of each Node, as last seen
 	heard       map[string]bool      // what the listeners were last told of each cluster
 	subscribers []func(cluster string)
 }
@@ -69,7 +62,7 @@ type highest struct {
 func NewSigns(namespace string, c clock.WithTicker) *Signs {
 	return &Signs{
 		Namespace: namespace, Clock: c, last: map[string]time.Time{}, renewals: map[string]time.Time{}, views: map[string]int64{},
-		highest: map[string]highest{}, restored: map[string]time.Time{}, versions: map[string]uint64{}, reporters: map[string]string{}, heard: map[string]bool{}, started: c.Now(),
+		highest: map[string]highest{}, reporters: map[string]string{}, heard: map[string]bool{}, started: c.Now(),
 	}
 }
 
@@ -95,9 +88,6 @@ func (s *Signs) Heard(cluster string) time.Time {
 }
 
 func (s *Signs) fresh(cluster string) bool {
-	if at, back := s.restored[cluster]; back && s.Clock.Since(at) < restoredPause {
-		return false
-	}
 	last, ok := s.last[cluster]
 	return ok && s.Clock.Since(last) < reporterTimeout
 }
@@ -163,7 +153,6 @@ func (s *Signs) ObserveLease(lease *coordinationv1.Lease) {
 // ObserveNode takes a newly published view as a sign of life of the reporter that published it.
 func (s *Signs) ObserveNode(node *v1alpha1.Node) {
 	s.recall.observe(node)
-	s.observeVersion(node)
 	agent := node.Status.Agent
 	if agent == nil || agent.View == nil || !agent.View.Quorate {
 		return
@@ -181,20 +170,6 @@ func (s *Signs) ObserveNode(node *v1alpha1.Node) {
 		s.highest[cluster] = highest{clusterID: agent.ClusterID, number: uint64(number)}
 	}
 	s.notify(cluster)
-}
-
-// observeVersion notices that the API server was set back: then it shows a Node as it was before.
-func (s *Signs) observeVersion(node *v1alpha1.Node) {
-	version, err := strconv.ParseUint(node.ResourceVersion, 10, 64)
-	if err != nil {
-		return // an API server may give versions that are no numbers; then HighestView has to do
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if before := s.versions[string(node.UID)]; version < before {
-		s.restored[node.Spec.ClusterName] = s.Clock.Now()
-	}
-	s.versions[string(node.UID)] = version
 }
 
 func (s *Signs) sign(cluster string, at time.Time) {

@@ -119,23 +119,3 @@ func TestSilenceIsToldOnce(t *testing.T) {
 		t.Errorf("told %d times, want once more of the silence and once of its end", told)
 	}
 }
-
-// TestRestored: when the API server shows a Node as it was before, nothing is believed until the agents have written anew.
-func TestRestored(t *testing.T) {
-	c := clocktesting.NewFakeClock(start)
-	s := NewSigns("quorate-system", c)
-	for _, step := range []struct {
-		version string
-		after   time.Duration
-		want    bool
-	}{{"7", 0, true}, {"9", 0, true}, {"9", 0, true}, {"8", 0, false}, {"12", restoredPause - 1, false}, {"13", 1, true}} {
-		c.Step(step.after)
-		n := published("node-a", 3, "one")
-		n.ResourceVersion = step.version
-		s.ObserveNode(n)
-		s.ObserveLease(renewal(c.Now()))
-		if got := s.Fresh("demo"); got != step.want {
-			t.Errorf("at version %s, %s later: fresh %t", step.version, step.after, got)
-		}
-	}
-}

@@ -42,6 +42,7 @@ type Reconciler struct {
 
 	recent   inventory.Recent[*v1alpha1.ResourceGroup]
 	memories sync.Map // *decision.Memory by the cluster's name
+	rolls    sync.Map // *roll by the cluster's name
 	unheard  sync.Map // time.Time by the cluster's name: since when a member of its view has not told what it runs
 	// unreported holds an unreportedWait by the cluster's name.
 	unreported sync.Map
@@ -76,28 +77,41 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	r.overlay(o)
 	now := r.Clock.Now()
+	again, err := r.callRoll(ctx, o, now)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	result, err := r.decide(ctx, o, now)
+	if err == nil && again > 0 && (result.RequeueAfter == 0 || again < result.RequeueAfter) {
+		result.RequeueAfter = again
+	}
+	return result, err
+}
+
+// decide makes one round of decisions and writes it.
+func (r *Reconciler) decide(ctx context.Context, o *snapshot.Objects, now time.Time) (ctrl.Result, error) {
+	r.overlay(o)
 	if err := r.removeBegunMoves(ctx, o); err != nil {
 		return outcomeOf(err)
 	}
 	if o.JournalPending() {
 		// What was decided without the API server comes first. Its end is a change of a Node, which brings the next round.
-		r.memory(request.Name).Forget()
-		r.unheard.Delete(request.Name)
+		r.memory(o.Name).Forget()
+		r.unheard.Delete(o.Name)
 		return outcomeOf(r.catchUp(ctx, o))
 	}
 	if r.awaitsReports(o, now) || r.awaitsJournal(o, now) {
 		return ctrl.Result{RequeueAfter: awaitedAgain}, nil
 	}
-	highestView := r.Inventory.Liveness.HighestView(request.Name)
-	memory := r.memory(request.Name)
+	highestView := r.Inventory.Liveness.HighestView(o.Name)
+	memory := r.memory(o.Name)
 	round := memory.Round(o, highestView, now)
 	moves, written := replay.Moves(round.Plan.Decisions), func() {}
 	if moves {
 		written = r.Precedence.Decide()
 	}
-	err = r.write(ctx, round)
+	err := r.write(ctx, round)
 	written()
 	if r.Keep != nil && moves {
 		r.Keep(replay.New(round.Snapshot, round.Now, round.Plan.Decisions))

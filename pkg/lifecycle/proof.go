@@ -123,8 +123,10 @@ func (f Facts) proveOwner(c claim, owner model.Owner) (ProofType, time.Duration)
 	case life == f.Self:
 		// It is this machine itself that ran it and runs it: there is nobody else to stop (rule O9).
 		return ProofGracefulStop, 0
-	case owner.ID == f.Self.ID && owner.Generation < f.Self.Generation, f.Views.Newer(owner):
+	case owner.ID == f.Self.ID && owner.Generation < f.Self.Generation:
 		return ProofNewerGeneration, 0
+	case f.Views.Newer(owner):
+		return ProofNewerGeneration, f.newestStopped(c, owner.ID)
 	case f.PowerFenced[life]:
 		return ProofPowerFenced, 0
 	case f.Confirmed[life]:
@@ -143,7 +145,23 @@ func (f Facts) proveOwner(c claim, owner model.Owner) (ProofType, time.Duration)
 	if !enforced(RuleWait) {
 		return ProofSelfFence, since
 	}
-	return ProofSelfFence, since + max(f.SelfFence, f.Watchdogs[owner.ID]) + f.Witness + f.Margin
+	return ProofSelfFence, since + f.stopTime(owner.ID)
+}
+
+// stopTime is how long a node may take to stop its resources after a view has excluded it (O4).
+func (f Facts) stopTime(id model.NodeID) time.Duration {
+	return max(f.SelfFence, f.Watchdogs[id]) + f.Witness + f.Margin
+}
+
+// newestStopped returns when the newest known generation of a node has stopped, if the view has lost it too, and 0 otherwise.
+// An assignment that was decided after a restore can name an older generation than the one that ran the group (O25).
+func (f Facts) newestStopped(c claim, id model.NodeID) time.Duration {
+	newest := model.Member{ID: id, Generation: f.Views.newest[id]}
+	since, lost := f.Views.Lacks(model.Owner{ID: id, Generation: newest.Generation}, 0)
+	if !lost || f.PowerFenced[newest] || f.Confirmed[newest] || c.kind == KindAddress && f.GuardsAddresses[id] {
+		return 0
+	}
+	return since + f.stopTime(id)
 }
 
 // rank orders evidence from what was seen to what was waited for.

@@ -108,6 +108,9 @@ func TestProve(t *testing.T) {
 		"a watchdog that is slower counts": {kind: KindProcess, unproven: dead, now: deadline, at: deadline + 2*time.Second, change: func(f *Facts) { f.Watchdogs = map[model.NodeID]time.Duration{2: 3 * time.Second} }},
 		"a watchdog that is faster":        {kind: KindProcess, unproven: dead, now: deadline, want: ProofSelfFence, change: func(f *Facts) { f.Watchdogs = map[model.NodeID]time.Duration{2: time.Second} }},
 		"all must be proven":               {kind: KindAddress, unproven: []model.Owner{owner(2, 5), owner(3, 1)}, now: 100 * time.Second, at: deadline},
+		"a newer generation is lost too": {kind: KindProcess, unproven: dead, now: 100 * time.Second, at: deadline, change: func(f *Facts) {
+			f.Views = (*Views)(nil).Install(view(6, 90*time.Second, self, member(2, 6))).Install(view(7, 100*time.Second, self))
+		}},
 		"power was cut":                    {kind: KindProcess, unproven: dead, want: ProofPowerFenced, change: func(f *Facts) { f.PowerFenced = map[model.Member]bool{member(2, 5): true} }},
 		"its deadline proves nothing":      {kind: KindProcess, unproven: dead, now: deadline, at: forever, change: func(f *Facts) { f.OnlyPower = map[model.NodeID]bool{2: true} }},
 		"an operator said so":              {kind: KindProcess, unproven: dead, want: ProofManualConfirmation, change: func(f *Facts) { f.Confirmed = map[model.Member]bool{member(2, 5): true} }},

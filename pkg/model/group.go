@@ -133,6 +133,8 @@ type Group struct {
 	// Namesake is the node on which another group of this name still runs: one that was deleted, or that a restored API server does not know.
 	// Empty for none.
 	Namesake string
+	// Doubt is set while the assignment may come from a restored backup.
+	Doubt *Doubt `json:",omitempty"`
 	// Reports are what the agents say of the group, at most one per node.
 	Reports []OwnerReport
 	// Failures are the past failures of the group (bounded, oldest first).

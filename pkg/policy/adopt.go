@@ -53,6 +53,10 @@ func (p *planner) adoptStep() {
 	for _, i := range p.todo[stepAdopt] {
 		g := &p.groups[i]
 		r := p.unknownRunner(g)
+		if r == nil && g.Namesake != "" && !p.ownerRuns(g) {
+			p.waits(g, model.ReasonWaitingForStop, namesakeText(g)) // a higher epoch would let the owner start
+			continue
+		}
 		if r == nil {
 			why := fmt.Sprintf("%s reported an epoch above %d", g.Assignment.Node, g.Assignment.Epoch)
 			if g.EpochElsewhere >= g.Assignment.Epoch {

@@ -103,7 +103,7 @@ func (p *planner) home(g *groupState) (*nodeState, time.Time) {
 
 // resumed returns the node that the group was drained from if that node takes its groups back at once, or nil.
 func (p *planner) resumed(g *groupState) *nodeState {
-	if g.DrainedFrom == "" || g.DrainedFrom == g.Assignment.Node || g.PlacedByOperator {
+	if g.DrainedFrom == "" || g.DrainedFrom == g.Assignment.Node || g.PlacedByOperator || adopted(g) {
 		return nil
 	}
 	i, ok := p.byName[g.DrainedFrom]
@@ -139,6 +139,9 @@ func (p *planner) welcomes(g *groupState, n *nodeState) bool {
 
 // operatorAllows says that no operator's move holds the group where it is: one holds until the more preferred node rejoins.
 func (p *planner) operatorAllows(g *groupState, n *nodeState) bool {
+	if adopted(g) {
+		return n.JoinedAt.After(g.Assignment.Time)
+	}
 	return !g.PlacedByOperator || n.JoinedAt.After(g.PlacedAt)
 }
 
@@ -159,7 +162,7 @@ func (p *planner) failbackDue(g *groupState, n *nodeState) time.Time {
 // the last in order of priority and name moves. As with every failback, preferred owners say where to (A27).
 func (p *planner) apart(g *groupState) (*nodeState, time.Time) {
 	here := &p.nodes[g.owner]
-	if p.sharing(g, here)+p.sharingDomain(g, here) == 0 || len(g.PreferredOwners) == 0 || g.PlacedByOperator || p.laterSharer(g, here) {
+	if p.sharing(g, here)+p.sharingDomain(g, here) == 0 || len(g.PreferredOwners) == 0 || g.PlacedByOperator || adopted(g) || p.laterSharer(g, here) {
 		return nil, time.Time{}
 	}
 	n, _ := p.find(g, search{occasion: firstPlacement, from: -1, exclude: g.owner, reason: model.ReasonAntiAffinityConflict})
@@ -179,7 +182,7 @@ func (p *planner) laterSharer(g *groupState, here *nodeState) bool {
 	for _, class := range g.AntiAffinityClasses {
 		if slices.ContainsFunc(classes[class], func(i int) bool {
 			o := &p.groups[i]
-			return near(o) && byPriority(g.Group, o.Group) < 0 && !o.PlacedByOperator && len(o.PreferredOwners) > 0 && !neverBack(o.Group)
+			return near(o) && byPriority(g.Group, o.Group) < 0 && !o.PlacedByOperator && !adopted(o) && len(o.PreferredOwners) > 0 && !neverBack(o.Group)
 		}) {
 			return true
 		}

@@ -7,4 +7,8 @@ type Rule string
 const (
 	RuleSaid   Rule = "O1" // an owner has released only what it says
 	RuleListed Rule = "O2" // every earlier owner is listed until it is proven harmless
+
+	RuleRollCall     Rule = "O24" // decisions wait for the members that have not answered the roll call
+	RuleAbsent       Rule = "O25" // nodes that left without answering are unproven owners
+	RuleAdoptedStays Rule = "O26" // an adopted group does not fail back
 )

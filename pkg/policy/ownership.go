@@ -82,7 +82,7 @@ func (p *planner) ownersBefore(g *model.Group) []model.Owner {
 	if p.s.Restored {
 		list = p.addUnreported(g, list)
 	}
-	list = slices.DeleteFunc(list, func(o model.Owner) bool { return p.proven(g, o) })
+	list = slices.DeleteFunc(p.addAbsent(g, list), func(o model.Owner) bool { return p.proven(g, o) })
 	slices.SortFunc(list, func(a, b model.Owner) int {
 		return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Generation, b.Generation))
 	})

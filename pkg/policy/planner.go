@@ -172,7 +172,7 @@ func (p *planner) allReported() bool {
 func (p *planner) triage() bool {
 	quiet := true
 	for i := range p.groups {
-		if s := p.stepOf(&p.groups[i]); s != stepNone {
+		if s := p.stepOf(&p.groups[i]); s != stepNone && !p.heldBack(&p.groups[i], s) {
 			p.todo[s] = append(p.todo[s], i)
 			quiet = false
 		}

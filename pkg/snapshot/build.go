@@ -21,11 +21,12 @@ type facts struct {
 	view     *model.View
 	invalid  map[model.GroupKey]string
 	advisory map[string]bool
+	doubts   map[string]*model.Doubt
 }
 
 // Build translates the objects. The result shares slices and maps with them.
 func Build(o *Objects, opts Options) *model.Snapshot {
-	f := &facts{view: o.View(), invalid: opts.Invalid, advisory: advisoryDisks(o.Nodes)}
+	f := &facts{view: o.View(), invalid: opts.Invalid, advisory: advisoryDisks(o.Nodes), doubts: o.Doubts}
 	s := &model.Snapshot{
 		Cluster: clusterOf(o),
 		View:    f.view,

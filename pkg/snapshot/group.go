@@ -48,6 +48,7 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		EpochFloor:          epochFloor(status, resources),
 		EpochElsewhere:      epochElsewhere(resources),
 		DrainedFrom:         drainedFrom(status),
+		Doubt:               facts.doubts[g.Identity()],
 		Reports:             reports,
 		Move:                MoveRequest(g),
 		PlacedByOperator:    status.PlacedByOperator,

@@ -30,6 +30,8 @@ type Objects struct {
 	Heard time.Time
 	// Reporter is the name of the node that renews the reporter's Lease; empty when that is not known.
 	Reporter string
+	// Doubts are the results of the manager's roll call for the groups that it has not confirmed, by their identity (O24).
+	Doubts map[string]*model.Doubt `json:"-"`
 }
 
 // Sort orders everything by name, so that equal objects give equal results.

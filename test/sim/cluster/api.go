@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 	"strconv"
 	"time"
@@ -25,9 +24,8 @@ type api struct {
 	caches  []*cache
 	backup  map[ref]client.Object
 	// restores counts how often an older state was restored.
-	restores   int
-	restoredAt time.Duration
-	writes     int
+	restores int
+	writes   int
 	// readOnly makes every write fail while reads and probes succeed, as when etcd has exceeded its quota.
 	readOnly bool
 }
@@ -233,24 +231,11 @@ func (s *api) takeBackup() {
 	}
 }
 
-// settledAt is when every agent that reaches the server has written its report anew after a restore.
-func (s *api) settledAt() time.Duration {
-	at := s.restoredAt
-	for _, n := range s.c.nodes {
-		if a := n.agent; a != nil && a.api.wroteAt < s.restoredAt &&
-			!reflect.DeepEqual(s.objects[ref{"Node", n.name}].(*v1alpha1.Node).Status.Agent, a.api.wrote) {
-			return s.c.Now() + time.Second
-		}
-	}
-	return at
-}
-
 func (s *api) restore() {
 	if s.backup == nil {
 		return
 	}
 	s.restores++
-	s.restoredAt = s.c.Now()
 	s.objects = map[ref]client.Object{}
 	for r, o := range s.backup {
 		s.objects[r] = o

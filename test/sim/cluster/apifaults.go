@@ -74,10 +74,9 @@ func twoLeaders(c *Cluster, f Fault) {
 			return
 		}
 		for _, m := range c.managers {
-			led := m.lead
 			// Who begins to lead has a whole cache, and looks at everything.
-			if m.lead = m.alive && !m.forgetful() && (led || m.cache.connected); m.lead && !led {
-				m.enqueue()
+			if m.alive && !m.lead && m.cache.connected {
+				m.beginTerm()
 			}
 		}
 		c.After(100*time.Millisecond, again)
@@ -153,7 +152,6 @@ func recreate(c *Cluster, f Fault) {
 	}
 	c.api.deleteObject(r)
 	c.remake(r)
-	c.api.backup = nil // one from before would bring back another group that has the same resources
 }
 
 // remake makes a group anew when it is gone; one that an older state has brought back stays.

@@ -28,7 +28,8 @@ const (
 type checker struct {
 	c *Cluster
 	// owners is who was given a group at an epoch, and who has started it there (S5).
-	owners, starters map[string]model.Member
+	owners, starters map[groupEpoch]model.Member
+	starts           []start
 	// highest is the highest epoch at which anything of a group was started.
 	highest map[string]model.Epoch
 	// thawed is when a host last stood still past a deadline.
@@ -47,7 +48,7 @@ type ended struct {
 
 func newChecker(c *Cluster) *checker {
 	return &checker{
-		c: c, owners: map[string]model.Member{}, starters: map[string]model.Member{}, highest: map[string]model.Epoch{},
+		c: c, owners: map[groupEpoch]model.Member{}, starters: map[groupEpoch]model.Member{}, highest: map[string]model.Epoch{},
 		late: map[model.NodeID]time.Duration{}, exits: map[ended]time.Duration{},
 	}
 }
@@ -62,14 +63,8 @@ func (k *checker) event() {
 		k.sample()
 		k.s1()
 		k.s4()
+		k.forgetErased()
 	}
-}
-
-// restored forgets what an API server that was set back cannot know.
-func (k *checker) restored() {
-	clear(k.owners)
-	clear(k.starters)
-	clear(k.highest)
 }
 
 // deadline is when all of a life must be gone from the host by its own rules, in its own clock.
@@ -131,7 +126,12 @@ func (k *checker) s4() {
 	}
 }
 
-func epochKey(group string, e model.Epoch) string { return fmt.Sprintf("%s/%d", group, e) }
+type groupEpoch struct {
+	group string
+	epoch model.Epoch
+}
+
+func epochKey(group string, e model.Epoch) groupEpoch { return groupEpoch{group, e} }
 
 // began checks a start: S5 and S6.
 func (k *checker) began(inst *instance) {
@@ -141,6 +141,7 @@ func (k *checker) began(inst *instance) {
 		k.c.Fail("S5: %s of epoch %d is started by %v after %v", inst.name, inst.epoch, self, other)
 	}
 	k.starters[at] = self
+	k.started(inst)
 	// A call that the kernel was in when the host stood still comes to its end when it goes on, before anything can stop it (O14). S1 holds all the same.
 	// Nor does a mount that was under way harm anybody when the disk has been taken from the host meanwhile: it cannot write.
 	fenced := inst.kind == lifecycle.KindDisk && !inst.disk.mayWrite(inst.node.id) && k.c.Now()-k.late[inst.node.id] < thawGrace

@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"time"
@@ -163,7 +164,23 @@ func (s *statusClient) Patch(_ context.Context, o client.Object, patch client.Pa
 	if err != nil {
 		return err
 	}
+	if cluster, ok := o.(*v1alpha1.Cluster); ok {
+		return s.mergeCluster(cluster, data)
+	}
 	return s.write(o, bytes.Contains(data, []byte(`"resourceVersion"`)))
+}
+
+// mergeCluster applies a merge patch that sets fields of the Cluster's status, and returns the result in o.
+func (s *statusClient) mergeCluster(o *v1alpha1.Cluster, patch []byte) error {
+	now, err := s.c.current(o, false)
+	if err != nil {
+		return err
+	}
+	now.(*v1alpha1.Cluster).DeepCopyInto(o)
+	if err := json.Unmarshal(patch, o); err != nil {
+		return err
+	}
+	return s.write(o, false)
 }
 
 func (s *statusClient) write(o client.Object, locked bool) error {

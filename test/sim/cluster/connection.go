@@ -25,9 +25,6 @@ type connection struct {
 	failures int
 	// synced is false when an object that the settings depend on has changed.
 	synced bool
-	// wrote is the last status.agent that was written, at wroteAt.
-	wrote   *v1alpha1.AgentStatus
-	wroteAt time.Duration
 }
 
 func (c *connection) Reader() *agentsim.Reader { return c.reader }

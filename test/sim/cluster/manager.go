@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -94,7 +95,6 @@ func (m *manager) start() {
 	m.signs = inventory.NewSigns(v1alpha1.SystemNamespace, now)
 	api := &apiClient{m: m}
 	reader := &inventory.Reader{Client: api, Liveness: m}
-	m.groups = &resourcegroup.Reconciler{Client: api, Inventory: reader, Recorder: discard{}, Clock: now, ParallelWrites: 1}
 	m.others = []reconcile.Reconciler{
 		&nodes.Reconciler{Client: api, Inventory: reader, Recorder: discard{}, Clock: now},
 		&cluster.Reconciler{Client: api, Inventory: reader, Recorder: discard{}, Clock: now, NewID: func() string { return clusterID }, Build: version.Own()},
@@ -151,13 +151,9 @@ func (m *manager) elect() {
 	switch {
 	case !reached && m.lead:
 		m.lead = false
-	case m.forgetful() && m.lead:
-		m.lead = false
-	case reached && !m.forgetful() && (c.leader == m || c.Now() >= c.leaderUntil):
-		if !m.lead {
-			c.Trace("mgr %s leads", m.name)
-			m.lead = true
-			m.enqueue()
+	case reached && (c.leader == m || c.Now() >= c.leaderUntil):
+		if !m.lead || c.leader != m {
+			m.beginTerm()
 		}
 		c.leader, c.leaderUntil = m, c.Now()+electionPatience
 	case reached && c.leader != m:
@@ -166,10 +162,15 @@ func (m *manager) elect() {
 	m.later(c.Between(300*time.Millisecond, 500*time.Millisecond), m.elect)
 }
 
-// forgetful says that the manager was started after the API server was set back and before the agents could write their reports anew: it
-// cannot know of what the backup does not. The simulation leaves that out, see docs/development/testing.md.
-func (m *manager) forgetful() bool {
-	return m.c.api.restoredAt > 0 && m.started > m.c.api.restoredAt && m.c.Now() < m.c.api.settledAt()
+// beginTerm makes the manager a leader. A real manager exits when it loses the lead, so each term has a new group controller.
+func (m *manager) beginTerm() {
+	m.c.Trace("mgr %s leads", m.name)
+	api := &apiClient{m: m}
+	m.lead = true
+	m.groups = &resourcegroup.Reconciler{
+		Client: api, Inventory: &inventory.Reader{Client: api, Liveness: m}, Recorder: discard{}, Clock: worldClock{c: m.c}, ParallelWrites: 1,
+	}
+	m.enqueue()
 }
 
 // seen is the informers' handler.
@@ -213,7 +214,7 @@ func (m *manager) roundOfGroups(d time.Duration) {
 
 // reconcile calls a controller as controller-runtime does.
 func (m *manager) reconcile(r reconcile.Reconciler) {
-	if !m.alive || !m.lead {
+	if !m.alive || !m.lead || r != m.groups && !slices.Contains(m.others, r) {
 		return
 	}
 	request := reconcile.Request{}

@@ -41,7 +41,6 @@ var mutants = map[string]func(on bool){
 
 var elusiveMutants = map[string]func(on bool){
 	"O2 only the last owner is remembered":           func(on bool) { policy.Disabled = one(on, policy.RuleListed) },
-	"O6 managers forget what agents reported":        func(on bool) { disabled = one(on, ruleRecall) }, // they wait after a restore, too
 	"O8 nothing asks for the lease":                  func(on bool) { *agentsim.GroupsDisabled = one(on, agentsim.RuleLease) },
 	"O15 unreserved at the stop":                     func(on bool) { disabled = one(on, ruleParked) },
 	"O17 registered while in use":                    func(on bool) { disabled = one(on, ruleIdle) },

@@ -81,7 +81,6 @@ func (c *connection) Apply(_ context.Context, applied kube.Applied) (string, err
 	case *v1alpha1.Node:
 		changed := *before
 		changed.Status.Agent = applied.Fields["status"].(map[string]any)["agent"].(*v1alpha1.AgentStatus)
-		c.wrote, c.wroteAt = changed.Status.Agent, n.c.Now()
 		server.put(&changed)
 	case *v1alpha1.Resource:
 		changed := *before

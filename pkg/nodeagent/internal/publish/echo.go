@@ -69,6 +69,10 @@ func (p *Publisher) remember(w *apicache.Reader, o *Observation, status *v1alpha
 // ObjectChanged takes each changed object of the API cache, and schedules a check that this node's own writes have arrived.
 func (p *Publisher) ObjectChanged(obj kube.Object) {
 	switch o := obj.(type) {
+	case *v1alpha1.Cluster:
+		if p.rollCall.isNew(o) {
+			p.MembershipChanged()
+		}
 	case *v1alpha1.Node:
 		if o.Name == p.cfg.NodeName {
 			p.cfg.Metrics.shown(o.ResourceVersion, p.now())

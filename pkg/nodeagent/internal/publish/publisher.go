@@ -58,6 +58,7 @@ type Publisher struct {
 	nodeRest time.Time
 	refresh  refreshLimiter
 	nodeEcho echoTracker
+	rollCall rollCall
 	lazy     *rate.Limiter
 }
 
@@ -223,6 +224,7 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 	if err != nil || node == nil {
 		return err
 	}
+	begun := p.cfg.Source.GenerationBegun()
 	o := p.cfg.Source.Observe()
 	o.before = node.Status.Agent
 	if p.lastNode != nil && (o.before == nil || o.before.View == nil || newerView(p.lastNode.View, o.before.View)) {
@@ -230,6 +232,9 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 	}
 	status := AgentStatus(o)
 	if err := p.remember(w, o, status); err != nil {
+		return err
+	}
+	if status.RollCall, err = p.rollCall.update(w, o.Snapshot, begun); err != nil {
 		return err
 	}
 	if p.isWritten(node, status) {
@@ -270,10 +275,10 @@ func (p *Publisher) isWritten(node *v1alpha1.Node, status *v1alpha1.AgentStatus)
 	return p.lastNode != nil && equality.Semantic.DeepEqual(p.lastNode, status)
 }
 
-// dueIn is how long the write of a changed status waits. That of a new view never does.
+// dueIn is how long the write of a changed status waits. That of a new view, or of an answer to a roll call, never does.
 func (p *Publisher) dueIn(status *v1alpha1.AgentStatus, issued map[string]*v1alpha1.Assignment, newView bool) time.Duration {
 	wait := p.debounce(status, issued)
-	if wait == 0 && !newView {
+	if answers := p.lastNode != nil && p.lastNode.RollCall != status.RollCall; wait == 0 && !newView && !answers {
 		wait = p.nodeRest.Sub(p.now())
 	}
 	return wait

@@ -1,0 +1,154 @@
+package cluster
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+// afterRestore runs a cluster whose backup has g0 on another node than the one that an operator has moved it to since.
+type afterRestore struct {
+	*Cluster
+	// former owns g0 in the backup, and owner runs it.
+	former, owner *node
+	running       []*instance
+}
+
+// restoreSeed returns the first seed with three nodes, no autonomy, no witness, and a group g0 that has only a process, so that no
+// disk or address guard can hide a second instance.
+func restoreSeed() uint64 {
+	for seed := uint64(1); ; seed++ {
+		c := New(Options{Seed: seed})
+		fits := len(c.nodes) == 3 && !c.autonomy && c.WitnessWait() == 0 && len(c.check.resources("g0")) == 1
+		if c.Close(); fits {
+			return seed
+		}
+	}
+}
+
+func newAfterRestore(t *testing.T) *afterRestore {
+	t.Helper()
+	opts := Options{Seed: restoreSeed()}
+	if *traceFlag {
+		opts.Trace = os.Stdout
+	}
+	c := &afterRestore{Cluster: New(opts)}
+	t.Cleanup(c.Close)
+	if err := c.settle("at first", 15*time.Second); err != nil {
+		t.Fatal(err)
+	}
+	c.former = c.check.serving("g0")
+	c.owner = c.nodes[int(c.former.id)%len(c.nodes)]
+	change(c.api, ref{"ResourceGroup", "g0"}, func(g *v1alpha1.ResourceGroup) {
+		g.Spec.PreferredOwners, g.Spec.Failback = []string{c.former.name}, v1alpha1.Failback{Policy: v1alpha1.FailbackImmediate}
+		g.Generation++
+	})
+	c.api.takeBackup()
+	move(c.Cluster, Fault{Node: int(c.owner.id), At: c.Now()})
+	if _, moved := c.RunUntil(5*time.Second, func() bool { return c.check.serving("g0") == c.owner }); !moved {
+		t.Fatalf("g0 was not moved: %v", c.Err())
+	}
+	c.running = slices.DeleteFunc(c.owner.all(), func(i *instance) bool { return i.of != "g0" })
+	return c
+}
+
+// restoreWithNewManagers restores the backup during an outage of 3 s, in which both managers restart.
+func (c *afterRestore) restoreWithNewManagers() {
+	restore(c.Cluster, Fault{For: 3 * time.Second})
+	for i := range c.managers {
+		managerDie(c.Cluster, Fault{Node: i + 1, For: 2 * time.Second})
+	}
+}
+
+// undisturbed runs the cluster, and returns an error unless g0 has been running on its owner all the time.
+func (c *afterRestore) undisturbed(d time.Duration) error {
+	if err := c.Run(c.Now() + d); err != nil {
+		return err
+	}
+	for _, i := range c.running {
+		if c.owner.instances[i.resource] != i {
+			return fmt.Errorf("S8: %s was stopped on node %d", i.name, c.owner.id)
+		}
+	}
+	if a := c.api.group("g0").Status.Assignment; a.Node != c.owner.name {
+		return fmt.Errorf("L1: g0 runs on %s and is assigned to %q", c.owner.name, a.Node)
+	}
+	return nil
+}
+
+// restoreCases each end with an error if the rule in their name is broken.
+var restoreCases = map[string]func(c *afterRestore) error{
+	"O26 failback does not undo the move": func(c *afterRestore) error {
+		c.restoreWithNewManagers()
+		return c.undisturbed(12 * time.Second)
+	},
+	"O24 new managers wait for the owner": func(c *afterRestore) error {
+		c.restoreWithNewManagers()
+		powerOut(c.Cluster, Fault{Node: int(c.former.id), For: time.Hour})
+		apiCut(c.Cluster, Fault{Node: int(c.owner.id), For: 15 * time.Second})
+		return c.undisturbed(19 * time.Second)
+	},
+	"O24 a running manager waits for the owner": func(c *afterRestore) error {
+		restore(c.Cluster, Fault{For: 50 * time.Millisecond})
+		powerOut(c.Cluster, Fault{Node: int(c.former.id), For: time.Hour})
+		apiCut(c.Cluster, Fault{Node: int(c.owner.id), For: 10 * time.Second})
+		return c.undisturbed(14 * time.Second)
+	},
+	"O25 a silent owner is lost": func(c *afterRestore) error {
+		c.restoreWithNewManagers()
+		powerOut(c.Cluster, Fault{Node: int(c.former.id), For: time.Second}) // its new generation is proof at once
+		apiCut(c.Cluster, Fault{Node: int(c.owner.id), For: time.Hour})
+		c.After(8*time.Second, func() {
+			// The host is excluded, and runs again before its self-fence deadline.
+			stall(c.Cluster, Fault{Node: int(c.owner.id), For: 1300 * time.Millisecond})
+		})
+		elsewhere := func() bool { n := c.check.serving("g0"); return n != nil && n != c.owner }
+		if _, ok := c.RunUntil(15*time.Second, elsewhere); !ok && c.Err() == nil {
+			return fmt.Errorf("L1: g0 did not fail over\n%s", c.describe())
+		}
+		if i := c.running[0]; c.owner.instances[i.resource] == i {
+			return fmt.Errorf("S1: g0 was started again before the self-fence deadline of node %d", c.owner.id)
+		}
+		return c.Err()
+	},
+	"O24 the backup predates the re-creation of the group": func(c *afterRestore) error {
+		erased := c.api.group("g0").UID
+		recreate(c.Cluster, Fault{})
+		if _, ok := c.RunUntil(10*time.Second, func() bool { g := c.api.group("g0"); return g != nil && g.UID != erased && c.check.settled() == "" }); !ok {
+			return fmt.Errorf("L1: g0 was not re-created: %w", c.Err())
+		}
+		move(c.Cluster, Fault{Node: int(c.owner.id), At: c.Now()})
+		if _, ok := c.RunUntil(5*time.Second, func() bool { return c.check.serving("g0") == c.owner }); !ok {
+			return fmt.Errorf("L1: the new g0 was not moved: %w", c.Err())
+		}
+		c.restoreWithNewManagers()
+		apiCut(c.Cluster, Fault{Node: int(c.owner.id), For: 12 * time.Second})
+		return c.settle("after the restore", 20*time.Second)
+	},
+}
+
+func TestRestore(t *testing.T) {
+	for name, run := range restoreCases {
+		t.Run(name, func(t *testing.T) {
+			if err := run(newAfterRestore(t)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+// TestLeaderChangeWithSilentMember shows that a member without the API server does not block a group whose owner has answered.
+func TestLeaderChangeWithSilentMember(t *testing.T) {
+	c := newAfterRestore(t)
+	apiCut(c.Cluster, Fault{Node: int(c.former.id), For: time.Hour})
+	managerDie(c.Cluster, Fault{Node: 1 + slices.Index(c.managers, c.leader), For: time.Hour})
+	c.After(6*time.Second, func() { powerOut(c.Cluster, Fault{Node: int(c.owner.id), For: time.Hour}) })
+	elsewhere := func() bool { n := c.check.serving("g0"); return n != nil && n != c.owner }
+	if _, ok := c.RunUntil(12*time.Second, elsewhere); !ok {
+		t.Fatalf("g0 did not fail over: %v\n%s", c.Err(), c.describe())
+	}
+}
