@@ -109,6 +109,11 @@ func (r *Round) departure(a model.Assignment) time.Time {
 	if fence := r.Objects.Cluster.Spec.SelfFence.Timeout; fence != nil {
 		timeout = fence.Duration
 	}
+	for _, n := range r.Objects.Nodes { // a lost node may not have learned of a lower timeout
+		if a := n.Status.Agent; a != nil && a.Guards != nil && a.Guards.SelfFenceTimeout != nil {
+			timeout = max(timeout, a.Guards.SelfFenceTimeout.Duration)
+		}
+	}
 	return since.Add(timeout + departureMargin)
 }
 

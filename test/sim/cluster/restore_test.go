@@ -18,12 +18,12 @@ type afterRestore struct {
 	running       []*instance
 }
 
-// restoreSeed returns the first seed with three nodes, no autonomy, no witness, and a group g0 that has only a process, so that no
+// restoreSeed returns the first seed with three nodes, no autonomy, witness or watchdog, and a group g0 that has only a process, so that no
 // disk or address guard can hide a second instance.
 func restoreSeed() uint64 {
 	for seed := uint64(1); ; seed++ {
 		c := New(Options{Seed: seed})
-		fits := len(c.nodes) == 3 && !c.autonomy && c.WitnessWait() == 0 && len(c.check.resources("g0")) == 1
+		fits := len(c.nodes) == 3 && !c.autonomy && c.WitnessWait() == 0 && !c.nodes[0].watchdog && len(c.check.resources("g0")) == 1
 		if c.Close(); fits {
 			return seed
 		}

@@ -1,6 +1,7 @@
 package enrol
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,6 +62,8 @@ type Enroller struct {
 	settings *state.Settings
 
 	// The rest belongs to the goroutine that calls Sync.
+	// orphaned are stored settings whose membership state is missing, until the node has enrolled again; nil otherwise.
+	orphaned *state.Settings
 	// keys are the heartbeat keys in use.
 	keys   [][]byte
 	ring   keyring
@@ -74,8 +77,22 @@ type Enroller struct {
 	again time.Duration
 }
 
-// New returns an enroller that starts from the stored settings.
-func New(cfg Config) *Enroller { return &Enroller{cfg: cfg, settings: cfg.Stored} }
+// New returns an enroller that starts from the stored settings. If the membership state is missing, it withholds them: the node
+// would count its generations and views from zero again, so it must first learn from the API which numbers it has used (R16).
+func New(cfg Config) *Enroller {
+	e := &Enroller{cfg: cfg, settings: cfg.Stored}
+	if cfg.Stored == nil {
+		return e
+	}
+	if p, err := cfg.Files.LoadPersistent(); p == nil && err == nil { // membership reports an error itself
+		e.settings, e.orphaned = nil, cfg.Stored
+		why := cfg.Files.StatePath(state.MembershipFile) + " is missing, so the node rejoins only when it reaches the API server; " +
+			"do not restore the file from a backup"
+		cfg.Problems.SetOne(state.ProblemSettings, "", why)
+		e.logWaiting(why)
+	}
+	return e
+}
 
 // Sync applies changes of the API objects to the settings. usable is false if the node must ignore the API's assignments, because
 // the API describes another cluster or does not know this node. again is when to call Sync at the latest, or 0 for no limit.
@@ -124,14 +141,15 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 		return false
 	}
 	before := e.Settings()
-	if foreign := e.foreign(before, cluster); foreign != "" {
+	known := cmp.Or(before, e.orphaned)
+	if foreign := e.foreign(known, cluster); foreign != "" {
 		e.cfg.Problems.SetOne(v1alpha1.ProblemWrongCluster, "", foreign)
 		e.logWaiting(foreign)
 		return false
 	}
 	e.cfg.Problems.SetOne(v1alpha1.ProblemWrongCluster, "", "")
-	if !w.Describes(before) {
-		e.logWaiting(fmt.Sprintf("Cluster %s does not have this cluster's id %s; groups keep running (see kubectl quorate recover)", cluster.Name, before.ClusterID))
+	if !w.Describes(known) {
+		e.logWaiting(fmt.Sprintf("Cluster %s does not have this cluster's id %s; groups keep running (see kubectl quorate recover)", cluster.Name, known.ClusterID))
 		e.syncAgainIn(time.Second)
 		return false
 	}
@@ -158,13 +176,14 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 	}
 	e.refreshKubeconfig(ctx, w, quorum)
 	s := state.SettingsFrom(node, cluster, quorum, nodes, state.Credentials{Keys: e.keys, Kubeconfig: e.kubeconfig.content})
-	if before != nil {
-		s.FunctionalLevel = max(s.FunctionalLevel, before.FunctionalLevel) // a restored backup can show a lower level
+	if known != nil {
+		s.FunctionalLevel = max(s.FunctionalLevel, known.FunctionalLevel) // a restored backup can show a lower level
 	}
 	s.Balancers = e.cfg.HasBalancers != nil && e.cfg.HasBalancers()
 	state.KeepVoters(s, before, e.cfg.Membership.Snapshot())
+	state.AgreeSelfFence(s, known, nodes)
 	state.KeepWitnesses(s, before, e.cfg.Membership.Snapshot())
-	if err := e.adopt(ctx, before, s, node, nodes); err != nil {
+	if err := e.adopt(ctx, before, s, func() membership.Persistent { return e.seed(node, nodes, cluster) }); err != nil {
 		e.cfg.Problems.SetOne(state.ProblemSettings, "", err.Error())
 		e.logWaiting(err.Error())
 		e.syncAgainIn(time.Second)
@@ -244,7 +263,7 @@ func (e *Enroller) refreshKeys(ctx context.Context, w *apicache.Reader, cluster 
 }
 
 // adopt puts new settings into force: on disk first.
-func (e *Enroller) adopt(ctx context.Context, before, s *state.Settings, node *v1alpha1.Node, nodes []*v1alpha1.Node) error {
+func (e *Enroller) adopt(ctx context.Context, before, s *state.Settings, seed func() membership.Persistent) error {
 	if state.SettingsEqual(s, before) {
 		return nil
 	}
@@ -260,7 +279,7 @@ func (e *Enroller) adopt(ctx context.Context, before, s *state.Settings, node *v
 	}
 	var err error
 	if before == nil {
-		err = e.cfg.Membership.Begin(ctx, s, Seed(node, nodes))
+		err = e.cfg.Membership.Begin(ctx, s, seed())
 	} else {
 		err = e.cfg.Membership.Reconfigure(ctx, s)
 	}
@@ -268,8 +287,28 @@ func (e *Enroller) adopt(ctx context.Context, before, s *state.Settings, node *v
 		return err
 	}
 	e.set(s)
+	e.orphaned = nil
 	e.logWaiting("")
 	return nil
+}
+
+// seed is Seed, with what else is known of a node that has lost its membership state.
+func (e *Enroller) seed(node *v1alpha1.Node, nodes []*v1alpha1.Node, cluster *v1alpha1.Cluster) membership.Persistent {
+	seed := Seed(node, nodes)
+	if e.orphaned == nil && seed.Generation == 0 {
+		return seed // a new node
+	}
+	// This agent may already have replaced the node's last report, and with it the incarnation and the view. The manager's
+	// records remain. Every new incarnation also began a generation.
+	seed.Generation = max(seed.Generation, membership.LostDiskMargin)
+	seed.Incarnation = max(seed.Incarnation, uint64(seed.Generation))
+	if m := cluster.Status.Membership; m != nil {
+		seed.HighestView = max(seed.HighestView, uint64(max(0, m.ViewID.Number))+membership.LostDiskMargin)
+	}
+	if e.orphaned != nil {
+		seed.LongestHold = state.SilenceTimeout(e.orphaned) // its last grants were made under these settings (R2)
+	}
+	return seed
 }
 
 // Seed returns the counters with which a host that lost its disk restarts. They exceed what the API remembers of the node,

@@ -171,6 +171,9 @@ func fencingOf(s *state.Settings) lifecycle.Fencing {
 			// The margin for its clock is a share of its own timeout, which may be the longer one.
 			f.Watchdogs[n.ID] = watchdog.Bound(s.SelfFence, n.Watchdog) + n.Watchdog/20
 		}
+		if n.SelfFence > s.SelfFence {
+			f.Watchdogs[n.ID] = max(f.Watchdogs[n.ID], n.SelfFence+n.SelfFence/20)
+		}
 		if n.OnlyPower {
 			f.OnlyPower[n.ID] = true
 		}

@@ -89,7 +89,8 @@ func (l *Loop) Start(s *state.Settings, seed membership.Persistent) (bool, error
 	}
 	if err != nil {
 		// A state directory that has lost its content must not be taken for that of a new node: its promises are unknown.
-		return false, fmt.Errorf("%w; if the file is beyond repair, remove it: the node then rejoins as one without a vote record", err)
+		return false, fmt.Errorf("%w; if the file is beyond repair, delete it and keep the other files: "+
+			"the node then rejoins without a vote once it reaches the API server; never restore the file from a backup", err)
 	}
 	if persistent == nil && seed.Incarnation+uint64(seed.Generation) > 0 {
 		persistent = &seed

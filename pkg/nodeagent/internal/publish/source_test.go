@@ -18,7 +18,7 @@ type fakeSource struct {
 func (s *fakeSource) Observe() *Observation                    { return s.observe() }
 func (s *fakeSource) Applied(uid string) (state.Applied, bool) { return s.applied(uid) }
 func (s *fakeSource) EpochFloor(uid string) model.Epoch        { return s.floor(uid) }
-func (s *fakeSource) GenerationBegun() bool                    { return s.begun() }
+func (s *fakeSource) GenerationBegun() bool                    { return s.begun != nil && s.begun() }
 
 func (s *fakeSource) BalancerStatus(uid string) (*v1alpha1.BalancerStatus, bool) {
 	return s.balancer(uid)

@@ -59,6 +59,9 @@ func AgentStatus(o *Observation) *v1alpha1.AgentStatus {
 	}
 	if s.Settings != nil {
 		out.ClusterID, out.NodeID = s.Settings.ClusterID, int32(s.Settings.Self)
+		if timeout := state.OwnSelfFence(s.Settings); timeout > 0 {
+			out.Guards.SelfFenceTimeout = &metav1.Duration{Duration: timeout}
+		}
 	}
 	if s.Committed != nil {
 		out.RecordNumber = int64(s.Committed.Number)

@@ -85,6 +85,8 @@ type NodeSettings struct {
 	GuardsAddresses bool `json:"guardsAddresses"`
 	// Watchdog is the timeout of the node's armed watchdog device, as its status said; 0 without one.
 	Watchdog time.Duration `json:"watchdog,omitempty"`
+	// SelfFence is the longest selfFence.timeout that the node may be using (see AgreeSelfFence).
+	SelfFence time.Duration `json:"selfFence,omitempty"`
 	// OnlyPower says that the cluster requires fencing and that the node has power fencing and no armed watchdog: that its deadline
 	// has passed proves nothing (O14).
 	OnlyPower bool `json:"onlyPower,omitempty"`
