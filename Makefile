@@ -121,6 +121,7 @@ test-mishaps: build controlplane stock-host ## PostgreSQL on stock hosts through
 
 .PHONY: test-resilience
 test-resilience: build controlplane vm ## Restored and lost etcd, storage pauses, blackouts and failover without a control plane, on the lab and in the guest (RUN=name picks some).
+	@hack/controlplane.sh etcdutl
 	@VERBOSE=1 $(LONG) resilience
 
 .PHONY: test-vm

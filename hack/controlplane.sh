@@ -3,6 +3,7 @@
 #   hack/controlplane.sh           etcd, kube-apiserver, kubectl: a valid KUBEBUILDER_ASSETS. The first build takes about five minutes on two cores.
 #   hack/controlplane.sh kubelet   those, and what runs pods: kubelet, kube-scheduler, kube-controller-manager. Three minutes more.
 #   hack/controlplane.sh helm      those, and helm. Two minutes more.
+#   hack/controlplane.sh etcdutl   those, and etcdutl, which restores snapshots of etcd. One minute more.
 # Several parts may be named.
 . "$(dirname "$0")/env.sh"
 
@@ -29,6 +30,7 @@ for part in "$@"; do
   case "$part" in
     kubelet) build ./kubelet kubernetes kubelet kube-scheduler kube-controller-manager ;;
     helm) build_tool "$ROOT/hack/helm" helm.sh/helm/v4/cmd/helm controlplane/helm ;;
-    *) fail "unknown part '$part': there are kubelet and helm" ;;
+    etcdutl) build_tool "$ROOT/hack/etcdutl" go.etcd.io/etcd/etcdutl/v3 controlplane/etcdutl ;;
+    *) fail "unknown part '$part': there are kubelet, helm and etcdutl" ;;
   esac
 done

@@ -17,6 +17,7 @@ func TestR16LostMembershipFile(t *testing.T) {
 		for _, h := range w.Hosts {
 			h.PowerOff()
 		}
+		run(t, w, 2*time.Second) // no datagram is left on the network
 		if lost.disk = nil; seeded {
 			lost.disk = lost.remembered()
 		}
