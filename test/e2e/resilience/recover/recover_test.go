@@ -100,7 +100,7 @@ func (o *operator) wantEmpty() {
 
 // awaitCopy waits until a copy has the current assignments.
 func (o *operator) awaitCopy(command string) {
-	o.eventually(`epochs() { grep -E '^ {5}"epoch"'; }; diff <(kubectl quorate backup - | epochs) <(` + command + ` | epochs)`)
+	o.eventually(`epochs() { sed '/^ "resources"/,$d' | grep -E '^ {5}"epoch"'; }; diff <(kubectl quorate backup - | epochs) <(` + command + ` | epochs)`)
 }
 
 // watch starts clients. The function that it returns checks that they were served throughout, by the same processes.
