@@ -88,7 +88,7 @@ func Heading(text string) error {
 	}
 	for _, r := range strings.Split(strings.TrimPrefix(opening[i], "# Guards: "), ", ") {
 		if !guard.MatchString(r) {
-			return fmt.Errorf("%q is no anchor (A01-A48), rule (O1-O31, R1-R17) or invariant (S1-S9, L1)", r)
+			return fmt.Errorf("%q is no anchor, rule or invariant of docs/design", r)
 		}
 	}
 	return nil
