@@ -80,10 +80,10 @@ func SetQueueing(ctx context.Context, d blockdev.Device, on bool) error {
 	return err
 }
 
-// InUse reports whether a device-mapper device exists and is mounted or open.
-func InUse(ctx context.Context, d blockdev.Device) bool {
+// InUse reports whether a device-mapper device exists, and whether it is mounted or open.
+func InUse(ctx context.Context, d blockdev.Device) (exists, open bool) {
 	count, err := dmsetup(ctx, d, "info", "--columns", "--noheadings", "--options", "open")
-	return err == nil && count != "0"
+	return err == nil, err == nil && count != "0"
 }
 
 // Resize has multipathd give the map the size of its paths.

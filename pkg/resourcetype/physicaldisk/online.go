@@ -246,7 +246,9 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	if err != nil {
 		return err
 	}
-	t.drains.start(inst.Log, r)
+	if r.Device != "" && t.place(p, r).Ours() {
+		t.drains.start(inst.Log, r)
+	}
 	if r.MountPath != "" && r.Device != "" {
 		if err := t.place(p, r).TakeAway(ctx); err != nil {
 			return err

@@ -31,7 +31,7 @@ func (d *drains) start(log logr.Logger, r record) {
 	maps := multipathMaps(r.Disks)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(maps) == 0 || r.Device == "" || d.running[r.Device] != nil {
+	if len(maps) == 0 || d.running[r.Device] != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), drainLimit)
@@ -43,7 +43,7 @@ func (d *drains) start(log logr.Logger, r record) {
 	go func() {
 		defer close(done)
 		defer cancel()
-		drain(ctx, log, blockdev.Device{Name: r.Device, Major: r.Major, Minor: r.Minor}, maps)
+		drain(ctx, log, r, maps)
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		delete(d.running, r.Device)
@@ -70,10 +70,16 @@ func multipathMaps(disks []string) []blockdev.Device {
 	return maps
 }
 
+// needsDrain reports whether the stop may still wait for I/O. To deactivate a volume, LVM reads the disk after the volume is closed.
+func (r record) needsDrain(ctx context.Context) bool {
+	exists, open := mpath.InUse(ctx, blockdev.Device{Name: r.Device, Major: r.Major, Minor: r.Minor})
+	return open || exists && r.Volume != nil
+}
+
 // drain turns queueing off while the device is in use, and restores it. If the agent dies in between, multipathd restores it.
-func drain(ctx context.Context, log logr.Logger, device blockdev.Device, maps []blockdev.Device) {
+func drain(ctx context.Context, log logr.Logger, r record, maps []blockdev.Device) {
 	changed := map[blockdev.Device]bool{}
-	for ctx.Err() == nil && mpath.InUse(ctx, device) {
+	for ctx.Err() == nil && r.needsDrain(ctx) {
 		for _, m := range maps {
 			queues, err := mpath.Queues(ctx, m)
 			if queues {

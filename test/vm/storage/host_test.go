@@ -67,6 +67,8 @@ type host struct {
 	options monitor.Options
 	device  string
 	mount   string
+	// lvm is the JSON member that names a logical volume, or empty.
+	lvm string
 	// pause is the disk's storagePauseTimeout.
 	pause time.Duration
 }
@@ -127,7 +129,7 @@ func (h *host) assign(run bool, epoch model.Epoch) {
 	must(h.t, h.Apply(monitor.GroupDesired{
 		Group: named("group"), Run: run, Awaited: !run, Epoch: epoch,
 		Resources: []monitor.ResourceDesired{
-			{Resource: named("disk"), Type: physicaldisk.Name, Spec: diskSpec(h.device, h.mount, ""), Online: true, Timing: timing},
+			{Resource: named("disk"), Type: physicaldisk.Name, Spec: diskSpec(h.device, h.mount, h.lvm), Online: true, Timing: timing},
 			{Resource: named("app"), Type: "GenericApplication", Spec: app, Online: true, Timing: timing, DependsOn: []lifecycle.Dependency{lifecycle.On("disk")}},
 		},
 	}))

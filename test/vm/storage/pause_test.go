@@ -115,17 +115,7 @@ func TestGuestLostPaths(t *testing.T) {
 	if isMissing(t, a.other) {
 		t.Error("the other host does not report the disk as visible")
 	}
-	h.assign(false, 2)
-	released := h.await("the release", func(r monitor.GroupReport) bool {
-		if len(r.Overdue) > 0 {
-			t.Fatalf("the host would be reset: %+v", r.Overdue)
-		}
-		return r.Released == 2
-	})
-	if released.ReleasedHow != lifecycle.ReleasedForced {
-		t.Errorf("released as %s", released.ReleasedHow)
-	}
-	guest.Eventually(t, "queueing to be restored", func() bool { return a.queues(t) })
+	a.giveAway(t, h)
 
 	next := newHost(t, 2, a.other)
 	next.assign(true, 3)
@@ -142,4 +132,37 @@ func TestGuestLostPaths(t *testing.T) {
 	h.assign(true, 5)
 	h.awaitRows()
 	h.wantStarts(3)
+}
+
+// TestGuestLostPathsUnderLVM: LVM must not hang on the queueing map when it deactivates the volume.
+func TestGuestLostPathsUnderLVM(t *testing.T) {
+	guest.RequireFull(t)
+	a := &array{LUN: guest.NewLUN(t, 64)}
+	a.paths = a.Paths(t, 1)
+	a.multipath = guest.StartMultipathd(t, guest.MultipathdConfig{QueueForever: true}, a.paths[0])
+	lvm := newVolumeGroup(t, "lost", []string{a.multipath})
+	h := newHost(t, 1, a.multipath)
+	h.lvm, h.pause = lvm, 5*time.Second
+	h.assign(true, 1)
+	h.awaitRows()
+	a.setPaths(t, guest.CutPath)
+	defer a.setPaths(t, guest.MendPath)
+	h.await("the failover request", asksForFailover)
+	a.giveAway(t, h)
+}
+
+// giveAway withdraws the group from a host that has no path. It must release the group without a reset, and restore queueing.
+func (a *array) giveAway(t *testing.T, h *host) {
+	t.Helper()
+	h.assign(false, 2)
+	released := h.await("the release", func(r monitor.GroupReport) bool {
+		if len(r.Overdue) > 0 {
+			t.Fatalf("the host would be reset: %+v", r.Overdue)
+		}
+		return r.Released == 2
+	})
+	if released.ReleasedHow != lifecycle.ReleasedForced {
+		t.Errorf("released as %s", released.ReleasedHow)
+	}
+	guest.Eventually(t, "queueing to be restored", func() bool { return a.queues(t) })
 }
