@@ -174,8 +174,12 @@ func groupRequest(verb replica.Verb, g, edited *v1alpha1.ResourceGroup) *request
 
 // groupProgress tells how far the request has come, and of the resources that keep the group from being as wanted.
 func groupProgress(r *request, now *v1alpha1.ResourceGroup, resources []v1alpha1.Resource) []await.Status {
+	uid := string(r.before.GetUID())
+	if now.UID == r.before.GetUID() {
+		uid = now.Identity()
+	}
 	entry := &replica.Entry{
-		Namespace: r.before.GetNamespace(), Name: r.before.GetName(), UID: string(r.before.GetUID()),
+		Namespace: r.before.GetNamespace(), Name: r.before.GetName(), UID: uid,
 		Request: &replica.Request{Verb: replica.Verb(r.Verb), Changes: r.Changes},
 	}
 	p := autonomy.ProgressOf(entry, &snapshot.Objects{Groups: []*v1alpha1.ResourceGroup{now}})

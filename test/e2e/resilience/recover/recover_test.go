@@ -171,6 +171,7 @@ func TestRestoreOutdatedBackup(t *testing.T) {
 	o := begin(t)
 	o.run(0, "kubectl quorate backup demo.json", "Saved Cluster demo")
 	o.run(0, "kubectl quorate move rg/shop node-b -n demo --yes")
+	o.eventually("kubectl get rg news -n demo -o jsonpath='{.status.state} {.status.owner}' | grep 'Online node-a'") // it avoids shop
 	undisturbed := o.watch()
 	o.loseEtcd()
 
