@@ -24,6 +24,7 @@ func TestClusterRefusals(t *testing.T) {
 		"access unknown network": {`{spec: {access: {network: wan, address: 192.168.7.10/24}}}`, []string{"spec.access.network"}},
 		"access not for clients": {`{spec: {access: {network: store, address: 10.0.0.1/8}}}`, []string{"spec.access.network"}},
 		"self-fence too long":    {`{spec: {selfFence: {timeout: 1h}}}`, []string{"spec.selfFence.timeout"}},
+		"freeze too long":        {`{spec: {selfFence: {freezeTimeout: 1h}}}`, []string{"spec.selfFence.freezeTimeout"}},
 		"watchdog not a device":  {`{spec: {selfFence: {watchdogDevice: watchdog0}}}`, []string{"spec.selfFence.watchdogDevice"}},
 		"quarantine threshold":   {`{spec: {quarantine: {threshold: -1}}}`, []string{"spec.quarantine.threshold"}},
 		"quarantine period":      {`{spec: {quarantine: {period: 30s}}}`, []string{"spec.quarantine.period", "1m to 24h"}},

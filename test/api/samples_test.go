@@ -111,7 +111,7 @@ func TestDefaults(t *testing.T) {
 			Interval: duration(250 * time.Millisecond), Threshold: new(int32(4)), Port: new(int32(3343)),
 			KeySecretRef: v1alpha1.SecretReference{Namespace: "quorate-system", Name: "key"},
 		}},
-		"selfFence":        {cluster.Spec.SelfFence, v1alpha1.SelfFence{Timeout: duration(time.Second)}},
+		"selfFence":        {cluster.Spec.SelfFence, v1alpha1.SelfFence{Timeout: duration(time.Second), FreezeTimeout: duration(45 * time.Second)}},
 		"antiAffinity":     {cluster.Spec.AntiAffinity, v1alpha1.AntiAffinityPreferred},
 		"preemption":       {cluster.Spec.Preemption, v1alpha1.PreemptionNever},
 		"role":             {node.Spec.Role, v1alpha1.NodeActive},
