@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/metrics/metricstest"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/agenttest"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/process"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
 )
@@ -22,7 +23,7 @@ func TestMetricsOfAgent(t *testing.T) {
 	m, _ := agenttest.Pair(t, func(*agenttest.Member) {})
 	a := &agent{
 		opts: Options{Node: "b", Cluster: "demo", Version: "v1"}, member: m.Loop, lease: m.Lease, metrics: publish.NewMetrics(), guards: &process.Guards{},
-		publisher: publish.New(publish.Config{}),
+		publisher: publish.New(publish.Config{}), freezer: &blackout.Freezer{}, blackouts: &blackout.Reporter{},
 	}
 	r := agenttest.GroupReport(lifecycle.ResourceReport{UID: "r", Name: "disk"})
 	a.publisher.GroupReported(r)
