@@ -10,6 +10,8 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/membership"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -48,13 +50,20 @@ func (c *Cluster) askUntil(n *node, a autonomy.Ask, until time.Duration) {
 }
 
 // request is an operator's command that waits for the coordinator's reply.
-type request struct{ reply func() *autonomy.Reply }
+type request struct {
+	reply func() *autonomy.Reply
+	// views are those that the node was in while the command waited.
+	views []*membership.View
+}
 
 func (a *agent) collectReplies() {
 	a.asking = slices.DeleteFunc(a.asking, func(r *request) bool {
+		if view := a.snapshot.View; view != nil && !slices.ContainsFunc(r.views, view.Equal) {
+			r.views = append(r.views, view)
+		}
 		reply := r.reply()
 		if reply != nil && reply.Entry != nil {
-			a.node.c.check.heard(a.node, reply)
+			a.node.c.check.heard(a.node, reply, r.views)
 		}
 		return reply != nil
 	})
@@ -86,14 +95,17 @@ func hostOffline(c *Cluster, f Fault) {
 	})
 }
 
-// heard checks a request that a host's operator is told was accepted: it is on the disk of every member of the view (J10).
-func (k *checker) heard(n *node, r *autonomy.Reply) {
+// heard checks a request that a host's operator is told was accepted: it is on the disk of every member of the view that
+// committed it (J10). The reply waits for the host's own disk, so the host may be in a later view by then.
+func (k *checker) heard(n *node, r *autonomy.Reply, views []*membership.View) {
 	k.c.count("taken", 1)
 	k.c.Trace("asked  %s of %s/%s is taken on %s as %s", r.Entry.Request.Verb, r.Entry.Namespace, r.Entry.Name, n.name, r.Entry.ID)
-	for _, m := range n.agent.gate.Current().View.Members {
-		if kept := k.c.nodes[m.ID-1].kept(); kept == nil || !holdsRequest(kept, r.Entry) {
-			k.c.Fail("J10: %s is told that %s is taken, and node %d has it not on its disk", n.name, r.ID, m.ID)
-		}
+	lacks := func(m model.Member) bool {
+		kept := k.c.nodes[m.ID-1].kept()
+		return kept == nil || !holdsRequest(kept, r.Entry)
+	}
+	if !slices.ContainsFunc(views, func(v *membership.View) bool { return !slices.ContainsFunc(v.Members, lacks) }) {
+		k.c.Fail("J10: %s is told that %s is taken, and no view's members all have it on their disks", n.name, r.ID)
 	}
 }
 

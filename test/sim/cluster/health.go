@@ -41,6 +41,9 @@ func (g *group) watch(act lifecycle.Action) {
 
 // check returns when the resource has failed, or the checks have ended.
 func (o *operation) check(serial uint64) (lifecycle.Reason, error) {
+	if o.spec.Kind == lifecycle.KindProcess && o.instance() == nil { // a real watch reports an earlier exit at once
+		return lifecycle.ReasonExited, errors.New("it has exited")
+	}
 	next := o.node().now() + o.between(resourcetype.VerifyInterval/2, resourcetype.VerifyInterval)
 	for {
 		if err := o.sleep(o.between(200*time.Millisecond, 500*time.Millisecond)); err != nil {
