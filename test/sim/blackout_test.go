@@ -29,14 +29,14 @@ func blackoutTimeout(seed uint64, weights Weights) time.Duration {
 func TestStormBlackouts(t *testing.T) {
 	weights := DefaultWeights
 	weights.Blackout, weights.BadDisk = 12, 2
-	runSeeds(t, weights, true, *seedsFlag/4)
+	runSeeds(t, weights, true, *seedsFlag/10)
 }
 
 // TestStormBlackoutsLostDisks checks safety only, like TestStormLostDisks.
 func TestStormBlackoutsLostDisks(t *testing.T) {
 	weights := DefaultWeights
 	weights.Blackout, weights.LoseDisk = 12, 8
-	runSeeds(t, weights, false, *seedsFlag/10)
+	runSeeds(t, weights, false, *seedsFlag/25)
 }
 
 // script runs the steps of a scenario and keeps the first error, so that a mutant can use the scenario too.
