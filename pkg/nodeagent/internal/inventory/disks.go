@@ -87,7 +87,7 @@ func (o outages) hides(r *v1alpha1.Resource, answers bool, now time.Time) bool {
 		return false
 	case !lost:
 		return false
-	case last.hiddenUntil.IsZero() && ownerMayWait(r, now.Sub(last.began)):
+	case last.hiddenUntil.IsZero() && ownerMayWait(r, last.began, now):
 		last.hiddenUntil = now.Add(ownerHeadStart)
 		o[device] = last
 	}
@@ -98,10 +98,12 @@ func (o outages) hides(r *v1alpha1.Resource, answers bool, now time.Time) bool {
 	return false
 }
 
-// ownerMayWait reports whether the disk may be in use by a node that waits for it.
-func ownerMayWait(r *v1alpha1.Resource, outage time.Duration) bool {
+// ownerMayWait reports whether the disk may be in use by a node that waits for it. A node that mounted it during
+// this host's outage did not share the outage.
+func ownerMayWait(r *v1alpha1.Resource, began, now time.Time) bool {
+	mountedSince := r.Status.OnlineSince != nil && r.Status.OnlineSince.After(began)
 	paused := r.Status.Reason == string(lifecycle.ReasonStoragePaused) || r.Status.Reason == string(model.PreconditionStorage)
-	return r.Status.State == v1alpha1.ResourceOnline && (paused || outage >= longOutage)
+	return r.Status.State == v1alpha1.ResourceOnline && (paused || now.Sub(began) >= longOutage && !mountedSince)
 }
 
 // queueing caches which multipath maps queue without a limit, by device. It belongs to one goroutine.

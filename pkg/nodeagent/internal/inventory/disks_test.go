@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -55,16 +57,20 @@ func TestOwnerHeadStart(t *testing.T) {
 		state  v1alpha1.ResourceState
 		reason string
 		outage time.Duration
-		hidden bool
+		// mounted is counted from the start of the outage.
+		mounted time.Duration
+		hidden  bool
 	}{
-		"the owner is paused":              {v1alpha1.ResourceOnline, "StoragePaused", 5 * time.Second, true},
-		"the owner asks for a failover":    {v1alpha1.ResourceOnline, "StorageUnavailable", 5 * time.Second, true},
-		"a long outage and a stale status": {v1alpha1.ResourceOnline, "", time.Minute, true},
-		"a short outage of this host":      {v1alpha1.ResourceOnline, "", 5 * time.Second, false},
-		"the disk has failed":              {v1alpha1.ResourceFailed, "StorageUnavailable", time.Minute, false},
+		"the owner is paused":              {v1alpha1.ResourceOnline, "StoragePaused", 5 * time.Second, -time.Hour, true},
+		"the owner asks for a failover":    {v1alpha1.ResourceOnline, "StorageUnavailable", 5 * time.Second, -time.Hour, true},
+		"a long outage and a stale status": {v1alpha1.ResourceOnline, "", time.Minute, -time.Hour, true},
+		"it was mounted during the outage": {v1alpha1.ResourceOnline, "", time.Minute, time.Second, false},
+		"a short outage of this host":      {v1alpha1.ResourceOnline, "", 5 * time.Second, -time.Hour, false},
+		"the disk has failed":              {v1alpha1.ResourceFailed, "StorageUnavailable", time.Minute, -time.Hour, false},
 	} {
 		r, o, now := diskResource("/disk"), outages{}, time.Unix(1e9, 0)
 		r.Status.State, r.Status.Reason = c.state, c.reason
+		r.Status.OnlineSince = &metav1.MicroTime{Time: now.Add(c.mounted)}
 		o.hides(r, false, now)
 		now = now.Add(c.outage)
 		if got := o.hides(r, true, now); got != c.hidden {

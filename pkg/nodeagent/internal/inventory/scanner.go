@@ -303,6 +303,10 @@ func (s *Scanner) checkResource(ctx context.Context, r *v1alpha1.Resource, found
 		}
 	}
 	if device != "" {
+		if s.outages.hides(r, disk.Visible, time.Now()) {
+			disk.Visible, disk.Message = false, "the disk answers again after an outage; waiting for its owner to recover first"
+			found.problems = append(found.problems, v1alpha1.AgentProblem{Reason: v1alpha1.ProblemMissingDevice, Object: device, Message: disk.Message})
+		}
 		found.disks[device] = s.describe(ctx, r, disk)
 	}
 	if imager, ok := t.(resourcetype.Imager); ok {
@@ -317,9 +321,6 @@ func (s *Scanner) describe(ctx context.Context, r *v1alpha1.Resource, disk v1alp
 		disk.Identity, disk.Paths = s.identities.of(ctx, &r.Spec, now)
 	}
 	disk.Size, disk.QueuesForever = sizeOf(&r.Spec), s.queueing.forever(ctx, &r.Spec, now)
-	if s.outages.hides(r, disk.Visible, now) {
-		disk.Visible, disk.Message = false, "the disk answers again after an outage; waiting for its owner to recover first"
-	}
 	return disk
 }
 
