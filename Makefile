@@ -133,8 +133,8 @@ soak: ## Run simulated clusters through random faults and report (SEEDS=2000, FI
 	@go test ./test/sim/cluster -count=1 -timeout 24h -v -run 'TestCluster$$' -sim.keep-going -sim.seeds $(or $(SEEDS),2000) -sim.first $(or $(FIRST),1) -sim.shrink $(or $(SHRINK),300)
 
 .PHONY: sim-mutants
-sim-mutants: ## Disable one safety rule at a time and show the seed at which the simulation notices (SEEDS=1000 at most for each).
-	@go test -tags mutation ./test/sim/cluster -count=1 -timeout 2h -v -run TestMutants -sim.mutant-seeds $(or $(SEEDS),1000)
+sim-mutants: ## Disable one rule at a time, and show the violation that detects it (SEEDS=3 for each directed scenario).
+	@hack/mutants.sh $(SEEDS)
 
 # The long suites, of at most 25 minutes each. To split a numbered one further, add a number to its list.
 LAB_SUITES := $(addprefix test-lab-,1 2)

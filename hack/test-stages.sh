@@ -38,9 +38,13 @@ stage_system() {
 # The other checks of make test-compat are Go tests, which the stages above run.
 stage_compat() { gate -check apidiff -- hack/compat.sh api; }
 
+MUTANT_PACKAGES=(./pkg/membership ./pkg/nodeagent/internal/fencing ./test/sim ./test/sim/balance ./test/sim/cluster)
+MUTANT_TAGS=grpcnotrace,mutation
+MUTANT_TESTS='^TestMuta(tion|nts)$'
+
 # With a safety rule compiled out, the tests of that rule must notice.
 stage_mutants() {
-  go_test -tags mutation -run Mutation ./test/sim ./test/sim/balance
+  go_test -tags "$MUTANT_TAGS" -run "$MUTANT_TESTS" "${MUTANT_PACKAGES[@]}"
   # shellcheck disable=SC2016 # the inner shell expands it
   gate -check TestLateWrite-fails-without-enforcement -- "${as_root[@]}" bash -c '
     ! out=$(go test -tags noenforce -vet=off -count=1 -run TestLateWrite ./test/lab/array 2>&1) &&
@@ -91,7 +95,7 @@ stage_sim() { go_test ./test/sim -sim.seeds 10000; }
 # sim-cluster:I runs the Ith block of 2,500 seeds.
 stage_sim_cluster() { go_test ./test/sim/cluster -sim.seeds 2500 -sim.first $((($1 - 1) * 2500 + 1)); }
 
-stage_sim_mutants() { go_test -tags mutation -run TestMutants ./test/sim/cluster; }
+stage_sim_mutants() { go_test -tags "$MUTANT_TAGS" -run TestMutants ./test/sim/cluster -sim.mutant-seeds 30; }
 
 stage_race() {
   # shellcheck disable=SC2046

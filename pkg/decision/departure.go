@@ -38,7 +38,7 @@ func (r *Round) MayLetGo(g *v1alpha1.ResourceGroup, i int) bool {
 		return false
 	}
 	a := outstanding(snapshot.Assignment(g.Status.Assignment), snapshot.Members(g))
-	if r.unheard(g) {
+	if r.unheard(g) && enforced(ruleHeard) {
 		return false
 	}
 	if a.Epoch == 0 {

@@ -8,6 +8,9 @@ const (
 	RuleSaid   Rule = "O1" // an owner has released only what it says
 	RuleListed Rule = "O2" // every earlier owner is listed until it is proven harmless
 
+	RuleReleased Rule = "O1 released" // a report without a running epoch is no release
+	RuleNamesake Rule = "O11"         // a group waits until a deleted group of the same name has stopped
+
 	RuleRollCall     Rule = "O24" // decisions wait for the members that have not answered the roll call
 	RuleAbsent       Rule = "O25" // nodes that left without answering are unproven owners
 	RuleAdoptedStays Rule = "O26" // an adopted group does not fail back

@@ -35,6 +35,9 @@ func (p *planner) proven(g *model.Group, o model.Owner) bool {
 		if !enforced(RuleSaid) && r.ID == o.ID && r.Generation == o.Generation && g.State == model.GroupOffline {
 			return true
 		}
+		if !enforced(RuleReleased) && r.ID == o.ID && r.Generation == o.Generation && r.Running == 0 {
+			return true
+		}
 		if r.Proven > o.Epoch && ownedAt(g, r) {
 			return true
 		}

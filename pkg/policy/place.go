@@ -26,7 +26,7 @@ func (p *planner) place(g *groupState) {
 	case g.owner < 0 && p.stopping(g.Group) != nil:
 		p.waits(g, model.ReasonWaitingForStop, p.stoppingText(g, p.stopping(g.Group)))
 		return
-	case g.Namesake != "":
+	case g.Namesake != "" && enforced(RuleNamesake):
 		p.waits(g, model.ReasonWaitingForStop, namesakeText(g))
 		return
 	case !startsByItself(g) && g.Move == nil:

@@ -370,7 +370,7 @@ func (e *Entry) StatusOver(shown *v1alpha1.ResourceGroupStatus) *v1alpha1.Resour
 
 // Outdated says that an assignment of a newer view stands.
 func (e *Entry) Outdated(shown *v1alpha1.Assignment) bool {
-	return shown != nil && shown.ViewID.Number > int64(e.ID.View.Number)
+	return shown != nil && shown.ViewID.Number > int64(e.ID.View.Number) && enforced(ruleNewerView)
 }
 
 func later(a, b *v1alpha1.Assignment) bool {

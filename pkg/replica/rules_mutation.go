@@ -2,8 +2,11 @@
 
 package replica
 
-// RuleMerge can be switched off.
-const RuleMerge = ruleMerge
+// Rules that can be switched off.
+const (
+	RuleMerge     = ruleMerge
+	RuleNewerView = ruleNewerView
+)
 
 // Disabled is the rule that the mutation check has switched off; empty for none.
 var Disabled rule

@@ -231,6 +231,10 @@ func Holds(ctx context.Context, dev Device, me Key) error {
 // Advance changes the epoch of a disk that is held and in use: REGISTER with the old key, never 'ignore existing', since a conflict
 // means that the disk was taken (O9, O17). Errors as of Verify; after ErrPath the call may be repeated.
 func Advance(ctx context.Context, dev Device, old, me Key) error {
+	if !enforced(RuleInUse) {
+		_, err := Acquire(ctx, dev, me, nil)
+		return err
+	}
 	// Advance has no lease to ask, so it leaves unregistered paths to the next check.
 	verify := func() error { return VerifyWithLease(ctx, dev, me, func() error { return errors.ErrUnsupported }) }
 	st, err := readStatus(ctx, dev)

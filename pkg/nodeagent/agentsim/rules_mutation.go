@@ -3,6 +3,7 @@
 package agentsim
 
 import (
+	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 )
@@ -11,6 +12,8 @@ import (
 const (
 	RuleStop     = groups.RuleStop
 	RuleLease    = groups.RuleLease
+	RuleActing   = groups.RuleActing
+	RuleMembers  = assignment.RuleMembers
 	RuleFeed     = journal.RuleFeed
 	RuleShown    = journal.RuleShown
 	RuleLastView = journal.RuleLastView
@@ -19,5 +22,6 @@ const (
 // The rule that the mutation check has switched off in each component; empty for none.
 var (
 	GroupsDisabled  = &groups.Disabled
+	GateDisabled    = &assignment.Disabled
 	JournalDisabled = &journal.Disabled
 )

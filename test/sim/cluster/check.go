@@ -63,6 +63,8 @@ func (k *checker) event() {
 		k.sample()
 		k.s1()
 		k.s4()
+	}
+	if k.c.api.restores > 0 {
 		k.forgetErased()
 	}
 }

@@ -38,6 +38,8 @@ type Options struct {
 	Halves bool
 	// Freeze lets nodes without quorum freeze their protected groups (docs/design/blackout.md).
 	Freeze bool
+	// Layout describes the hosts and groups explicitly; the seed then draws only delays and clock drift.
+	Layout *Layout
 }
 
 // Cluster is one simulated cluster with all that belongs to it.
@@ -109,6 +111,10 @@ func New(opts Options) *Cluster {
 	}
 	if opts.Freeze {
 		shape.Blackout = freezeTimeout
+	}
+	if opts.Layout != nil {
+		opts.Layout.configure(c, &shape)
+		allGuard, watchdogs = true, false
 	}
 	c.World = sim.NewWorld(shape)
 	c.World.SetObserver(c.event)
@@ -194,6 +200,10 @@ func (c *Cluster) makeObjects(rng *rand.Rand, ptpl bool) {
 			Status: v1alpha1.NodeStatus{ID: int32(n.id)},
 		})
 	}
+	if c.opts.Layout != nil {
+		c.opts.Layout.makeGroups(c)
+		return
+	}
 	for i := range 1 + rng.IntN(4) {
 		c.makeGroup(rng, i, ptpl)
 	}
@@ -202,29 +212,36 @@ func (c *Cluster) makeObjects(rng *rand.Rand, ptpl bool) {
 	}
 }
 
-// shapes are what groups are made of: disks, whether there is an address, and whether the process uses them.
-var shapes = []struct {
+// groupShape is what a group is made of: disks, whether there is an address, and whether the process uses them.
+type groupShape struct {
 	disks   int
 	address bool
 	uses    bool
-}{{1, true, true}, {0, true, true}, {0, false, false}, {2, false, true}, {1, false, false}}
+}
+
+var shapes = []groupShape{{1, true, true}, {0, true, true}, {0, false, false}, {2, false, true}, {1, false, false}}
 
 func (c *Cluster) makeGroup(rng *rand.Rand, i int, ptpl bool) {
+	var spec v1alpha1.ResourceGroupSpec
+	if rng.IntN(2) == 0 {
+		spec.PreferredOwners = []string{c.nodes[rng.IntN(len(c.nodes))].name}
+		spec.Failback.Policy = v1alpha1.FailbackPolicy([]string{"Never", "Immediate"}[rng.IntN(2)])
+	}
+	c.addGroup(i, spec, shapes[rng.IntN(len(shapes))], ptpl, func() bool { return rng.IntN(8) > 0 })
+}
+
+// addGroup creates the i-th group with its resources. enforces is asked once for each disk.
+func (c *Cluster) addGroup(i int, spec v1alpha1.ResourceGroupSpec, shape groupShape, ptpl bool, enforces func() bool) {
 	name := fmt.Sprintf("g%d", i)
 	c.groups = append(c.groups, name)
-	g := &v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
-	g.Spec = v1alpha1.ResourceGroupSpec{ClusterName: clusterName, Failover: v1alpha1.Failover{Threshold: new(int32(1000))}}
-	if rng.IntN(2) == 0 {
-		g.Spec.PreferredOwners = []string{c.nodes[rng.IntN(len(c.nodes))].name}
-		g.Spec.Failback.Policy = v1alpha1.FailbackPolicy([]string{"Never", "Immediate"}[rng.IntN(2)])
-	}
+	g := &v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Spec: spec}
+	g.Spec.ClusterName, g.Spec.Failover.Threshold = clusterName, new(int32(1000))
 	c.create(g)
 	c.specs[name] = g.Spec.DeepCopy()
-	shape := shapes[rng.IntN(len(shapes))]
 	var used []string
 	for d := range shape.disks {
 		dev := &disk{
-			c: c, device: fmt.Sprintf("/array/%s-%d", name, d), enforced: rng.IntN(8) > 0, ptpl: ptpl,
+			c: c, device: fmt.Sprintf("/array/%s-%d", name, d), enforced: enforces(), ptpl: ptpl,
 			attention: map[model.NodeID]bool{}, cut: map[model.NodeID]bool{},
 		}
 		c.disks[dev.device], c.diskList = dev, append(c.diskList, dev)

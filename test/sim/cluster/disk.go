@@ -113,7 +113,7 @@ func (d *disk) write(inst *instance) {
 		d.accepted = append(d.accepted, w)
 		// Mostly at once; now and then the target's queue is long.
 		wait := d.c.Between(20*time.Microsecond, time.Millisecond)
-		if d.c.Chance(0.1) {
+		if d.c.glitch(0.1) {
 			wait = d.c.Between(time.Millisecond, 400*time.Millisecond)
 		}
 		d.c.After(wait, func() { d.land(w) })

@@ -91,8 +91,8 @@ func conflictingMembers(c *Cluster) error {
 	return nil
 }
 
-func TestConflictingMembers(t *testing.T) {
-	if err := conflictingMembers(balancedCluster(t)); err != nil {
-		t.Error(err)
-	}
-}
+var membersInConflict = scenario{layout: Layout{nodes: 3, autonomy: true, balanced: true}, script: func(s *stage) {
+	s.must(conflictingMembers(s.Cluster))
+}}
+
+func TestConflictingMembers(t *testing.T) { membersInConflict.test(t) }

@@ -34,7 +34,6 @@ func (m monitorOf) SetIdentity(id model.NodeID, generation model.Generation, _ s
 	self := model.Member{ID: id, Generation: generation}
 	switch {
 	case m.facts.Self == self:
-	case !enforced(ruleBurn):
 	case m.Active():
 		return fmt.Errorf("a group still runs in generation %d", m.facts.Self.Generation)
 	default:
@@ -61,7 +60,7 @@ func (m monitorOf) Adopt() ([]resourcetype.Identity, error) {
 func (m monitorOf) CleanUp(ctx context.Context) []monitor.Leftover {
 	n := m.node
 	orphans := slices.DeleteFunc(n.all(), func(inst *instance) bool {
-		return m.groups[inst.group] != nil && (inst.life == m.facts.Self.Generation || !enforced(ruleBurn))
+		return m.groups[inst.group] != nil && inst.life == m.facts.Self.Generation
 	})
 	slices.SortFunc(orphans, bySafety)
 	for _, inst := range orphans {

@@ -4,84 +4,152 @@ package cluster
 
 import (
 	"flag"
-	"maps"
-	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/decision"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/nodeagent/agentsim"
 	"github.com/quorate/quorate/pkg/policy"
+	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/reservation"
 )
 
-var mutantSeeds = flag.Uint64("sim.mutant-seeds", 1000, "how many seeds may be needed to find a mutant")
+var mutantSeeds = flag.Uint64("sim.mutant-seeds", 3, "number of seeds with which each mutant's scenario runs")
 
-// elusive adds the rules that storms have not been seen to miss: other layers make up for each of them in what is simulated.
-var elusive = flag.Bool("sim.elusive", false, "also take away rules that other layers make up for")
+// toggle switches a rule off, and returns the function that switches it on again.
+type toggle func() (restore func())
 
-var mutants = map[string]func(on bool){
-	"O1 GracefulStop inferred from resource states": func(on bool) { policy.Disabled = one(on, policy.RuleSaid) },
-	"O3 a burnt life goes on":                       func(on bool) { *agentsim.GroupsDisabled, disabled = one(on, agentsim.RuleStop), one(on, ruleBurn) },
-	"O4 no wait for processes":                      func(on bool) { lifecycle.Disabled = one(on, lifecycle.RuleWait) },
-	"O5 assignments without compare-and-swap":       func(on bool) { disabled = one(on, ruleSwap) },
-	"O11 no guardian":                               func(on bool) { disabled = one(on, ruleGuardian) },
-	"O12 disks are not all reserved first":          func(on bool) { lifecycle.Disabled = one(on, lifecycle.RuleAllDisks) },
-	"O13 no preempt":                                func(on bool) { reservation.Disabled = one(on, reservation.RulePreempt) },
-	"O16 preempt without abort":                     func(on bool) { disabled = one(on, ruleAbort) },
-	"J2 the API server is obeyed beside a journal":  func(on bool) { autonomy.Disabled = one(on, autonomy.RuleTold) },
-	"J3 decided before all members have joined":     func(on bool) { autonomy.Disabled = one(on, autonomy.RuleJoined) },
-	"J4 epochs follow one another without a jump":   func(on bool) { autonomy.Disabled = one(on, autonomy.RuleJump) },
-	"J8 the journal is not written":                 func(on bool) { *agentsim.JournalDisabled = one(on, agentsim.RuleShown) },
-	"J9 what the witness keeps is not read":         func(on bool) { autonomy.Disabled = one(on, autonomy.RuleRead) },
-	"J9 obeyed before the witness has it":           func(on bool) { autonomy.Disabled = one(on, autonomy.RuleKept) },
-	"R7 acting counts any grant":                    func(on bool) { membership.Disabled = one(on, membership.R7) },
-}
-
-var elusiveMutants = map[string]func(on bool){
-	"O2 only the last owner is remembered":           func(on bool) { policy.Disabled = one(on, policy.RuleListed) },
-	"O8 nothing asks for the lease":                  func(on bool) { *agentsim.GroupsDisabled = one(on, agentsim.RuleLease) },
-	"O15 unreserved at the stop":                     func(on bool) { disabled = one(on, ruleParked) },
-	"O17 registered while in use":                    func(on bool) { disabled = one(on, ruleIdle) },
-	"O20 the epoch on the disk is ignored":           func(on bool) { reservation.Disabled = one(on, reservation.RuleStale) },
-	"J1 a session without waiting":                   func(on bool) { autonomy.Disabled = one(on, autonomy.RuleWait) },
-	"J5 a journal in nobody's hands is forgotten":    func(on bool) { autonomy.Disabled = one(on, autonomy.RuleLost) },
-	"J6 nodes outside the view count as harmless":    func(on bool) { autonomy.Disabled = one(on, autonomy.RuleUnreported) },
-	"J7 joined without telling what was obeyed":      func(on bool) { *agentsim.JournalDisabled = one(on, agentsim.RuleFeed) },
-	"S4 no address lease in the kernel":              func(on bool) { disabled = one(on, ruleAddresses) },
-	"R10 assignments from before a life first acted": func(on bool) { lifecycle.Disabled = one(on, lifecycle.RuleViewFirst) },
-}
-
-// TestMutants takes one rule away at a time, in the code itself or in the shells that the simulation stands for, and asks the storms to
-// find what it prevents: a simulation that cannot find a known fault shows nothing by finding none.
-func TestMutants(t *testing.T) {
-	all := maps.Clone(mutants)
-	if *elusive {
-		maps.Copy(all, elusiveMutants)
-	}
-	for name, set := range all {
-		run := SeedRun
-		if strings.HasPrefix(name, "J9") {
-			run = HalvesRun // other clusters seldom need their witness for long
+func off[R ~string](disabled *R, rule R) toggle {
+	return func() func() {
+		if *disabled != "" {
+			panic("two rules share one switch")
 		}
-		t.Run(name, func(t *testing.T) {
-			set(true)
-			defer set(false)
-			for seed := uint64(1); seed <= *mutantSeeds; seed++ {
-				if err := run(seed).Do().Err; err != nil {
-					t.Logf("found with seed %d: %.150v", seed, err)
-					return
-				}
+		*disabled = rule
+		return func() { *disabled = "" }
+	}
+}
+
+// mutant is a build without one rule.
+type mutant struct {
+	name     string
+	scenario scenario
+	// violates is the invariant or rule that the scenario must report.
+	violates string
+	rule     toggle
+	// backups are other layers that would hide the absence of the rule.
+	backups []toggle
+}
+
+func without(rule toggle, name string, sc scenario, violates string, backups ...toggle) mutant {
+	return mutant{name: name, scenario: sc, violates: violates, rule: rule, backups: backups}
+}
+
+func inSimulation(r rule) toggle              { return off(&disabled, r) }
+func inPolicy(r policy.Rule) toggle           { return off(&policy.Disabled, r) }
+func inLifecycle(r lifecycle.Rule) toggle     { return off(&lifecycle.Disabled, r) }
+func inReservation(r reservation.Rule) toggle { return off(&reservation.Disabled, r) }
+
+// Switches that several mutants use.
+var (
+	noGuardian      = inSimulation(ruleGuardian)
+	noRecall        = inSimulation(ruleRecall)
+	noRollCall      = inPolicy(policy.RuleRollCall)
+	noRelease       = inPolicy(policy.RuleReleased)
+	noJournalStatus = off(agentsim.JournalDisabled, agentsim.RuleShown)
+	noAnnouncements = off(&autonomy.Disabled, autonomy.RuleTold)
+	noGate          = off(agentsim.GateDisabled, agentsim.RuleMembers)
+	noStepIn        = off(&autonomy.Disabled, autonomy.RuleStepIn)
+	noGiveUp        = off(&autonomy.Disabled, autonomy.RuleGiveUp)
+)
+
+func restored(name string) scenario { return restoreScenario(restoreCases[name]) }
+
+var mutants = []mutant{
+	without(inPolicy(policy.RuleSaid), "O1 Offline counts as released", ownerLost(bareProcess), "S1"),
+	without(noRelease, "O1 an old report counts as released", unreportedStart, "S1"),
+	without(inPolicy(policy.RuleListed), "O2 only the last owner is listed", passedOnBeforeProof, "S1"),
+	without(off(agentsim.GroupsDisabled, agentsim.RuleStop), "O3 a generation ends without a stop", quorumLost, "S4", noGuardian),
+	without(inLifecycle(lifecycle.RuleWait), "O4 no wait for processes", ownerLost(bareProcess), "S1"),
+	without(off(agentsim.GroupsDisabled, agentsim.RuleActing), "O4 the wait begins before acting", viewBeforeQuorum, "O4"),
+	without(inSimulation(ruleSwap), "O5 no compare-and-swap", twoLeadingManagers, "S5"),
+	without(noRecall, "O6 managers forget reports", reportErased, "S5", noRollCall),
+	without(inSimulation(ruleFloors), "O7 stored epochs are not reported", epochOnlyOnDisk, "O7"),
+	without(off(agentsim.GroupsDisabled, agentsim.RuleLease), "O8 no lease check", frozenBeforeStart, "S5", noGuardian),
+	without(noGuardian, "O11 no guardian", agentDies, "S4"),
+	without(inPolicy(policy.RuleNamesake), "O11 no wait for a deleted namesake", recreatedWhileRunning, "S1"),
+	without(inLifecycle(lifecycle.RuleAllDisks), "O12 disks are not all reserved first", secondDiskUnreachable, "S6"),
+	without(inReservation(reservation.RulePreempt), "O13 no preemption", ownerLost(withDisk), "S1"),
+	without(inSimulation(ruleParked), "O15 a stop releases the disk", queuedWriteAfterStop, "S2"),
+	without(inSimulation(ruleAbort), "O16 preemption without abort", lateWrite, "S2"),
+	without(inReservation(reservation.RuleInUse), "O17 a disk in use is acquired again", newEpochAfterPreemption, "S2"),
+	without(inReservation(reservation.RuleStale), "O20 a newer key is preempted", delayedReservation, "S5", noRelease),
+	without(inLifecycle(lifecycle.RuleProtected), "O22 every group is frozen", isolatedWithBareProcess, "S1"),
+	without(noRollCall, "O24 no roll call, new managers", restored("O24 new managers wait for the owner"), "S5"),
+	without(noRollCall, "O24 no roll call, running manager", restored("O24 a running manager waits for the owner"), "S5", noRecall),
+	without(noRollCall, "O24 no roll call, re-created group", restored("O24 the backup predates the re-creation of the group"), "S1"),
+	without(inPolicy(policy.RuleAbsent), "O25 a silent node needs no proof", restored("O25 a silent owner is lost"), "S1"),
+	without(inPolicy(policy.RuleAdoptedStays), "O26 an adopted group fails back", restored("O26 failback does not undo the move"), "S8"),
+
+	without(off(&membership.Disabled, membership.R7), "R7 any grant counts for acting", oneLinkDown, "S3"),
+	without(inLifecycle(lifecycle.RuleViewFirst), "R10 an outdated assignment is applied", assignedBeforeActing, "S5"),
+	without(inSimulation(ruleAddresses), "S4 no address lease", ownerLost(withAddress), "S1"),
+
+	without(off(&autonomy.Disabled, autonomy.RuleWait), "J1 a session opens at once", briefAPIOutage, "J1"),
+	without(noAnnouncements, "J2 the journal ignores announcements", returnsOutsideSession, "S5", noGate, noJournalStatus),
+	without(noGate, "J2 the gate ignores announcements", returnsOutsideSession, "S5", noAnnouncements, noJournalStatus),
+	without(off(&autonomy.Disabled, autonomy.RuleJoined), "J3 no wait for all members", ownerCannotJoin, "S1"),
+	without(off(&autonomy.Disabled, autonomy.RuleJump), "J4 epochs do not jump", bothDecide, "S5"),
+	without(off(&autonomy.Disabled, autonomy.RuleLost), "J5 a lost journal is forgotten", journalLeavesView, "S1"),
+	without(off(&autonomy.Disabled, autonomy.RuleUnreported), "J6 absent nodes need no proof", unknownOwnerLost, "S1"),
+	without(off(agentsim.JournalDisabled, agentsim.RuleFeed), "J7 a member joins with an old report", appliedJustBeforeJoining, "S1", inSimulation(ruleNews)),
+	without(noJournalStatus, "J8 the journal is not replayed", failoverDuringOutage, "L1"),
+	without(off(&decision.Disabled, decision.RuleHeard), "J8 a deletion waits for no reporter", deletedDuringSession, "O11"),
+	without(off(&replica.Disabled, replica.RuleNewerView), "J8 the replay overwrites a newer view", entryOnOneDisk, "S1"),
+	without(off(&autonomy.Disabled, autonomy.RuleRead), "J9 the witness is not read", onlyTheWitnessKnows, "S1"),
+	without(off(&autonomy.Disabled, autonomy.RuleKept), "J9 no wait for the witness", journalNotOnWitness, "S5"),
+	without(noStepIn, "J12 no step-in, no managers", controlPlaneScenario(withoutManagers), "L1"),
+	without(noStepIn, "J12 no step-in, read-only API", controlPlaneScenario(withReadOnlyAPI), "L1"),
+	without(noStepIn, "J12 no step-in, no replay", controlPlaneScenario(withUnreplayedJournal), "L1"),
+	without(noGiveUp, "J13 no giving up, full disk", controlPlaneScenario(withFullDisk), "L1"),
+	without(noGiveUp, "J13 no giving up, blocked mesh", controlPlaneScenario(withBlockedMesh), "L1"),
+	without(off(agentsim.JournalDisabled, agentsim.RuleLastView), "J14 the journal's view is hidden", controlPlaneScenario(withUninformedManager), "S1"),
+	without(off(&replica.Disabled, replica.RuleMerge), "J15 the replay overwrites members", membersInConflict, "S5"),
+}
+
+// TestMutants requires of each mutant's scenario, with every seed, that it passes on the real code, passes without the backups alone,
+// and reports the expected violation without the rule.
+func TestMutants(t *testing.T) {
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			var found error
+			for seed := *firstFlag; seed < *firstFlag+*mutantSeeds && !t.Failed(); seed++ {
+				found = m.try(t, seed)
 			}
-			t.Errorf("%d seeds without this rule, and no violation found", *mutantSeeds)
+			if !t.Failed() {
+				t.Log(found)
+			}
 		})
 	}
 }
 
-func one[R ~string](on bool, rule R) R {
-	if on {
-		return rule
+func (m mutant) try(t *testing.T, seed uint64) (violation error) {
+	if err := m.scenario.play(seed, true); err != nil {
+		t.Errorf("seed %d, real code: %v", seed, err)
 	}
-	return ""
+	for _, backup := range m.backups {
+		defer backup()()
+	}
+	if len(m.backups) > 0 {
+		// A cluster that lacks a rule need not recover.
+		if err := m.scenario.play(seed, false); err != nil {
+			t.Errorf("seed %d, without the backups alone: %v", seed, err)
+		}
+	}
+	defer m.rule()()
+	if violation = m.scenario.play(seed, false); violation == nil || Invariant(violation) != m.violates {
+		t.Errorf("seed %d, mutant: got %v, want a violation of %s", seed, violation, m.violates)
+	}
+	return violation
 }

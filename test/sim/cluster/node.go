@@ -59,6 +59,8 @@ type diskRecord struct {
 type node struct {
 	// writesRefused makes this host's writes to the API server fail.
 	writesRefused bool
+	// slowStops makes its processes take seconds to stop.
+	slowStops bool
 
 	c    *Cluster
 	id   model.NodeID

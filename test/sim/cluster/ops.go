@@ -122,7 +122,7 @@ func (o *operation) reserve(result *lifecycle.Result) error {
 		record.result.Preempted = true
 		record.epoch, inst.epoch = o.epoch, o.epoch
 	} else {
-		if o.instance() != nil && enforced(ruleIdle) {
+		if o.instance() != nil {
 			return errBusy
 		}
 		found, err := reservation.Acquire(context.Background(), o.path(), me, o.mayAct)
@@ -169,7 +169,7 @@ func (o *operation) online() error {
 	if err := o.mayAct(); err != nil {
 		return err
 	}
-	if o.node().c.Chance(0.01) {
+	if o.node().c.glitch(0.01) {
 		return errors.New("it does not start")
 	}
 	o.begin()
@@ -224,7 +224,7 @@ func (o *operation) offline() error {
 		wait := o.between(200*time.Microsecond, 3*time.Millisecond)
 		if inst.kind == lifecycle.KindProcess {
 			wait = o.between(time.Millisecond, 150*time.Millisecond)
-			if o.node().c.Chance(0.02) {
+			if o.node().slowStops || o.node().c.glitch(0.02) {
 				wait = o.between(time.Second, 6*time.Second)
 			}
 		}
@@ -269,7 +269,7 @@ func (o *operation) terminate() error {
 	if inst.kind == lifecycle.KindDisk {
 		return o.unmount(inst, "terminated")
 	}
-	if o.node().c.Chance(0.02) {
+	if o.node().c.glitch(0.02) {
 		return errors.New("it is still there")
 	}
 	o.node().end(inst, "terminated")

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -18,29 +17,13 @@ type afterRestore struct {
 	running       []*instance
 }
 
-// restoreSeed returns the first seed with three nodes, no autonomy, witness or watchdog, and a group g0 that has only a process, so that no
-// disk or address guard can hide a second instance.
-func restoreSeed() uint64 {
-	for seed := uint64(1); ; seed++ {
-		c := New(Options{Seed: seed})
-		fits := len(c.nodes) == 3 && !c.autonomy && c.WitnessWait() == 0 && !c.nodes[0].watchdog && len(c.check.resources("g0")) == 1
-		if c.Close(); fits {
-			return seed
-		}
-	}
+// restoreScenario runs a script on three nodes. The group has only a process, so that no disk or address guard can hide a second instance.
+func restoreScenario(script func(*afterRestore) error) scenario {
+	return scenario{layout: Layout{nodes: 3, groups: bareProcess}, script: func(s *stage) { s.must(script(newAfterRestore(s))) }}
 }
 
-func newAfterRestore(t *testing.T) *afterRestore {
-	t.Helper()
-	opts := Options{Seed: restoreSeed()}
-	if *traceFlag {
-		opts.Trace = os.Stdout
-	}
-	c := &afterRestore{Cluster: New(opts)}
-	t.Cleanup(c.Close)
-	if err := c.settle("at first", 15*time.Second); err != nil {
-		t.Fatal(err)
-	}
+func newAfterRestore(s *stage) *afterRestore {
+	c := &afterRestore{Cluster: s.Cluster}
 	c.former = c.check.serving("g0")
 	c.owner = c.nodes[int(c.former.id)%len(c.nodes)]
 	change(c.api, ref{"ResourceGroup", "g0"}, func(g *v1alpha1.ResourceGroup) {
@@ -48,10 +31,7 @@ func newAfterRestore(t *testing.T) *afterRestore {
 		g.Generation++
 	})
 	c.api.takeBackup()
-	move(c.Cluster, Fault{Node: int(c.owner.id), At: c.Now()})
-	if _, moved := c.RunUntil(5*time.Second, func() bool { return c.check.serving("g0") == c.owner }); !moved {
-		t.Fatalf("g0 was not moved: %v", c.Err())
-	}
+	s.moveTo(c.owner)
 	c.running = slices.DeleteFunc(c.owner.all(), func(i *instance) bool { return i.of != "g0" })
 	return c
 }
@@ -133,22 +113,22 @@ var restoreCases = map[string]func(c *afterRestore) error{
 
 func TestRestore(t *testing.T) {
 	for name, run := range restoreCases {
-		t.Run(name, func(t *testing.T) {
-			if err := run(newAfterRestore(t)); err != nil {
-				t.Error(err)
-			}
-		})
+		t.Run(name, restoreScenario(run).test)
 	}
 }
 
 // TestLeaderChangeWithSilentMember shows that a member without the API server does not block a group whose owner has answered.
 func TestLeaderChangeWithSilentMember(t *testing.T) {
-	c := newAfterRestore(t)
+	restoreScenario(changeLeaderWithSilentMember).test(t)
+}
+
+func changeLeaderWithSilentMember(c *afterRestore) error {
 	apiCut(c.Cluster, Fault{Node: int(c.former.id), For: time.Hour})
 	managerDie(c.Cluster, Fault{Node: 1 + slices.Index(c.managers, c.leader), For: time.Hour})
 	c.After(6*time.Second, func() { powerOut(c.Cluster, Fault{Node: int(c.owner.id), For: time.Hour}) })
 	elsewhere := func() bool { n := c.check.serving("g0"); return n != nil && n != c.owner }
 	if _, ok := c.RunUntil(12*time.Second, elsewhere); !ok {
-		t.Fatalf("g0 did not fail over: %v\n%s", c.Err(), c.describe())
+		return fmt.Errorf("L1: g0 did not fail over\n%s", c.describe())
 	}
+	return nil
 }

@@ -10,7 +10,7 @@ const (
 	ruleGuardian  rule = "O11" // the guardian stops what the agent does not
 	ruleParked    rule = "O15" // a disk is parked, never released
 	ruleAbort     rule = "O16" // what the target has accepted from a preempted host is aborted
-	ruleIdle      rule = "O17" // a host registers only while nothing on it uses the disk
-	ruleBurn      rule = "O3"  // the monitor begins no generation while anything of the last one runs
+	ruleFloors    rule = "O7"  // an agent reports the epochs that it has stored
 	ruleAddresses rule = "S4"  // the kernel silences addresses when their lease ends
+	ruleNews      rule = "J7"  // a member reports each change on its node during a session
 )

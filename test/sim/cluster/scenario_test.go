@@ -1,36 +1,50 @@
 package cluster
 
 import (
+	"flag"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestScenarios replays what storms have found: each file tells in its first lines what was wrong, and has the faults that are needed
-// to see it. The outcome is what the code of today makes of them.
-func TestScenarios(t *testing.T) {
-	datadriven.Walk(t, "testdata/scenarios", func(t *testing.T, path string) {
-		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			if d.Cmd != "run" {
-				d.Fatalf(t, "there is no command %q", d.Cmd)
-			}
-			faults, err := ParseFaults(d.Input)
-			if err != nil {
-				d.Fatalf(t, "%v", err)
-			}
-			r := Run{Faults: faults, APIOnly: d.HasArg("api-only"), Alternatives: d.HasArg("alternatives"), Halves: d.HasArg("halves")}
-			r.Freeze = d.HasArg("freeze")
-			d.ScanArgs(t, "seed", &r.Seed)
-			if *traceFlag {
-				r.Trace = os.Stdout
-			}
-			if out := r.Do(); out.Err != nil {
-				return strings.SplitN(out.Err.Error(), "\n", 2)[0] + "\n"
-			}
-			return "no violation\n"
-		})
+var replayFlag = flag.String("sim.replay", "", "file with the faults that a failing seed has printed")
+
+// TestReplay runs the file of -sim.replay, or else a short run that Run.Scenario has printed, and compares the outcome.
+func TestReplay(t *testing.T) {
+	path := *replayFlag
+	if path == "" {
+		r := Run{Seed: 1, APIOnly: true, Faults: []Fault{{At: 9 * time.Second, Kind: "offline", Node: 1, Other: 1, For: time.Second}}}
+		violation := r.Do().Err
+		if violation == nil {
+			t.Fatal("the example violates nothing")
+		}
+		path = filepath.Join(t.TempDir(), "faults.txt")
+		if err := os.WriteFile(path, []byte(r.Scenario(violation)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+		if d.Cmd != "run" {
+			d.Fatalf(t, "there is no command %q", d.Cmd)
+		}
+		faults, err := ParseFaults(d.Input)
+		if err != nil {
+			d.Fatalf(t, "%v", err)
+		}
+		r := Run{Faults: faults, APIOnly: d.HasArg("api-only"), Alternatives: d.HasArg("alternatives"), Halves: d.HasArg("halves")}
+		r.Freeze = d.HasArg("freeze")
+		d.ScanArgs(t, "seed", &r.Seed)
+		if *traceFlag {
+			r.Trace = os.Stdout
+		}
+		if out := r.Do(); out.Err != nil {
+			return strings.SplitN(out.Err.Error(), "\n", 2)[0] + "\n"
+		}
+		return "no violation\n"
 	})
 }
 

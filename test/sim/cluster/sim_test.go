@@ -61,7 +61,7 @@ func explain(seed uint64) string {
 		return text
 	}
 	small, err := Shrink(seedRun(seed), *shrinkFlag)
-	return text + fmt.Sprintf("with %d faults, as a file for testdata/scenarios:\n%s", len(small.Faults), small.Scenario(err))
+	return text + fmt.Sprintf("with %d faults, as a file for -sim.replay:\n%s", len(small.Faults), small.Scenario(err))
 }
 
 func seedRun(seed uint64) Run {

@@ -31,33 +31,17 @@ func TestFailoverWithoutTheManager(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(controlPlaneScenarios)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if err := onAutonomousCluster(controlPlaneScenarios[name]); err != nil {
-				t.Error(err)
-			}
+			controlPlaneScenario(controlPlaneScenarios[name]).test(t)
 		})
 	}
 }
 
-// onAutonomousCluster runs a scenario on the first cluster of five nodes with autonomy that has no bulk failovers (J11) and no
-// failback. It then ends all faults and expects the manager to be in control.
-func onAutonomousCluster(scenario func(*Cluster) error) error {
-	for seed := uint64(1); ; seed++ {
-		c := New(Options{Seed: seed})
-		if !c.autonomy || c.many != 0 || len(c.nodes) != 5 || len(c.groups) > 2 || c.nodes[0].host.Status().Witness.ID != 0 ||
-			slices.ContainsFunc(c.groups, func(g string) bool { return len(c.specs[g].PreferredOwners) > 0 }) {
-			c.Close()
-			continue
-		}
-		defer c.Close()
-		if err := errors.Join(c.settle("at first", settleLimit), c.Run(c.Now()+2*time.Second)); err != nil {
-			return err
-		}
-		if err := scenario(c); err != nil {
-			return err
-		}
-		c.Calm()
-		return c.settle("after the faults", settleLimit)
-	}
+// controlPlaneScenario runs a script on five nodes with autonomy. It then ends all faults and expects the manager to be in control.
+func controlPlaneScenario(script func(*Cluster) error) scenario {
+	return scenario{layout: autonomous(5), script: func(s *stage) {
+		s.must(script(s.Cluster))
+		s.endFaults()
+	}}
 }
 
 // awaitOwnerOtherThan waits until another node serves the first group.

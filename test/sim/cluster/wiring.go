@@ -77,7 +77,9 @@ func (a *agent) groupReported(r monitor.GroupReport) {
 
 func (a *agent) nodeChanged() {
 	a.publisher.NodeChanged()
-	a.journal.NodeChanged()
+	if enforced(ruleNews) {
+		a.journal.NodeChanged()
+	}
 }
 
 // objectChanged takes a changed object of the API cache, or nil when the whole cache was replaced.
@@ -119,7 +121,14 @@ type statusSource struct{ a *agent }
 func (s statusSource) Applied(uid string) (agentsim.Applied, bool) {
 	return s.a.reconciler.Applied(uid)
 }
-func (s statusSource) EpochFloor(uid string) model.Epoch                      { return s.a.floors.known[uid] }
+
+func (s statusSource) EpochFloor(uid string) model.Epoch {
+	if !enforced(ruleFloors) {
+		return 0
+	}
+	return s.a.floors.known[uid]
+}
+
 func (s statusSource) BalancerStatus(string) (*v1alpha1.BalancerStatus, bool) { return nil, true }
 
 func (s statusSource) GenerationBegun() bool {

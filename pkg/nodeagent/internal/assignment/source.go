@@ -38,7 +38,7 @@ func (o *Source) reader(s *state.Snapshot, api *apicache.Reader) *apicache.Reade
 		return nil
 	case o.Pending:
 		return o.Journal
-	case s.MembersPending():
+	case s.MembersPending() && enforced(ruleMembers):
 		return nil
 	case o.Autonomy && (!o.UseAPI || !o.View.Equal(s.View)):
 		return nil // who is in this view, and what they have said, is not known yet

@@ -145,7 +145,11 @@ func (rec *Reconciler) reportView(ctx context.Context) {
 	}
 	rec.loop.view = s.View.ID
 	// The wait counts from when this node first acts in the view: a node that the view lacks may have had its quorum until then (R1).
-	rec.cfg.Monitor.ViewInstalled(lifecycle.View{At: rec.cfg.Clock.Now(), ID: s.View.ID, Members: s.View.Members})
+	at := rec.cfg.Clock.Now()
+	if !enforced(ruleActing) {
+		at = s.ViewSince
+	}
+	rec.cfg.Monitor.ViewInstalled(lifecycle.View{At: at, ID: s.View.ID, Members: s.View.Members})
 	rec.shared.mu.Lock()
 	for key := range rec.loop.waiting {
 		rec.shared.dirty[key] = true

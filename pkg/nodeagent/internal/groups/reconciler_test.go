@@ -198,8 +198,7 @@ func TestKeeperObeysJournal(t *testing.T) {
 }
 
 // TestWaitCountsFromActing: a view may be installed long before this node acts in it, and until then a node that it lacks may have its
-// quorum: the wait for that node's deadline counts from when this one first acts (O4). The simulation's scenario early_view shows what
-// comes of the other.
+// quorum: the wait for that node's deadline counts from when this one first acts (O4).
 func TestWaitCountsFromActing(t *testing.T) {
 	b := newBench(t)
 	b.rec.loop.begun = 3

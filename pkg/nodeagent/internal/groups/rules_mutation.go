@@ -4,8 +4,9 @@ package groups
 
 // Rules that can be switched off.
 const (
-	RuleStop  = ruleStop
-	RuleLease = ruleLease
+	RuleStop   = ruleStop
+	RuleLease  = ruleLease
+	RuleActing = ruleActing
 )
 
 // Disabled is the rule that the mutation check has switched off; empty for none.

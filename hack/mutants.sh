@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# Usage: hack/mutants.sh [SEEDS]
+# Runs every mutant and prints one line for each. SEEDS is the number of seeds for each directed scenario of the cluster simulation.
+. "$(dirname "$0")/env.sh"
+cd "$ROOT"
+. hack/test-stages.sh
+
+log=$(mktemp)
+trap 'rm -f "$log"' EXIT
+status=0
+for package in "${MUTANT_PACKAGES[@]}"; do
+  flags=()
+  [[ $package != ./test/sim/cluster || -z ${1:-} ]] || flags=(-sim.mutant-seeds "$1")
+  say "$package"
+  failed=
+  go test -tags "$MUTANT_TAGS" -vet=off -count=1 -timeout 2h -v -run "$MUTANT_TESTS" "$package" "${flags[@]}" >"$log" 2>&1 || failed=1
+  # A mutant's last log line says how it was found.
+  awk '
+    $1 == "===" { test = $3 }
+    $1 ~ /_test\.go:[0-9]+:$/ { $1 = ""; how[test] = substr($0, 2, 90) }
+    $1 == "---" && $3 ~ /\// {
+      name = $3; sub(/^[^\/]*\//, "", name); gsub(/_/, " ", name)
+      printf "%-6s %-42s %s\n", $2 == "PASS:" ? "found" : "FAILED", name, how[$3]
+    }' "$log"
+  if [ -n "$failed" ]; then
+    cat "$log" >&2
+    status=1
+  fi
+done
+exit "$status"

@@ -1,0 +1,42 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/sim"
+)
+
+// Layout is the cluster of a directed scenario. Its hosts guard addresses and have no watchdog or SysRq, so no reset hides a
+// violation. Its disks enforce reservations. Failover groups start offline, and prefer the nodes with the highest ids.
+type Layout struct {
+	nodes    int
+	autonomy bool
+	// witness adds a witness with slow writes, and fixes the votes.
+	witness bool
+	groups  []groupShape
+	// balanced adds a LoadBalanced group.
+	balanced bool
+}
+
+func (l *Layout) configure(c *Cluster, world *sim.Options) {
+	c.autonomy, c.many, c.sysRq = l.autonomy, 0, false
+	world.Nodes, world.Networks, world.StaticVotes, world.Witness, world.WitnessOnly = l.nodes, 1, l.witness, l.witness, false
+	world.SlowSaves = slowSaves
+}
+
+func (l *Layout) makeGroups(c *Cluster) {
+	spec := v1alpha1.ResourceGroupSpec{DesiredState: v1alpha1.DesiredOffline, Failback: v1alpha1.Failback{Policy: v1alpha1.FailbackNever}}
+	for _, n := range slices.Backward(c.nodes) {
+		spec.PreferredOwners = append(spec.PreferredOwners, n.name)
+	}
+	for i, shape := range l.groups {
+		c.addGroup(i, spec, shape, true, func() bool { return true })
+	}
+	if l.balanced {
+		c.makeBalanced()
+	}
+}
+
+// glitch draws whether an operation fails or is slow by itself. That never happens in a directed scenario.
+func (c *Cluster) glitch(p float64) bool { return c.opts.Layout == nil && c.Chance(p) }
