@@ -11,8 +11,13 @@ import (
 // TestMutation switches off one rule at a time and asks the storms to find what it prevents: a simulation that cannot find a
 // known fault shows nothing by finding none. Run it with -tags mutation.
 func TestMutation(t *testing.T) {
-	lost := DefaultWeights
-	lost.LoseDisk = 12
+	// Without R11 the formation itself can fail, which is no violation.
+	afterFormation := func(seed uint64) error {
+		membership.Disabled = ""
+		s := fiveHosts(seed)
+		membership.Disabled = membership.R11
+		return outdatedMajority(s)
+	}
 	// More of what forgets promises finds in seconds what ordinary storms find in minutes.
 	forgetful := DefaultWeights
 	forgetful.CrashLost, forgetful.Reboot, forgetful.Isolate, forgetful.Split = 40, 0, 20, 20
@@ -36,7 +41,7 @@ func TestMutation(t *testing.T) {
 		membership.R8b: {storms(contested), 4000},
 		membership.R8g: {storms(contested), 4000},
 		membership.R12: {storms(DefaultWeights), 50},
-		membership.R11: {storms(lost), 4000},
+		membership.R11: {afterFormation, 1},
 
 		membership.R13:  {excludedMinority, 5},
 		membership.R13a: {keptUnusedView, 5},
