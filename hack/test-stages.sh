@@ -77,7 +77,8 @@ stage_resilience() {
   for package in $(packages ./test/e2e/resilience/...); do
     go_test "$package"
   done
-  in_guest ./test/vm/storage
+  go_test ./test/agents
+  in_guest ./test/vm/storage ./test/vm/reservations
 }
 
 # PACKAGES selects packages. The word "machines" stands for the tests that start guests themselves.

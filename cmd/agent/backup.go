@@ -18,7 +18,7 @@ const (
 
 func backupCommand() *cobra.Command {
 	var stateDir string
-	var fromWitness bool
+	var witness, previous bool
 	cmd := &cobra.Command{
 		Use:   "backup",
 		Short: "Print a backup made from this host's copy of the cluster's objects",
@@ -28,7 +28,14 @@ func backupCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), witnessTimeout)
 			defer cancel()
-			file, err := nodeagent.Backup(ctx, stateDir, fromWitness)
+			from := nodeagent.BackupOfHost
+			switch {
+			case witness:
+				from = nodeagent.BackupOfWitness
+			case previous:
+				from = nodeagent.BackupOfPrevious
+			}
+			file, err := nodeagent.Backup(ctx, stateDir, from)
 			if err == nil {
 				_, err = printable.Unfiltered(cmd.OutOrStdout()).Write(file)
 			}
@@ -36,6 +43,8 @@ func backupCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&stateDir, "state-dir", defaultStateDir, "the agent's state directory")
-	cmd.Flags().BoolVar(&fromWitness, "witness", false, "read the witness's copy instead of this host's")
+	cmd.Flags().BoolVar(&witness, "witness", false, "read the witness's copy instead of this host's")
+	cmd.Flags().BoolVar(&previous, "previous", false, "read the copy from before the Cluster was created again; the default if the current one has no groups")
+	cmd.MarkFlagsMutuallyExclusive("witness", "previous")
 	return cmd
 }

@@ -4,6 +4,7 @@ package backup
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,9 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
 )
+
+// lastingAnnotations are Quorate's annotations that are not requests. The chart reads the second one in an upgrade.
+var lastingAnnotations = []string{v1alpha1.EnrolledByAnnotation, "quorate.io/autonomy-from-chart"}
 
 // File is the content of a backup. The metadata.uid of a group or resource is its identity on the hosts.
 type File struct {
@@ -88,7 +92,7 @@ func resourceOf(r *v1alpha1.Resource) *v1alpha1.Resource {
 func Metadata(o metav1.Object) metav1.ObjectMeta {
 	annotations := maps.Clone(o.GetAnnotations())
 	maps.DeleteFunc(annotations, func(key, _ string) bool {
-		return strings.HasPrefix(key, v1alpha1.SchemeGroupVersion.Group+"/") && key != v1alpha1.EnrolledByAnnotation
+		return strings.HasPrefix(key, v1alpha1.SchemeGroupVersion.Group+"/") && !slices.Contains(lastingAnnotations, key)
 	})
 	return metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), Labels: o.GetLabels(), Annotations: annotations}
 }

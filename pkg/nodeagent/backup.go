@@ -13,9 +13,22 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
-// Backup returns a backup file made from the host's copy of the cluster's objects, or from the witness's copy. It needs neither a
-// running agent nor the API server, and writes nothing.
-func Backup(ctx context.Context, stateDir string, fromWitness bool) ([]byte, error) {
+// BackupSource selects the copy of the cluster's objects that Backup reads.
+type BackupSource string
+
+// The copies that a host can read.
+const (
+	// BackupOfHost is the host's current copy.
+	BackupOfHost BackupSource = "host"
+	// BackupOfPrevious is the host's last copy from before the Cluster was created again.
+	BackupOfPrevious BackupSource = "previous"
+	// BackupOfWitness is the copy on the witness.
+	BackupOfWitness BackupSource = "witness"
+)
+
+// Backup returns a backup file made from a copy of the cluster's objects. It needs neither a running agent nor the API server, and
+// writes nothing.
+func Backup(ctx context.Context, stateDir string, from BackupSource) ([]byte, error) {
 	files := &state.Files{StateDir: stateDir}
 	settings, err := files.LoadSettings()
 	if err != nil {
@@ -25,14 +38,18 @@ func Backup(ctx context.Context, stateDir string, fromWitness bool) ([]byte, err
 		return nil, fmt.Errorf("%s has no cluster settings: this host has not joined a cluster", stateDir)
 	}
 	var raw []byte
-	source := "host " + settings.NodeName
-	if fromWitness {
+	source, path := "host "+settings.NodeName, files.StatePath(journal.FileName)
+	switch from {
+	case BackupOfWitness:
 		source = "the witness"
 		raw, err = member.ReadWitnessState(ctx, settings)
-	} else {
-		raw, err = os.ReadFile(files.StatePath(journal.FileName))
+	case BackupOfPrevious:
+		source += " (previous Cluster)"
+		raw, err = os.ReadFile(path + journal.PreviousSuffix)
+	default:
+		raw, err = os.ReadFile(path)
 	}
-	if errors.Is(err, os.ErrNotExist) && !fromWitness || err == nil && len(raw) == 0 {
+	if errors.Is(err, os.ErrNotExist) && from != BackupOfWitness || err == nil && len(raw) == 0 {
 		return nil, fmt.Errorf("%s has no copy of the cluster's objects: use another host or a backup", source)
 	}
 	if err != nil {
@@ -41,6 +58,9 @@ func Backup(ctx context.Context, stateDir string, fromWitness bool) ([]byte, err
 	objects, err := journal.DecodeCopy(raw)
 	if err != nil {
 		return nil, fmt.Errorf("the copy of %s is unusable, so use another host or a backup: %w", source, err)
+	}
+	if _, err := os.Stat(path + journal.PreviousSuffix); err == nil && from == BackupOfHost && !journal.HasOwnGroups(objects) {
+		return Backup(ctx, stateDir, BackupOfPrevious)
 	}
 	return backup.New(objects.Objects(settings.Cluster), source, time.Now()).Encode()
 }

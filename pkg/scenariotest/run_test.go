@@ -21,7 +21,7 @@ func TestHeading(t *testing.T) {
 		"about":             "# Short.\n# Guards: A43\n\n",
 		"Guards":            "# What this scenario is about, in a sentence.\n\n# Guards: A43\n",
 		`"A50" is no`:       strings.Replace(good, "A43", "A50", 1),
-		`"Z5" is no`:       strings.Replace(good, "R5", "Z5", 1),
+		`"Z5" is no`:        strings.Replace(good, "R5", "Z5", 1),
 		"opening comment n": "# What this scenario is about, in a sentence.\n",
 	} {
 		if err := Heading(text); err == nil || !strings.Contains(err.Error(), want) {

@@ -12,7 +12,9 @@ func TestStorageTestPermission(t *testing.T) {
   roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: storage-node-editor},
   subjects: [{kind: User, name: node-editor, apiGroup: rbac.authorization.k8s.io}]}`))
 	administrator, editor := mustClientAs(t, "administrator", "quorate:admins"), mustClientAs(t, "node-editor", "system:authenticated")
-	request := func(value string) string { return `{metadata: {annotations: {quorate.io/storage-test: ` + value + `}}}` }
+	request := func(value string) string {
+		return `{metadata: {annotations: {quorate.io/storage-test: ` + value + `}}}`
+	}
 	refused := []string{"needs the verb test-storage on Node"}
 	for _, step := range []struct {
 		name string

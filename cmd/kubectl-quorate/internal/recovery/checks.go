@@ -77,6 +77,21 @@ func differences(f *backup.File, all contents) []string {
 	return found
 }
 
+// additions lists the resources that the API has in a saved group and the backup lacks. If one is running, its host would replace it.
+func additions(f *backup.File, existing *snapshot.Objects) []string {
+	known := map[string]bool{}
+	for _, o := range saved(f) {
+		known[label(o)] = true
+	}
+	var found []string
+	for _, r := range existing.Resources {
+		if !known[label(r)] && known["ResourceGroup "+r.Namespace+"/"+r.Spec.GroupName] {
+			found = append(found, label(r)+" is not among the saved objects, so it would restart if it is running")
+		}
+	}
+	return found
+}
+
 // hostRisks lists what the agents' reports show that the backup and the API do not cover.
 func hostRisks(f *backup.File, nodes []*v1alpha1.Node) []string {
 	known := map[string]bool{}

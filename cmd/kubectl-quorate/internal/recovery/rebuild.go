@@ -39,14 +39,15 @@ func (r *rebuilder) rebuild(ctx context.Context, refill bool) error {
 	if err := conflict(r.file, all); err != nil {
 		return refused(err)
 	}
-	if cluster := all.of(r.file.Cluster.Name).Cluster; cluster != nil && cluster.Status.ClusterID != "" {
+	existing := all.of(r.file.Cluster.Name)
+	if existing.Cluster != nil && existing.Cluster.Status.ClusterID != "" {
 		return r.refill(ctx, all, refill)
 	}
 	risks, err := r.missingSecrets(ctx)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(hostConflict(r.file, all.of(r.file.Cluster.Name).Nodes), r.accept(append(differences(r.file, all), risks...))); err != nil {
+	if err := errors.Join(hostConflict(r.file, existing.Nodes), r.accept(slices.Concat(differences(r.file, all), additions(r.file, existing), risks))); err != nil {
 		return refused(err)
 	}
 	missing := all.missing(r.file)
@@ -54,7 +55,7 @@ func (r *rebuilder) rebuild(ctx context.Context, refill bool) error {
 		r.say("Would create %d of %d objects. The hosts were not asked.%s", len(missing), len(saved(r.file)), list(labels(missing)))
 		return nil
 	}
-	nodes, err := r.askHosts(ctx, missing)
+	nodes, err := r.askHosts(ctx, missing, existing.Cluster != nil && existing.Cluster.Annotations[v1alpha1.RecoveringAnnotation] != "")
 	if err != nil {
 		return err
 	}
@@ -84,10 +85,13 @@ func (r *rebuilder) accept(risks []string) error {
 }
 
 // refill handles an API that has the cluster. A missing object was deleted, so the hosts have stopped it, and it returns as a new one.
+// Unless that is wanted, it is done only if the API has no groups: the manager has then taken over hosts that ran nothing.
 func (r *rebuilder) refill(ctx context.Context, all contents, wanted bool) error {
 	missing := all.missing(r.file)
-	if !wanted {
-		missing = nil
+	hasGroups := slices.ContainsFunc(all.of(r.file.Cluster.Name).Groups, func(g *v1alpha1.ResourceGroup) bool { return !isCore(g) })
+	if !wanted && hasGroups && len(missing) > 0 {
+		return refused(fmt.Errorf("the API server has this cluster, but lacks these objects of the copy; they may have been deleted on purpose, "+
+			"so create them with kubectl quorate restore:%s", list(labels(missing))))
 	}
 	r.say("The API server has this cluster, so its existing objects stay as they are.%s", list(differences(r.file, all)))
 	if r.dryRun {
@@ -123,11 +127,14 @@ func (r *rebuilder) missingSecrets(ctx context.Context) ([]string, error) {
 
 // askHosts checks the backup against the agents' reports. An agent can report only in its Node, so this creates the missing Nodes, and
 // removes them again if it refuses the backup.
-func (r *rebuilder) askHosts(ctx context.Context, missing []client.Object) ([]*v1alpha1.Node, error) {
+func (r *rebuilder) askHosts(ctx context.Context, missing []client.Object, resumed bool) ([]*v1alpha1.Node, error) {
 	created := slices.DeleteFunc(slices.Clone(missing), func(o client.Object) bool {
 		_, isNode := o.(*v1alpha1.Node)
 		return !isNode
 	})
+	if err := r.markRecovering(ctx, true); err != nil {
+		return nil, err
+	}
 	if err := r.createAll(ctx, created); err != nil {
 		return nil, err
 	}
@@ -144,6 +151,12 @@ func (r *rebuilder) askHosts(ctx context.Context, missing []client.Object) ([]*v
 	}
 	for _, n := range created {
 		if failed := r.remove(ctx, n); failed != nil {
+			return nil, errors.Join(err, failed)
+		}
+	}
+	// An interrupted recovery may have written some identities, so the manager must go on waiting for it.
+	if !resumed {
+		if failed := r.markRecovering(ctx, false); failed != nil {
 			return nil, errors.Join(err, failed)
 		}
 	}

@@ -24,7 +24,7 @@ already exist, for example from Git, keep their specs and adopt the running clus
 command creates the others. The agents ignore the API until the last step, so nothing stops or moves.
 If the command is interrupted, run it again.
 
-It refuses, unless you give --force, if a spec differs from the saved one, a Secret is missing, a host
+It refuses, unless you give --force, if a group differs from the saved one, a Secret is missing, a host
 does not report, or a host runs a group that the saved objects lack. See docs/how-to/recover.md.
 
 Exit codes:

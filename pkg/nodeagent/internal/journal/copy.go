@@ -2,13 +2,41 @@ package journal
 
 import (
 	"errors"
+	"slices"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/replica"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// backupRest replaces copyRest without autonomy. The copy then serves only to rebuild a lost API.
-const backupRest = 10 * time.Second
+const (
+	// backupRest replaces copyRest without autonomy. The copy then serves only to rebuild a lost API.
+	backupRest = 10 * time.Second
+	// PreviousSuffix is added to the name of the file that has the last copy from before the Cluster was created again.
+	PreviousSuffix = ".previous"
+)
+
+// keepReplacedCopy keeps the file under another name if next is from a new Cluster object. When no group runs, the manager takes the
+// hosts over after a loss of etcd without a recovery, and the old copy may be the only record of the groups.
+func (j *Journal) keepReplacedCopy(next *autonomy.State) {
+	before := j.loop.saved
+	if next == nil || next.Copy == nil || next.Copy.Cluster == nil || before == nil || before.Copy == nil || before.Copy.Cluster == nil {
+		return
+	}
+	if before.Copy.Cluster.UID == next.Copy.Cluster.UID || !HasOwnGroups(before.Copy) {
+		return
+	}
+	if err := j.cfg.Disk.KeepCopy(PreviousSuffix); err != nil {
+		j.cfg.Log.Error(err, "Failed to keep the copy of the previous Cluster's objects")
+	}
+}
+
+// HasOwnGroups reports whether a copy has a group other than the core group.
+func HasOwnGroups(c *replica.Copy) bool {
+	return slices.ContainsFunc(c.Groups, func(g *v1alpha1.ResourceGroup) bool { return snapshot.CoreOf(g) == "" })
+}
 
 // copyPause is the shortest time between two reads of the API cache while no session needs them.
 func (j *Journal) copyPause() time.Duration {

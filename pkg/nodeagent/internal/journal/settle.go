@@ -14,6 +14,7 @@ import (
 func (j *Journal) settle(ctx context.Context) time.Duration {
 	out := j.loop.machine.Ready()
 	j.noteAnswers(&out)
+	j.keepReplacedCopy(out.Save)
 	switch {
 	case out.Save == nil:
 	case out.Changed || out.Save.Pending || j.loop.unsaved != nil || j.loop.saved != nil && j.loop.saved.Pending:

@@ -160,7 +160,10 @@ func TestAdoptManifests(t *testing.T) {
 	o.eventually("kubectl get qcl demo -o yaml | grep 'reason: RecoveryNeeded'")
 
 	o.run(0, `kubectl patch res shop-ip -n demo --type merge -p '{"spec":{"desiredState":"Offline"}}'`)
-	o.run(1, "kubectl quorate recover --host node-a --witness", "Resource demo/shop-ip differs", "spec.desiredState", "Nothing was changed")
+	o.run(0, `kubectl get res shop-ip -n demo -o yaml | sed 's/name: shop-ip/name: extra/; s/2\.101/2.111/' | kubectl create -f -`)
+	o.run(1, "kubectl quorate recover --host node-a --witness",
+		"Resource demo/shop-ip differs", "spec.desiredState", "Resource demo/extra is not among", "Nothing was changed")
+	o.run(0, "kubectl delete res extra -n demo --timeout=1m")
 	o.run(0, `kubectl patch res shop-ip -n demo --type merge -p '{"spec":{"desiredState":"Online"}}'`)
 	o.run(0, "kubectl quorate recover --host node-a --witness", "saved from the witness")
 	o.run(0, `kubectl apply -f "$SAMPLES"`)
@@ -204,4 +207,19 @@ func TestUndoDeletion(t *testing.T) {
 	if after := bed.Served(t, o.ctx, beside.News, ""); after.Count <= before.Count {
 		t.Errorf("the counter went from %d to %d", before.Count, after.Count)
 	}
+}
+
+// With nothing running, the manager takes the hosts over by itself, and their copies are replaced by empty ones.
+func TestRecoverOfflineGroups(t *testing.T) {
+	o := begin(t)
+	o.run(0, "kubectl quorate offline rg/shop -n demo --yes && kubectl quorate offline rg/news -n demo --yes")
+	o.awaitCopy("ssh node-a quorate-agent backup")
+	o.loseEtcd()
+	o.run(0, `kubectl apply -f "$SAMPLES"/10-nodes.yaml`)
+	o.eventually("kubectl get qnode -o jsonpath='{.items[*].status.agent.nodeID}' | grep '[0-9] [0-9]'")
+	o.run(0, `kubectl apply -f "$SAMPLES"/00-cluster.yaml`)
+	o.eventually("ssh node-a quorate-agent backup | grep 'previous Cluster'")
+	o.run(0, "kubectl quorate recover --host node-a", "ResourceGroup demo/shop")
+	o.run(0, "kubectl quorate online rg/shop -n demo --yes && kubectl quorate online rg/news -n demo --yes")
+	bed.Served(t, o.ctx, beside.Shop, "")
 }
