@@ -82,6 +82,9 @@ func (h *Host) writeStatus(change func(*v1alpha1.AgentStatus)) {
 	}
 	agent := n.Status.Agent
 	agent.Version, agent.BootID, agent.ClusterID, agent.Generation = "test", "boot", h.clusterID, h.Generation
+	if h.clusterID != "" && n.Status.ID != 0 {
+		agent.NodeID = n.Status.ID
+	}
 	agent.Guards = &v1alpha1.AgentGuards{Addresses: true}
 	agent.View, agent.Groups, agent.Forcing = h.view, h.groups, h.forcing
 	change(agent)
