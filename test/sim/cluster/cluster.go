@@ -36,6 +36,8 @@ type Options struct {
 	// Halves makes a cluster of two or four nodes with a witness, whose votes never change and whose nodes decide without the API server:
 	// half of them is quorate by the witness's vote alone.
 	Halves bool
+	// Level1 makes a cluster that has just been upgraded, and is still at functional level 1.
+	Level1 bool
 	// Freeze lets nodes without quorum freeze their protected groups (docs/design/blackout.md).
 	Freeze bool
 	// Layout describes the hosts and groups explicitly; the seed then draws only delays and clock drift.
@@ -190,6 +192,9 @@ func (c *Cluster) makeObjects(rng *rand.Rand, ptpl bool) {
 			ClusterID: clusterID, Formation: &v1alpha1.Formation{Completed: true}, LastNodeID: int32(len(c.nodes)),
 		},
 	})
+	if c.opts.Level1 {
+		change(c.api, ref{"Cluster", clusterName}, func(o *v1alpha1.Cluster) { o.Status.FunctionalLevel = 1 })
+	}
 	c.create(&v1alpha1.QuorumConfig{ObjectMeta: metav1.ObjectMeta{Name: clusterName}, Spec: v1alpha1.QuorumConfigSpec{ClusterName: clusterName}})
 	for _, n := range c.nodes {
 		c.create(&v1alpha1.Node{

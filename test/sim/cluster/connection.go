@@ -94,6 +94,9 @@ func (n *node) settingsFrom(objects *cache) *agentsim.Settings {
 	cluster, _ := objects.objects[ref{"Cluster", clusterName}].(*v1alpha1.Cluster)
 	quorum, _ := objects.objects[ref{"QuorumConfig", clusterName}].(*v1alpha1.QuorumConfig)
 	s := agentsim.SettingsFrom(objects.node(n.name), cluster, quorum, listOf[*v1alpha1.Node](objects, "Node"), agentsim.Credentials{})
+	if n.settings != nil {
+		s.FunctionalLevel = max(s.FunctionalLevel, n.settings.FunctionalLevel)
+	}
 	if n.c.WitnessWait() > 0 {
 		s.Witness = &agentsim.WitnessSettings{Device: "/array/witness"}
 	}

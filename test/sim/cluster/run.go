@@ -13,9 +13,10 @@ type Run struct {
 	APIOnly bool
 	// Alternatives is as in Options.
 	Alternatives bool
-	// Halves and Freeze are as in Options.
+	// Halves, Freeze and Level1 are as in Options.
 	Halves bool
 	Freeze bool
+	Level1 bool
 	Faults []Fault
 	Trace  io.Writer
 }
@@ -48,7 +49,8 @@ func SeedRun(seed uint64) Run {
 		return HalvesRun(seed)
 	}
 	apiOnly := seed%8 == 0
-	return Run{Seed: seed, APIOnly: apiOnly, Alternatives: seed%3 == 0, Freeze: freezes(seed), Faults: Storm(seed, apiOnly, stormLength)}
+	faults := Storm(seed, apiOnly, stormLength)
+	return Run{Seed: seed, APIOnly: apiOnly, Alternatives: seed%3 == 0, Freeze: freezes(seed), Level1: atLevel1(seed), Faults: faults}
 }
 
 // HalvesRun is the run of a seed in a cluster of which a half and the witness are quorate, with halves that die one after the other while
@@ -56,15 +58,18 @@ func SeedRun(seed uint64) Run {
 func HalvesRun(seed uint64) Run {
 	faults := append(Storm(seed, false, stormLength), successions(seed, stormLength)...)
 	slices.SortStableFunc(faults, byTime)
-	return Run{Seed: seed, Alternatives: seed%3 == 0, Halves: true, Freeze: freezes(seed), Faults: faults}
+	return Run{Seed: seed, Alternatives: seed%3 == 0, Halves: true, Freeze: freezes(seed), Level1: atLevel1(seed), Faults: faults}
 }
+
+// atLevel1 selects two thirds of the seeds that do not freeze groups, which needs level 2.
+func atLevel1(seed uint64) bool { return !freezes(seed) && seed/21%3 != 0 }
 
 // freezes reports whether the cluster of a seed waits out blackouts, as most do.
 func freezes(seed uint64) bool { return seed%7 != 1 }
 
 // Do carries the run out.
 func (r Run) Do() Outcome {
-	c := New(Options{Seed: r.Seed, Trace: r.Trace, APIOnly: false, Alternatives: r.Alternatives, Halves: r.Halves, Freeze: r.Freeze})
+	c := New(Options{Seed: r.Seed, Trace: r.Trace, APIOnly: false, Alternatives: r.Alternatives, Halves: r.Halves, Freeze: r.Freeze, Level1: r.Level1})
 	defer c.Close()
 	c.Inject(r.Faults)
 	err := r.drive(c)

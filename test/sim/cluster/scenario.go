@@ -136,6 +136,9 @@ func (r Run) Scenario(err error) string {
 	if r.Halves {
 		b.WriteString(" halves")
 	}
+	if r.Level1 {
+		b.WriteString(" level1")
+	}
 	if r.Freeze {
 		b.WriteString(" freeze")
 	}

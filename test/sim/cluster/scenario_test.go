@@ -36,7 +36,7 @@ func TestReplay(t *testing.T) {
 			d.Fatalf(t, "%v", err)
 		}
 		r := Run{Faults: faults, APIOnly: d.HasArg("api-only"), Alternatives: d.HasArg("alternatives"), Halves: d.HasArg("halves")}
-		r.Freeze = d.HasArg("freeze")
+		r.Freeze, r.Level1 = d.HasArg("freeze"), d.HasArg("level1")
 		d.ScanArgs(t, "seed", &r.Seed)
 		if *traceFlag {
 			r.Trace = os.Stdout

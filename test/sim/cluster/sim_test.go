@@ -16,6 +16,7 @@ var (
 	traceFlag  = flag.Bool("sim.trace", false, "print all that happens")
 	shrinkFlag = flag.Int("sim.shrink", 300, "how many runs to spend on making a failing seed small")
 	halvesFlag = flag.Bool("sim.halves", false, "only clusters of which a half and the witness are quorate")
+	level1Flag = flag.Bool("sim.level1", false, "run every cluster at functional level 1")
 	keepFlag   = flag.Bool("sim.keep-going", false, "go on after a failing seed")
 )
 
@@ -56,7 +57,8 @@ func TestCluster(t *testing.T) {
 
 // explain says how to see a failing seed again, and what little of it is needed.
 func explain(seed uint64) string {
-	text := fmt.Sprintf("see it again: go test ./test/sim/cluster -run TestCluster -sim.seed=%d -sim.halves=%t -sim.trace\n", seed, *halvesFlag)
+	text := fmt.Sprintf("see it again: go test ./test/sim/cluster -run TestCluster -sim.seed=%d -sim.halves=%t -sim.level1=%t -sim.trace\n",
+		seed, *halvesFlag, *level1Flag)
 	if *shrinkFlag <= 0 {
 		return text
 	}
@@ -65,10 +67,14 @@ func explain(seed uint64) string {
 }
 
 func seedRun(seed uint64) Run {
+	r := SeedRun(seed)
 	if *halvesFlag {
-		return HalvesRun(seed)
+		r = HalvesRun(seed)
 	}
-	return SeedRun(seed)
+	if *level1Flag {
+		r.Level1, r.Freeze = true, false
+	}
+	return r
 }
 
 // TestHalvesDecide wants that a half which is quorate by the witness's vote alone decides without the API server, in both sizes of
