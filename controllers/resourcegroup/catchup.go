@@ -49,11 +49,13 @@ func (r *Reconciler) catchUp(ctx context.Context, o *snapshot.Objects) error {
 	if err != nil {
 		return fmt.Errorf("cluster %s: %w", o.Name, err)
 	}
+	outcomes := r.withOutcomes(o, entries)
 	written := r.Precedence.Decide()
 	err = r.writePage(inventory.AtOnce(ctx), o, entries)
 	if written(); err != nil {
 		return err
 	}
+	r.emitOutcomes(o, outcomes)
 	acknowledged := o.Cluster.DeepCopy()
 	acknowledged.Status.JournalWritten = token
 	// Whoever else writes this status counts what has just been written: with a lock on its version, a busy cluster could never be acknowledged.

@@ -46,6 +46,8 @@ type Reconciler struct {
 	unheard  sync.Map // time.Time by the cluster's name: since when a member of its view has not told what it runs
 	// unreported holds an unreportedWait by the cluster's name.
 	unreported sync.Map
+	// replays holds a *bulkReplay by the cluster's name.
+	replays sync.Map
 }
 
 // memory is what is remembered of the cluster's last round. One round at a time is made of a cluster.
@@ -99,8 +101,12 @@ func (r *Reconciler) decide(ctx context.Context, o *snapshot.Objects, now time.T
 		// What was decided without the API server comes first. Its end is a change of a Node, which brings the next round.
 		r.memory(o.Name).Forget()
 		r.unheard.Delete(o.Name)
+		if r.awaitsResources(o, now) {
+			return ctrl.Result{RequeueAfter: awaitedAgain}, nil
+		}
 		return outcomeOf(r.catchUp(ctx, o))
 	}
+	r.endReplay(o.Name)
 	if r.awaitsReports(o, now) || r.awaitsJournal(o, now) {
 		return ctrl.Result{RequeueAfter: awaitedAgain}, nil
 	}

@@ -21,6 +21,9 @@ const (
 	throttlePause    = 500 * time.Millisecond
 	// throttleRest is the pause between two writes of the Node's status meanwhile. With a thousand groups it is the largest object of all.
 	throttleRest = 3 * time.Second
+	// sessionLimit replaces throttleLimit for resources when the agents have decided themselves. It only gives the groups time to
+	// start, because the manager replays a large journal after their resources' statuses.
+	sessionLimit = 3 * time.Second
 )
 
 // Throttle defers informational status writes while the groups of a lost host are being reassigned, so that the API server
@@ -48,6 +51,9 @@ func (t *Throttle) defers(w *apicache.Reader, group model.GroupKey, now time.Tim
 	}
 	s := t.snapshot()
 	if s.View == nil || now.Sub(s.Installed) > throttleLimit {
+		return false
+	}
+	if group != (model.GroupKey{}) && now.Sub(s.Installed) > sessionLimit && (s.Pending || s.MembersPending()) {
 		return false
 	}
 	t.mu.Lock()
