@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/chronicle"
 	"github.com/quorate/quorate/pkg/decision"
@@ -29,9 +31,13 @@ type bulkReplay struct {
 	// missing is the number of resource statuses that were awaited at the last check, and progress when it last changed.
 	missing           int
 	checked, progress time.Time
+	// token is the last page that was written, at wroteAt. Its acknowledgement takes a moment to reach the cache.
+	token   string
+	wroteAt time.Time
 }
 
-// awaitsResources reports whether the replay of a large failover should wait for the statuses of its resources.
+// awaitsResources reports whether the replay of a large failover should wait for the statuses of its resources, or for the
+// next page.
 func (r *Reconciler) awaitsResources(o *snapshot.Objects, now time.Time) bool {
 	stored, begun := r.replays.Load(o.Name)
 	if !begun {
@@ -45,6 +51,9 @@ func (r *Reconciler) awaitsResources(o *snapshot.Objects, now time.Time) bool {
 		r.replays.Store(o.Name, stored)
 	}
 	b := stored.(*bulkReplay)
+	if _, token := o.JournalPage(); token == b.token && now.Sub(b.wroteAt) < resourceStall {
+		return true
+	}
 	if now.Sub(b.checked) >= awaitedAgain {
 		b.checked = now
 		if missing := missingStatuses(o); missing != b.missing {
@@ -102,6 +111,10 @@ func (r *Reconciler) withOutcomes(o *snapshot.Objects, entries []replica.Entry) 
 		if e == nil || e.Status == nil || !e.Decided || e.Status.State == v1alpha1.GroupOnline || snapshot.Balanced(g) {
 			continue
 		}
+		if g.Status.State == v1alpha1.GroupOnline && equality.Semantic.DeepEqual(g.Status.Assignment, e.Status.Assignment) {
+			e.Status = &g.Status // an earlier attempt has written the outcome
+			continue
+		}
 		after := *g
 		after.Status = *e.StatusOver(&g.Status)
 		replayed.Groups[i], pending = &after, append(pending, i)
@@ -119,8 +132,14 @@ func (r *Reconciler) withOutcomes(o *snapshot.Objects, entries []replica.Entry) 
 	return events
 }
 
-// emitOutcomes records the Events of withOutcomes.
-func (r *Reconciler) emitOutcomes(o *snapshot.Objects, events map[string][]status.Event) {
+// pageWritten notes a page of a large replay as written, and records the Events of withOutcomes.
+func (r *Reconciler) pageWritten(o *snapshot.Objects, token string, events map[string][]status.Event) {
+	stored, bulk := r.replays.Load(o.Name)
+	if !bulk {
+		return
+	}
+	b := stored.(*bulkReplay)
+	b.token, b.wroteAt = token, r.Clock.Now()
 	for _, g := range o.Groups {
 		if list := events[g.Identity()]; len(list) > 0 {
 			chronicle.Emit(r.Recorder, g, list)

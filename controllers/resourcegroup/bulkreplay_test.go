@@ -75,6 +75,12 @@ func TestBulkReplay(t *testing.T) {
 	if !slices.ContainsFunc(events["g01"], func(e status.Event) bool { return e.Reason == "FailoverCompleted" }) {
 		t.Errorf("Events: %+v", events["g01"])
 	}
+
+	o.Groups[1].Status = *entries[1].Status
+	_, again := failedOver(bulkGroups)
+	if events := r.withOutcomes(o, again); len(events["g01"]) > 0 || writtenAlready(o.Groups, again)["g01"] == 0 {
+		t.Errorf("a second attempt writes the group again, with Events %+v", events["g01"])
+	}
 	if r.endReplay(o.Name); r.Precedence.Deciding() {
 		t.Error("other controllers still wait after the replay")
 	}

@@ -55,7 +55,7 @@ func (r *Reconciler) catchUp(ctx context.Context, o *snapshot.Objects) error {
 	if written(); err != nil {
 		return err
 	}
-	r.emitOutcomes(o, outcomes)
+	r.pageWritten(o, token, outcomes)
 	acknowledged := o.Cluster.DeepCopy()
 	acknowledged.Status.JournalWritten = token
 	// Whoever else writes this status counts what has just been written: with a lock on its version, a busy cluster could never be acknowledged.

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -43,7 +44,9 @@ func (b *bench) death(ctx context.Context, people *crowd.Crowd, policy v1alpha1.
 	if err := b.online(ctx, scaleGroups, "node-c"); err != nil {
 		return err
 	}
-	time.Sleep(5 * time.Second) // what only tells of it is written
+	if err := b.awaitIdleAPI(ctx); err != nil {
+		return err
+	}
 	before, after := newSilent(scaleGroups), newSilent(scaleGroups)
 	if err := observe.Wait(ctx, time.Minute, "all addresses respond before the power cut", func(ctx context.Context) (bool, string, error) {
 		n, err := before.ask(ctx, people)
@@ -67,6 +70,24 @@ func (b *bench) death(ctx context.Context, people *crowd.Crowd, policy v1alpha1.
 		fmt.Fprintf(b.Progress, "after %s, %d addresses respond\n", time.Since(began).Round(100*time.Millisecond), n)
 	}
 	return fmt.Errorf("some addresses still do not respond %s after their host failed", crowded)
+}
+
+// awaitIdleAPI waits until the conditions and Events of the groups' creation are written, so that they do not count as part of
+// the failover.
+func (b *bench) awaitIdleAPI(ctx context.Context) error {
+	const window, idleWrites = 2 * time.Second, 10
+	var last int64
+	return observe.Wait(ctx, crowded, "the API server is idle", func(ctx context.Context) (bool, string, error) {
+		time.Sleep(window)
+		var list v1alpha1.ClusterList
+		if err := b.cluster.List(ctx, &list); err != nil {
+			return false, "", err
+		}
+		revision, err := strconv.ParseInt(list.ResourceVersion, 10, 64) // etcd counts the writes to all objects
+		writes := revision - last
+		last = revision
+		return err == nil && writes < idleWrites, fmt.Sprint(writes, " writes"), err
+	})
 }
 
 // answered adds how long it took, with what of it was detection by the record of one failover, and how much later the API shows all.
