@@ -53,6 +53,9 @@ func Build(o *Objects, opts Options) *model.Snapshot {
 		noteNamesakes(s, o.Nodes)
 	}
 	s.Restored = f.view != nil && (f.view.ID.Number < opts.HighestView || o.JournalLost())
+	if f.view != nil && o.JournalLost() {
+		skipLostEpochs(s)
+	}
 	return s
 }
 
