@@ -94,6 +94,6 @@ const (
 	ClusterReasonMixedVersions = "MixedVersions"
 	// ClusterReasonIncompatibleVersions surfaces while an agent, or the leading manager, cannot work at the cluster's functional level.
 	ClusterReasonIncompatibleVersions = "IncompatibleVersions"
-	// ClusterReasonAPIRolledBack surfaces when the API server shows a view older than agents have published (O6).
+	// ClusterReasonAPIRolledBack is the reason of the Event for an API server that shows older objects than the manager has seen (O24).
 	ClusterReasonAPIRolledBack = "APIRolledBack"
 )

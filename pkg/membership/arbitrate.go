@@ -110,7 +110,7 @@ func (m *Machine) arbitrate(now time.Duration) {
 		return
 	}
 	m.noteUseless(now)
-	m.changed = m.changed || m.relayDue(now) <= now
+	m.relayIfDue(now)
 	if a.op != nil || a.rest > now {
 		return
 	}
@@ -131,6 +131,9 @@ func (m *Machine) arbitrate(now time.Duration) {
 		m.ask(now, WitnessOp{Act: WitnessSave, Content: m.content()})
 	}
 }
+
+// relayIfDue requests a heartbeat when relayDue has passed.
+func (m *Machine) relayIfDue(now time.Duration) { m.changed = m.changed || m.relayDue(now) <= now }
 
 // relayDue is when the holder, or a member that needs the holder's vote for quorum, sends its next heartbeat (R8d). The relayed vote is
 // shorter than a grant, so at the normal rate one lost datagram would let it expire. For other nodes it is forever.

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -64,10 +65,7 @@ func resourceReadiness(f *ResourceFacts) (metav1.ConditionStatus, string, string
 	if f.Resource.Spec.DesiredState == v1alpha1.DesiredOffline || f.Group == nil || !wantedOnline(f.Group) {
 		wanted = v1alpha1.ResourceOffline
 	}
-	state := st.State
-	if state == "" {
-		state = v1alpha1.ResourceOffline
-	}
+	state := cmp.Or(st.State, v1alpha1.ResourceOffline)
 	shared := f.Group != nil && snapshot.Balanced(f.Group)
 	sentence := resourceSentence(st, state, shared)
 	switch {

@@ -1170,8 +1170,9 @@ spec:
                     minimum: 0
                     type: integer
                   rollCall:
-                    description: rollCall is the last status.rollCall of the Cluster
-                      that the agent has seen while it had quorum.
+                    description: 'rollCall is TOKEN/VIEW: the last status.rollCall
+                      of the Cluster that the agent has seen with quorum, and its
+                      view number then.'
                     maxLength: 64
                     type: string
                   scheduling:

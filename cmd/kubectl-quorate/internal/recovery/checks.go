@@ -63,7 +63,7 @@ func differences(f *backup.File, all contents) []string {
 			continue
 		}
 		var fields []string
-		ours, theirs := field(o, "Spec"), field(there, "Spec")
+		ours, theirs := specOf(o), specOf(there)
 		for i := range ours.NumField() {
 			if !equality.Semantic.DeepEqual(ours.Field(i).Interface(), theirs.Field(i).Interface()) {
 				name, _, _ := strings.Cut(ours.Type().Field(i).Tag.Get("json"), ",")
@@ -142,7 +142,7 @@ func nodeIDs(f *backup.File, nodes []*v1alpha1.Node) map[string]int32 {
 func secretsOf(f *backup.File) []client.ObjectKey {
 	keys := map[client.ObjectKey]bool{}
 	for _, o := range saved(f) {
-		collectSecrets(field(o, "Spec"), o.GetNamespace(), keys)
+		collectSecrets(specOf(o), o.GetNamespace(), keys)
 	}
 	return slices.SortedFunc(maps.Keys(keys), func(a, b client.ObjectKey) int { return strings.Compare(a.String(), b.String()) })
 }

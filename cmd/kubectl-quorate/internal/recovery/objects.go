@@ -114,16 +114,16 @@ func blank(o client.Object) client.Object {
 	return out
 }
 
-// field returns the Spec or Status of one of Quorate's objects.
-func field(o client.Object, name string) reflect.Value {
-	return reflect.ValueOf(o).Elem().FieldByName(name)
+// specOf returns the Spec of one of Quorate's objects.
+func specOf(o client.Object) reflect.Value {
+	return reflect.ValueOf(o).Elem().FieldByName("Spec")
 }
 
 // recreated returns an object with the spec and the lasting metadata of o.
 func recreated(o client.Object) client.Object {
 	original, _ := o.DeepCopyObject().(client.Object)
 	out := blank(o)
-	field(out, "Spec").Set(field(original, "Spec"))
+	specOf(out).Set(specOf(original))
 	metadata := backup.Metadata(original)
 	out.SetLabels(metadata.Labels)
 	out.SetAnnotations(metadata.Annotations)

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 )
 
 const (
@@ -256,6 +257,12 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 	if news {
 		p.cfg.Log.Info("View published", "view", status.View.ID.Number, "after", p.now().Sub(o.Snapshot.Installed).String())
 	}
+	p.wroteNode(w, status, began)
+	return nil
+}
+
+// wroteNode records a write that began at the given time, and sets the pause before the next one.
+func (p *Publisher) wroteNode(w *apicache.Reader, status *v1alpha1.AgentStatus, began time.Time) {
 	p.lastNode, p.lazySince = status, time.Time{}
 	p.nodeRest = restAfter(began, p.now())
 	if p.cfg.Throttle.defers(w, model.GroupKey{}, p.now()) {
@@ -263,7 +270,6 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 		p.refresh.next = p.nodeRest
 	}
 	p.nodeEcho.wrote(p.now())
-	return nil
 }
 
 // isWritten says that the API server has the status, as far as is known here.

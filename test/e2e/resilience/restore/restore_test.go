@@ -105,7 +105,7 @@ func awaitAnswer(t *testing.T, ctx context.Context, oldToken string) {
 		var c v1alpha1.Cluster
 		n, err := bed.Cluster.Node(ctx, standby)
 		if err = errors.Join(err, bed.Cluster.Get(ctx, client.ObjectKey{Name: "demo"}, &c)); err != nil {
-			return false, fmt.Sprint(err), nil //nolint:nilerr // the API server has only just started
+			return false, fmt.Sprint(err), nil // the API server has only just started
 		}
 		_, answered := snapshot.RollCallAnswer(n.Status.Agent, c.Status.RollCall)
 		return answered && c.Status.RollCall != oldToken, "token " + c.Status.RollCall, nil

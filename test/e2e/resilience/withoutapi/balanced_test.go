@@ -59,7 +59,7 @@ func awaitServed(t *testing.T, ctx context.Context, clients *crowd.Crowd, hosts 
 		for n := range 60 {
 			visit := clients.Ask(n, service, time.Second)
 			if visit.Err != nil {
-				return false, fmt.Sprintf("client %d: %v", n, visit.Err), nil
+				return false, fmt.Sprintf("client %d: %v", n, visit.Err), nil //nolint:nilerr // the members are still starting
 			}
 			served[visit.Host]++
 		}
