@@ -145,17 +145,23 @@ func (c *Call) output(from int64) []byte {
 		if err != nil {
 			return nil
 		}
+		if len(c.Secrets) > 0 && !startsLine(f, from) {
+			_, raw, _ = bytes.Cut(raw, []byte("\n")) // the line may begin with a part of a secret
+		}
 		return []byte(Conceal(string(raw), c.Secrets))
 	}
 	if end-from <= 2*keptOutput {
 		return part(from, end)
 	}
 	head, tail := part(from, from+keptOutput), part(end-keptOutput, end)
-	if len(c.Secrets) > 0 { // a line that was cut may hold a part of a secret
-		head = head[:bytes.LastIndexByte(head, '\n')+1]
-		_, tail, _ = bytes.Cut(tail, []byte("\n"))
-	}
 	return slices.Concat(head, []byte("\n...\n"), tail)
+}
+
+// startsLine reports whether a line begins at the offset.
+func startsLine(f *os.File, offset int64) bool {
+	var before [1]byte
+	_, err := f.ReadAt(before[:], offset-1)
+	return offset == 0 || err == nil && before[0] == '\n'
 }
 
 // environment is what an agent may rely on, and nothing of this process's own.

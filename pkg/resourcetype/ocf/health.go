@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -24,12 +25,13 @@ func (s *subject) run(ctx context.Context, c ocf.Call) error {
 		return err
 	}
 	c.LogPath = outlog.Path(s.inst)
-	path := c.LogPath
+	var out *os.File
 	if len(c.Secrets) > 0 {
-		path = s.private(outputFile)
 		defer s.publishOutput()
+		out, err = outlog.PrivateOf(s.inst).Open()
+	} else {
+		out, err = outlog.Open(c.LogPath)
 	}
-	out, err := outlog.Open(path)
 	if err != nil {
 		return err
 	}

@@ -20,6 +20,7 @@ const Name = string(v1alpha1.TypeOCF)
 type Type struct {
 	root  string
 	known known
+	vault vault
 }
 
 // New returns the type, for the agents of this host below ocf.DefaultRoot.
@@ -32,6 +33,8 @@ type record struct {
 	Cgroup string `json:"cgroup,omitempty"`
 	// Parameters are those of the start: a stop has the same, whatever the spec says by now.
 	Parameters map[string]string `json:"parameters,omitempty"`
+	// Secrets are the names of the secret parameters of the start.
+	Secrets []string `json:"secrets,omitempty"`
 	// Mounts are the mount points of the paths among the parameters, as they were before the start.
 	Mounts []string `json:"mounts,omitempty"`
 	// Validated is true if validate-all succeeded before the start.
@@ -46,10 +49,11 @@ type subject struct {
 	record record
 	cgroup *cgroup.Cgroup
 	known  *known
+	vault  *vault
 }
 
 func (t *Type) subject(inst *resourcetype.Instance) (*subject, error) {
-	s := &subject{inst: inst, known: &t.known}
+	s := &subject{inst: inst, known: &t.known, vault: &t.vault}
 	if err := json.Unmarshal(inst.Spec, &s.spec); err != nil {
 		return nil, fmt.Errorf("reading the spec of %s: %w", inst.Resource, err)
 	}

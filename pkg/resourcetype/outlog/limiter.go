@@ -32,11 +32,13 @@ const (
 )
 
 // Limiter bounds the logs of a run directory as they are written, and removes those of deleted resources. Processes write
-// straight to their files, so that they outlive the agent; a log can therefore exceed Max for a moment.
+// straight to their files, so that they outlive the agent; a log can therefore exceed Max for a moment. Private
+// files are bounded in the same way.
 type Limiter struct {
-	dir     string
-	deleted func(namespace, name string) bool
-	log     logr.Logger
+	dir        string
+	privateDir string
+	deleted    func(namespace, name string) bool
+	log        logr.Logger
 
 	mu   sync.Mutex
 	cuts map[string]recentCuts // by file name
@@ -49,7 +51,10 @@ type recentCuts struct {
 
 // NewLimiter returns a Limiter. deleted must return false when it cannot tell.
 func NewLimiter(runDir string, deleted func(namespace, name string) bool, log logr.Logger) *Limiter {
-	return &Limiter{dir: filepath.Join(runDir, logsDir), deleted: deleted, log: log, cuts: map[string]recentCuts{}}
+	return &Limiter{
+		dir: filepath.Join(runDir, logsDir), privateDir: filepath.Join(runDir, privateDir),
+		deleted: deleted, log: log, cuts: map[string]recentCuts{},
+	}
 }
 
 // Flooding returns the resources, as NAMESPACE/NAME, that have recently flooded their logs.
@@ -69,7 +74,7 @@ func (l *Limiter) Flooding() []string {
 
 // Run works until ctx ends.
 func (l *Limiter) Run(ctx context.Context) {
-	writes := &writeWatch{dir: l.dir}
+	writes := &writeWatch{dir: l.dir, privateDir: l.privateDir}
 	defer writes.close()
 	watched := true
 	for ctx.Err() == nil {
@@ -94,25 +99,36 @@ func resourceOf(file string) (namespace, name string, ok bool) {
 	return namespace, name, ok && isLog
 }
 
-// limit cuts one log if it is too large.
+func (l *Limiter) private(file string) Private { return Private(filepath.Join(l.privateDir, file)) }
+
+// limit cuts one log or private file if it is too large.
 func (l *Limiter) limit(file string) {
-	size := sizeOf(filepath.Join(l.dir, file))
-	if _, _, isLog := resourceOf(file); !isLog || size < Max {
+	log, size, keep := file, sizeOf(filepath.Join(l.dir, file)), int64(Max)
+	if owner, private := logOf(file); private {
+		log, size, keep = owner, l.private(file).used(), Max/2 // it has no older part
+	}
+	if _, _, isLog := resourceOf(log); !isLog || size < Max {
 		return
 	}
 	l.mu.Lock()
-	c := recentCuts{bytes: l.cuts[file].bytes + size, last: time.Now()}
-	l.cuts[file] = c
+	c := recentCuts{bytes: l.cuts[log].bytes + size, last: time.Now()}
+	l.cuts[log] = c
 	l.mu.Unlock()
 	if c.bytes >= floodBytes {
 		l.cut(file, shortTail) // copying Max bytes many times a second would take the agent's CPU
 	} else {
-		l.cut(file, Max)
+		l.cut(file, keep)
 	}
 }
 
 func (l *Limiter) cut(file string, keep int64) {
-	if err := rotate(filepath.Join(l.dir, file), keep); err != nil {
+	var err error
+	if _, private := logOf(file); private {
+		err = l.private(file).discard(keep)
+	} else {
+		err = rotate(filepath.Join(l.dir, file), keep)
+	}
+	if err != nil {
 		l.log.Error(err, "Failed to truncate the log of a resource", "file", file)
 	}
 }
@@ -120,8 +136,7 @@ func (l *Limiter) cut(file string, keep int64) {
 // sweep removes the logs of deleted resources, and keeps the others within their limits.
 func (l *Limiter) sweep() {
 	entries, _ := os.ReadDir(l.dir) // renew reports a directory that cannot be used
-	var total int64
-	var large []string
+	total, large := l.sweepPrivate()
 	for _, entry := range entries {
 		file, path := entry.Name(), filepath.Join(l.dir, entry.Name())
 		namespace, name, isLog := resourceOf(file)
@@ -140,6 +155,19 @@ func (l *Limiter) sweep() {
 			l.cut(file, shortTail)
 		}
 	}
+}
+
+// sweepPrivate limits the private files, and returns the space that they take and the large ones. Their owners remove them.
+func (l *Limiter) sweepPrivate() (total int64, large []string) {
+	entries, _ := os.ReadDir(l.privateDir)
+	for _, entry := range entries {
+		l.limit(entry.Name())
+		size := l.private(entry.Name()).used()
+		if total += size; size > 2*shortTail {
+			large = append(large, entry.Name())
+		}
+	}
+	return total, large
 }
 
 // remove removes a log unless a process still writes to it: nobody could bound a file without a name.

@@ -15,15 +15,24 @@ import (
 // writeWatch tells which files of a directory were written to. It reads inotify in batches, so that the kernel merges the events
 // of a flood; a library that delivers each event would wake the agent for every line.
 type writeWatch struct {
-	dir    string
-	fd     int
-	events *os.File
-	buffer [64 << 10]byte
+	dir string
+	// privateDir, if set, is watched too. Its files have other names.
+	privateDir string
+	fd         int
+	events     *os.File
+	buffer     [64 << 10]byte
 }
 
-// renew watches the directory, which may have been replaced since the last call.
+// renew watches the directories, which may have been replaced since the last call.
 func (w *writeWatch) renew() error {
-	if err := os.MkdirAll(w.dir, 0o700); err != nil {
+	if err := w.add(w.dir); err != nil || w.privateDir == "" {
+		return err
+	}
+	return w.add(w.privateDir)
+}
+
+func (w *writeWatch) add(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	if w.events == nil {
@@ -33,8 +42,8 @@ func (w *writeWatch) renew() error {
 		}
 		w.fd, w.events = fd, os.NewFile(uintptr(fd), "inotify")
 	}
-	if _, err := unix.InotifyAddWatch(w.fd, w.dir, unix.IN_MODIFY); err != nil {
-		return fmt.Errorf("watching %s: %w", w.dir, err)
+	if _, err := unix.InotifyAddWatch(w.fd, dir, unix.IN_MODIFY); err != nil {
+		return fmt.Errorf("watching %s: %w", dir, err)
 	}
 	return nil
 }
