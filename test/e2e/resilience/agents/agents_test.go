@@ -103,6 +103,10 @@ func TestSecretParameters(t *testing.T) {
 		t.Errorf("the secret is in %s", out)
 	}
 
+	// The separate monitor restores deleted values, or the guardian could not stop the resource below.
+	shell(t, ctx, "node-c", "rm -r /run/quorate/ocf/*/secrets/*")
+	eventually(t, ctx, "node-c", "grep -l "+hidden+" /run/quorate/ocf/*/secrets/*")
+
 	agent := shell(t, ctx, "node-c", "pgrep -f '[q]uorate-agent run'")
 	if len(strings.Fields(agent)) != 1 {
 		t.Fatalf("node-c has the agents %q", agent)
