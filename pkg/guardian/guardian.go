@@ -190,6 +190,20 @@ type guardian struct {
 	last runstate.Lease
 	// flushedFor is the end of the last lease during which the disks were flushed.
 	flushedFor time.Duration
+	// orphanedAt is when the guardian first saw a postponed stop without an agent; 0 otherwise.
+	orphanedAt time.Duration
+}
+
+// limitPostponement makes a postponed stop begin when the agent is gone, so that the stop's timeout and the watchdog count from then.
+func (g *guardian) limitPostponement(now time.Duration, agentLives bool) {
+	if !g.last.Postponed || agentLives {
+		g.orphanedAt = 0
+		return
+	}
+	if g.orphanedAt == 0 {
+		g.orphanedAt = now
+	}
+	g.last.StopAt = min(g.last.StopAt, g.orphanedAt)
 }
 
 // flush uses the rest of the lease to save unsynced writes, in case no agent follows the one that has exited.
@@ -231,13 +245,14 @@ func (g *guardian) look(ctx context.Context) time.Duration {
 	if err != nil {
 		g.opts.Log.Error(err, "Failed to read the guardian's lock")
 	}
+	now, agentLives := g.opts.Now(), alive(g.last)
+	g.limitPostponement(now, agentLives)
 	if lock.Burns(g.last.Generation) {
 		// A guardian before this one has begun, and may not have ended.
 		return g.stop(ctx, g.last, lock.Generation)
 	}
 	begins := g.last.StopBegins()
 	g.feeder.allow(watchdog.LastFeed(begins, begins+fence, g.feeder.timeout()))
-	now, agentLives := g.opts.Now(), alive(g.last)
 	if !agentLives && now < g.last.KeepingUntil {
 		g.flush()
 	}
@@ -249,10 +264,13 @@ func (g *guardian) look(ctx context.Context) time.Duration {
 }
 
 // Due is when the guardian acts: a quarter of selfFence.timeout after the stop should have begun, or three quarters when the agent lives and says
-// that it is stopping everything itself.
+// that it is stopping everything itself. A stop is postponed only while the agent lives (O23).
 func Due(l runstate.Lease, now time.Duration, agentLives bool) time.Duration {
 	fence := selfFence(l)
 	end := l.StopBegins()
+	if l.Postponed && !agentLives {
+		end = l.KeepingUntil
+	}
 	if l.Stopping && agentLives {
 		// An agent that dies on the way is not waited for: this is asked again after a quarter.
 		if early := end + fence/4; now < early {

@@ -40,8 +40,9 @@ func HaltBy(now, stopAt, selfFence time.Duration, othersHeld bool) Burn {
 // Held reports whether the group is between Freeze and the Thaw, Halt or Burn that ends it.
 func (m *Machine) Held() bool { return m.held }
 
-// Protected reports whether the group may be frozen instead of stopped (O22): it is at rest, its disks enforce their reservations,
-// and each process depends on such a disk or on an address. The caller checks that the kernel guards the addresses.
+// Protected reports whether the group may be frozen instead of stopped (O22): it is at rest, its disks enforce their reservations
+// and keep them through a power loss, and each process depends on such a disk or on an address. The caller checks that the kernel
+// guards the addresses.
 func (m *Machine) Protected() bool {
 	if !m.running() || m.Down() {
 		return false
@@ -59,7 +60,8 @@ func (m *Machine) Protected() bool {
 func (m *Machine) fenced(r *resource) bool {
 	switch {
 	case r.spec.Kind == KindDisk:
-		return r.Reservation.Enforced && m.reserved(r)
+		persists := r.Reservation.PTPL || r.Reservation.Proof // earlier releases recorded only Proof, which implies PTPL
+		return r.Reservation.Enforced && persists && m.reserved(r)
 	case r.spec.Kind == KindAddress:
 		return true
 	case r.spec.Exposed:

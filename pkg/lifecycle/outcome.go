@@ -94,7 +94,7 @@ func (m *Machine) reserveDone(r *resource, f *flight, in Result) {
 			proof = r.Reservation.Proof
 		}
 		r.Reserved, r.lost = f.epoch, false
-		r.Reservation = Reservation{Enforced: in.Reservation.Enforced, Proof: proof}
+		r.Reservation = Reservation{Enforced: in.Reservation.Enforced, Proof: proof, PTPL: in.Reservation.PTPL}
 	}
 }
 

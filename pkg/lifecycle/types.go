@@ -173,6 +173,8 @@ type Reservation struct {
 	Enforced bool `json:"enforced"`
 	// Proof says that it proves earlier owners fenced: enforced, taken from a holder, and kept through power loss (O16, O19).
 	Proof bool `json:"proof"`
+	// PTPL says that the disk keeps its reservations through a power loss.
+	PTPL bool `json:"ptpl,omitempty"`
 }
 
 // Progress renews the pendingTimeout of the op.

@@ -193,7 +193,7 @@ func (g *group) reserve(ctx context.Context, t resourcetype.Type, inst *resource
 	if err != nil {
 		return err
 	}
-	result.Reservation = lifecycle.Reservation{Enforced: reserved.Enforced, Proof: reserved.Proof()}
+	result.Reservation = lifecycle.Reservation{Enforced: reserved.Enforced, Proof: reserved.Proof(), PTPL: reserved.PTPL}
 	result.Floor = min(reserved.EpochFound, inst.Epoch)
 	return nil
 }

@@ -32,6 +32,9 @@ type Lease struct {
 	// Stopping says that the agent has seen the end of its lease and is stopping everything: while its process lives, the guardian
 	// gives it three quarters of SelfFence instead of one.
 	Stopping bool
+	// Postponed says that StopAt is the end of a blackout, which holds only while the agent watches its frozen groups (rule O23).
+	// Guardians that predate the flag ignore it.
+	Postponed bool
 	// SelfFence is the cluster's selfFence.timeout: the guardian acts a quarter of it after StopAt and is done by its end.
 	SelfFence time.Duration
 }
@@ -45,8 +48,9 @@ const (
 	bootIDSize = 40
 	leaseSize  = 8 + 8*6 + 8 + bootIDSize + 4
 
-	flagActive   = 1
-	flagStopping = 2
+	flagActive    = 1
+	flagStopping  = 2
+	flagPostponed = 4
 )
 
 // Marshal encodes the lease: magic, six 64-bit numbers (of StopAt, how much later than KeepingUntil it is), flags, boot id, CRC-32;
@@ -70,6 +74,9 @@ func (l Lease) Marshal() ([]byte, error) {
 	if l.Stopping {
 		flags |= flagStopping
 	}
+	if l.Postponed {
+		flags |= flagPostponed
+	}
 	b = binary.LittleEndian.AppendUint64(b, flags)
 	b = append(b, l.BootID...)
 	b = append(b, make([]byte, bootIDSize-len(l.BootID))...)
@@ -89,6 +96,7 @@ func ParseLease(b []byte) (Lease, error) {
 	l := Lease{
 		KeepingUntil: time.Duration(number(0)), Generation: model.Generation(number(1)), PID: int(number(2)), StartTime: number(3),
 		SelfFence: time.Duration(number(4)), Active: number(6)&flagActive != 0, Stopping: number(6)&flagStopping != 0,
+		Postponed: number(6)&flagPostponed != 0,
 	}
 	prolonged := time.Duration(number(5))
 	l.StopAt = l.KeepingUntil + prolonged

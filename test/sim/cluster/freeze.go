@@ -162,6 +162,7 @@ func (n *node) runDeadline() time.Duration {
 
 // mayRemain reports whether S4 allows the instance after runDeadline: it is frozen or fenced, and freezeTimeout has not passed.
 func (n *node) mayRemain(inst *instance) bool {
-	harmless := inst.frozen || inst.kind == lifecycle.KindAddress && n.guards || inst.kind == lifecycle.KindDisk && inst.disk.enforced
+	harmless := inst.frozen || inst.kind == lifecycle.KindAddress && n.guards ||
+		inst.kind == lifecycle.KindDisk && inst.disk.enforced && inst.disk.ptpl
 	return harmless && n.now() <= min(n.deadline(), n.runDeadline()+freezeTimeout)+grace
 }

@@ -11,11 +11,11 @@ import (
 )
 
 // mixedCluster returns a settled cluster of three nodes in which node 3 has a protected process and an unprotected one.
-func mixedCluster() (*Cluster, error) {
+func mixedCluster(ptpl bool) (*Cluster, error) {
 	for seed := uint64(1); seed <= 500; seed++ {
 		c := New(Options{Seed: seed, Freeze: true})
-		fenced := !slices.ContainsFunc(c.diskList, func(d *disk) bool { return !d.enforced })
-		if len(c.nodes) == 3 && len(c.groups) > 3 && fenced && c.nodes[2].guards && !c.nodes[2].watchdog && c.WitnessWait() == 0 {
+		fenced := !slices.ContainsFunc(c.diskList, func(d *disk) bool { return !d.enforced || d.ptpl != ptpl })
+		if len(c.nodes) == 3 && len(c.groups) > 3 && fenced && c.nodes[2].guards && c.nodes[2].watchdog != ptpl && c.WitnessWait() == 0 {
 			err := errors.Join(c.settle("after the start", settleLimit), c.Run(c.Now()+2*time.Second))
 			if protected, others := processes(c.nodes[2]); err != nil || len(protected) > 0 && len(others) > 0 {
 				return c, err
@@ -48,7 +48,7 @@ func outage(c *Cluster, kind string) error {
 }
 
 func TestBlackoutRestartsOnlyUnprotectedProcesses(t *testing.T) {
-	c, err := mixedCluster()
+	c, err := mixedCluster(true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,5 +68,43 @@ func TestBlackoutRestartsOnlyUnprotectedProcesses(t *testing.T) {
 	}
 	if err := outage(c, "isolate"); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// S4 fails if a disk that can forget its reservations stays mounted past the self-fence deadline (O22).
+func TestBlackoutUnmountsDisksWithoutPTPL(t *testing.T) {
+	c, err := mixedCluster(false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if !slices.ContainsFunc(c.nodes[2].all(), func(inst *instance) bool { return inst.kind == lifecycle.KindDisk }) {
+		t.Fatal("node 3 has no disk")
+	}
+	if err := outage(c, "blackout"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestGuardianKillsFrozenGroupsOfADeadAgent(t *testing.T) {
+	c, err := mixedCluster(true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	n := c.nodes[2]
+	c.Inject([]Fault{{At: c.Now(), Kind: "blackout", Node: 3, Other: 1, For: freezeTimeout}})
+	if err := c.Run(c.Now() + 3*time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.ContainsFunc(n.all(), func(inst *instance) bool { return inst.frozen }) {
+		t.Fatal("nothing is frozen")
+	}
+	n.host.Crash()
+	if err := c.Run(c.Now() + selfFence); err != nil {
+		t.Fatal(err)
+	}
+	for _, inst := range n.all() {
+		t.Errorf("%s is left without an agent", inst.name)
 	}
 }

@@ -136,7 +136,7 @@ func (o *operation) reserve(result *lifecycle.Result) error {
 	}
 	record.advancing = false
 	n.disks[o.spec.UID] = record
-	result.Reservation = lifecycle.Reservation{Enforced: record.result.Enforced, Proof: record.result.Proof()}
+	result.Reservation = lifecycle.Reservation{Enforced: record.result.Enforced, Proof: record.result.Proof(), PTPL: record.result.PTPL}
 	result.Floor = min(record.result.EpochFound, o.epoch)
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr/testr"
+
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/runstate"
 )
@@ -34,5 +36,28 @@ func TestPostpone(t *testing.T) {
 	l.Postpone(second.BlackoutUntil)
 	if got := l.StopBegins(); got > runstate.BootTime() {
 		t.Errorf("the generation has ended, but the stop begins in %v", got-now)
+	}
+}
+
+// The next agent does not watch the groups that its predecessor froze, so it must not inherit the postponed stop (O23).
+func TestPostponementEndsWithTheAgent(t *testing.T) {
+	dir, now := t.TempDir(), runstate.BootTime()
+	open := func() *Lease {
+		l, err := OpenLease(dir, "boot", runstate.BootTime, testr.New(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = l.Close() })
+		return l
+	}
+	l := open()
+	l.renew(&membership.Status{Blackout: true, StopAt: now, BlackoutUntil: now + time.Hour})
+	l.Postpone(now + time.Hour)
+	if got, err := runstate.ReadLease(dir); err != nil || !got.Postponed {
+		t.Errorf("the guardian reads %+v, %v", got, err)
+	}
+	open()
+	if got, err := runstate.ReadLease(dir); err != nil || got.Postponed || got.StopBegins() > runstate.BootTime() {
+		t.Errorf("after a restart the guardian reads %+v, %v", got, err)
 	}
 }

@@ -36,7 +36,8 @@ type Lease struct {
 	blackoutUntil time.Duration
 }
 
-// OpenLease records this process in the lease file. It keeps everything else that an earlier agent of this boot wrote.
+// OpenLease records this process in the lease file. It keeps everything else that an earlier agent of this boot wrote,
+// except a postponed stop.
 func OpenLease(runDir, bootID string, now func() time.Duration, log logr.Logger) (*Lease, error) {
 	content, err := runstate.ReadLease(runDir)
 	if err != nil && !errors.Is(err, runstate.ErrNoLease) {
@@ -45,6 +46,7 @@ func OpenLease(runDir, bootID string, now func() time.Duration, log logr.Logger)
 	if content.BootID != bootID {
 		content = runstate.Lease{BootID: bootID}
 	}
+	endPostponement(&content, now())
 	content.PID = os.Getpid()
 	if content.StartTime, err = runstate.StartTime(content.PID); err != nil {
 		return nil, err
@@ -82,7 +84,7 @@ func (l *Lease) record(s *membership.Status) {
 	switch {
 	case s.Suspended:
 		// The addresses are silent, the stop waits for the end of a challenge (R8).
-		l.write(func(c *runstate.Lease) { c.StopAt = s.StopAt })
+		l.write(func(c *runstate.Lease) { c.StopAt, c.Postponed = s.StopAt, false })
 	case s.Blackout:
 		// The agent freezes or stops everything by the usual deadline, and only then calls Postpone (O22).
 		l.write(func(c *runstate.Lease) {
@@ -92,7 +94,7 @@ func (l *Lease) record(s *membership.Status) {
 		// Without keeping the lease stays as it was: it has run out, and the guardian knows for which generation.
 		l.write(func(c *runstate.Lease) {
 			c.KeepingUntil, c.StopAt, c.Generation = s.KeepingUntil, s.KeepingUntil, s.Self.Generation
-			c.Stopping, l.blackoutUntil = false, 0
+			c.Stopping, c.Postponed, l.blackoutUntil = false, false, 0
 		})
 	}
 }
@@ -102,9 +104,16 @@ func (l *Lease) record(s *membership.Status) {
 func (l *Lease) Postpone(until time.Duration) {
 	l.write(func(c *runstate.Lease) {
 		if l.blackoutUntil == until {
-			c.StopAt = until
+			c.StopAt, c.Postponed = until, true
 		}
 	})
+}
+
+// endPostponement makes a postponed stop begin now.
+func endPostponement(c *runstate.Lease, now time.Duration) {
+	if c.Postponed {
+		c.StopAt, c.Postponed = min(c.StopAt, now), false
+	}
 }
 
 func (l *Lease) write(change func(*runstate.Lease)) {
@@ -132,9 +141,7 @@ func (l *Lease) SetActive(active bool) {
 // setStopping tells the guardian that the agent is stopping everything itself.
 func (l *Lease) setStopping() {
 	l.write(func(c *runstate.Lease) {
-		if c.StopAt == l.blackoutUntil {
-			c.StopAt = min(c.StopAt, l.now()) // the postponed stop begins now
-		}
+		endPostponement(c, l.now())
 		c.Stopping, l.blackoutUntil = c.Active, 0
 	})
 }

@@ -23,6 +23,7 @@ type Stepper struct {
 
 // NewStepper returns a stepper whose lease starts from the content that an earlier agent of this boot wrote.
 func NewStepper(file LeaseFile, content runstate.Lease, now func() time.Duration) *Stepper {
+	endPostponement(&content, now())
 	return &Stepper{Lease: &Lease{now: now, file: file, content: content}}
 }
 
