@@ -95,7 +95,7 @@ func (m *Machine) onBurn(b Burn, temporary bool) {
 			r.doomed = r.Phase != PhaseIdle
 		}
 	}
-	m.burn, m.held, m.halted = &b, false, temporary
+	m.burn, m.held, m.halted, m.thawDue = &b, false, temporary, false
 }
 
 func (m *Machine) onHalt(in Halt) {
@@ -105,11 +105,17 @@ func (m *Machine) onHalt(in Halt) {
 }
 
 func (m *Machine) onThaw() {
-	m.held = false
-	if !m.halted {
+	m.held, m.thawDue = false, m.halted
+}
+
+// endHalt ends a halt after Thaw. In maintenance, only the halt makes the machine terminate resources, so it lasts until the doomed
+// ones are gone: they may be frozen.
+func (m *Machine) endHalt() {
+	maintenance := m.saved.Desired.Frozen && m.saved.Desired.Run
+	if !m.thawDue || maintenance && slices.ContainsFunc(m.resources, func(r *resource) bool { return r.doomed && !r.gone() }) {
 		return
 	}
-	m.burn, m.halted = nil, false
+	m.burn, m.halted, m.thawDue = nil, false, false
 	for _, r := range m.resources {
 		if r.Phase != PhaseOnline || r.doomed {
 			r.Reserved = 0 // a disk is acquired again before it is mounted again

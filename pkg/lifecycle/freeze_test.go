@@ -3,6 +3,8 @@ package lifecycle
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/model"
 )
 
 func TestOnlyPersistentReservationsProtect(t *testing.T) {
@@ -29,5 +31,29 @@ func TestOnlyPersistentReservationsProtect(t *testing.T) {
 				t.Errorf("after adoption, protected is %t in %v", got, w.states())
 			}
 		})
+	}
+}
+
+// Maintenance suspends all stops, but must not leave the providers of a killed process frozen (O23).
+func TestKilledHoldEndsInMaintenance(t *testing.T) {
+	chain := []Resource{res("disk", KindDisk), res("db", KindProcess, On("disk")), res("app", KindProcess, On("db"))}
+	w := online(t, chain...)
+	maintenance := run(1, chain...)
+	maintenance.Desired.Frozen = true
+	w.step(maintenance)
+	w.step(Freeze{})
+	if !w.m.Held() {
+		t.Fatal("the group is not held")
+	}
+	w.step(Halt{Burn: Burn{Grace: w.m.now, Hard: w.m.now + time.Second}})
+	w.step(Thaw{})
+	w.run(time.Minute)
+	if !w.m.Down() {
+		t.Fatalf("resources are left: %v", w.states())
+	}
+	w.step(run(1, chain...))
+	w.run(time.Minute)
+	if w.stateOf("app") != model.ResourceOnline {
+		t.Errorf("the group did not start after the maintenance: %v", w.states())
 	}
 }

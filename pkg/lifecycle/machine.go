@@ -33,8 +33,8 @@ type Machine struct {
 	wake      time.Duration
 	proven    model.Epoch
 	turnEnds  time.Duration // of the reported failover request
-	// held is set by Freeze; halted says that burn lasts only until Thaw.
-	held, halted bool
+	// held is set by Freeze; halted says that burn lasts only until Thaw, and thawDue that Thaw has arrived.
+	held, halted, thawDue bool
 }
 
 // verdict is what one look at a resource has found; see evaluate.

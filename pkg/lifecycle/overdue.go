@@ -22,7 +22,7 @@ type Overdue struct {
 // or after the withdrawal if that came later; until then nobody else may start it.
 func (m *Machine) fenceAt(r *resource) (time.Duration, bool) {
 	since := r.stuckSince()
-	if m.burn != nil || since == 0 {
+	if m.burn != nil && !m.thawDue || since == 0 {
 		return 0, false
 	}
 	at := forever

@@ -10,6 +10,7 @@ import (
 // settle does all that can be done now, and works out when to look again.
 func (m *Machine) settle() {
 	m.wake = forever
+	m.endHalt()
 	for _, r := range m.resources {
 		m.timeouts(r)
 		m.retryFailed(r)

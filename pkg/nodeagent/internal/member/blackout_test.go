@@ -1,11 +1,15 @@
 package member
 
 import (
+	"errors"
+	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-logr/logr/testr"
 
+	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/runstate"
 )
@@ -59,5 +63,58 @@ func TestPostponementEndsWithTheAgent(t *testing.T) {
 	open()
 	if got, err := runstate.ReadLease(dir); err != nil || got.Postponed || got.StopBegins() > runstate.BootTime() {
 		t.Errorf("after a restart the guardian reads %+v, %v", got, err)
+	}
+}
+
+// slowGuard blocks each Resume until the test supplies its result.
+type slowGuard struct {
+	*addressguard.Fake
+	results chan error
+}
+
+func (g slowGuard) Resume(until time.Duration) error {
+	if err := <-g.results; err != nil {
+		return err
+	}
+	return g.Fake.Resume(until)
+}
+
+func TestAddressesResumeAfterEveryLapse(t *testing.T) {
+	for name, lapse := range map[string]func(renew func(time.Duration), results chan<- error){
+		"the lapse ends while the kernel is busy": func(renew func(time.Duration), results chan<- error) {
+			renew(2 * time.Second)
+			renew(0)
+			renew(9 * time.Second)
+			results <- nil
+		},
+		"the first attempt fails": func(renew func(time.Duration), results chan<- error) {
+			renew(2 * time.Second)
+			results <- nil
+			renew(0)
+			renew(8 * time.Second)
+			results <- errors.New("no buffer space")
+			renew(9 * time.Second)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l, ip := newLease(t), netip.MustParseAddr("10.0.0.1")
+				guard := slowGuard{addressguard.NewFake(func() time.Duration { return 3 * time.Second }), make(chan error)}
+				if err := guard.Add(ip); err != nil {
+					t.Fatal(err)
+				}
+				go l.RenewAddresses(t.Context(), guard, func() time.Duration { return 0 })
+				lapse(func(until time.Duration) {
+					synctest.Wait()
+					l.renew(&membership.Status{Keeping: until != 0, KeepingUntil: until})
+					synctest.Wait()
+				}, guard.results)
+				close(guard.results)
+				synctest.Wait()
+				if got := guard.State(ip); got != addressguard.Leased {
+					t.Errorf("the address is %s", got)
+				}
+			})
+		})
 	}
 }

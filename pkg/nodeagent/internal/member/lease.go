@@ -29,6 +29,8 @@ type Lease struct {
 	// renewed wakes the goroutine that talks to the kernel: it may take milliseconds, which the loop has not got.
 	renewed chan struct{}
 	until   atomic.Int64
+	// lapses counts how often until has become 0, which that goroutine may be too slow to see. It is written after until.
+	lapses atomic.Uint64
 
 	mu      sync.Mutex
 	content runstate.Lease
@@ -72,6 +74,9 @@ func (l *Lease) renew(s *membership.Status) {
 		until = s.KeepingUntil
 	}
 	if l.until.Swap(int64(until)) != int64(until) {
+		if until == 0 {
+			l.lapses.Add(1)
+		}
 		select {
 		case l.renewed <- struct{}{}:
 		default:
@@ -202,32 +207,40 @@ func (l *Lease) MayAct(generation model.Generation) error {
 // renewal that would extend them by less than step.
 func (l *Lease) RenewAddresses(ctx context.Context, guard addressguard.Guard, step func() time.Duration) {
 	var last time.Duration
+	var resumed uint64 // the number of lapses at the last successful Resume
 	said := ""
+	report := func(err error, message string) {
+		if err != nil && err.Error() != said {
+			l.log.Error(err, message)
+		}
+		said = fmt.Sprint(err)
+	}
+	silent := true
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-l.renewed:
 		}
+		lapses := l.lapses.Load() // first, so that until is at least as new
 		until := time.Duration(l.until.Load())
 		switch {
-		case until == 0 && last != 0:
-			last = 0
+		case until == 0 && silent:
+		case until == 0:
+			last, silent = 0, true
 			if err := guard.Silence(); err != nil {
 				l.log.Error(err, "Failed to drop the traffic of virtual IPs; the kernel drops it when their lease expires")
 			}
-		case until != 0 && last == 0:
-			last = until
-			if err := guard.Resume(until); err != nil {
-				l.log.Error(err, "Failed to start the leases of virtual IPs")
+		case last == 0 || lapses != resumed:
+			silent = false // even a failed Resume may have let addresses pass
+			err := guard.Resume(until)
+			if err == nil {
+				last, resumed = until, lapses
 			}
-		case until != 0 && (until < last || until-last >= step()): // a lease may also become shorter, when a record asks for more grants
+			report(err, "Failed to start the leases of virtual IPs; retrying")
+		case until < last || until-last >= step(): // a lease may also become shorter, when a record asks for more grants
 			last = until
-			err := guard.Renew(until)
-			if err != nil && err.Error() != said {
-				l.log.Error(err, "Failed to renew the leases of virtual IPs")
-			}
-			said = fmt.Sprint(err)
+			report(guard.Renew(until), "Failed to renew the leases of virtual IPs")
 		}
 	}
 }
