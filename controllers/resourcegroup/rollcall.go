@@ -72,6 +72,14 @@ func (r *Reconciler) callRoll(ctx context.Context, o *snapshot.Objects, now time
 	return again, nil
 }
 
+// restartRollCall makes the next round begin a new roll call.
+func (r *Reconciler) restartRollCall(cluster string, now time.Time) {
+	if stored, found := r.rolls.Load(cluster); found {
+		state := stored.(*roll)
+		state.call, state.nextWrite = nil, now
+	}
+}
+
 // endStaleCall drops the call when the API server was restored, or when its token was replaced.
 func (r *Reconciler) endStaleCall(state *roll, o *snapshot.Objects, now time.Time) {
 	switch {

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/controllers/internal/rollcall"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -22,14 +23,23 @@ func TestAwaitsJournal(t *testing.T) {
 		Nodes:   []*v1alpha1.Node{n}, Groups: []*v1alpha1.ResourceGroup{g}, Resources: []*v1alpha1.Resource{app},
 	}
 	r, began := &Reconciler{}, time.Now()
+	state := &roll{}
+	r.rolls.Store(o.Name, state)
 	for _, step := range []struct {
 		after time.Duration
 		epoch int64
 		want  bool
-	}{{0, 4, false}, {0, 517, true}, {journalTimeout / 2, 517, true}, {journalTimeout, 517, false}, {time.Hour, 517, false}, {time.Hour, 1029, true}} {
-		app.Status.Epoch = step.epoch
+		calls bool
+	}{
+		{0, 4, false, false}, {0, 517, true, false}, {journalTimeout / 2, 517, true, false}, {journalTimeout, 517, true, true},
+		{journalTimeout, 517, false, false}, {time.Hour, 517, false, false}, {time.Hour, 1029, true, false},
+	} {
+		app.Status.Epoch, state.call = step.epoch, rollcall.New("old", o)
 		if got := r.awaitsJournal(o, began.Add(step.after)); got != step.want {
 			t.Errorf("epoch %d after %v: waits is %t", step.epoch, step.after, got)
+		}
+		if calls := state.call == nil; calls != step.calls {
+			t.Errorf("epoch %d after %v: a new roll call is %t", step.epoch, step.after, calls)
 		}
 	}
 }
