@@ -269,6 +269,8 @@ func (b *bed) start() {
 	if b.store, err = runstate.Open(b.dir+"/run", b.dir+"/state"); err != nil {
 		b.t.Fatal(err)
 	}
+	store := b.store
+	b.t.Cleanup(func() { _ = store.Close() }) // it writes epochs in the background, into a directory that is about to be removed
 	b.m, err = New(Options{
 		Types: b.types, Hosts: b.hosts, Store: b.store, Generation: b.genNow, Node: 1, NodeName: "node-a", ClusterID: "0011223344556677",
 		BootID: b.bootName, Now: b.now, Log: quiet(b.t),

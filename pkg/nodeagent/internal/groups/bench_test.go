@@ -188,8 +188,12 @@ func newBench(t *testing.T, objects ...client.Object) *bench {
 		return &apicache.Reader{Cache: agenttest.Cache{Reader: cached}, Server: agenttest.Server{Client: b.api}}
 	}
 	b.rec = New(cfg)
+	files := &state.Files{StateDir: t.TempDir(), RunDir: b.runDir}
+	if err := files.SavePersistent(&membership.Persistent{Generation: 3}); err != nil {
+		t.Fatal(err)
+	}
 	b.rec.cfg.Enroller = enrol.New(enrol.Config{
-		Log: cfg.Log, Now: b.clock.Now, NodeName: cfg.NodeName, Cluster: cfg.Cluster, Files: &state.Files{StateDir: t.TempDir(), RunDir: b.runDir},
+		Log: cfg.Log, Now: b.clock.Now, NodeName: cfg.NodeName, Cluster: cfg.Cluster, Files: files,
 		Stored: b.settings, Problems: cfg.Problems, Membership: enrolling{node: b.node}, Workloads: b.rec,
 	})
 	b.setLease(runstate.Lease{})
