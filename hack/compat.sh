@@ -29,6 +29,8 @@ check_api() {
   "$BIN/apidiff" -m -w "$work/current.api" "$module"
   # apidiff exits with 0 whatever it finds.
   changes="$("$BIN/apidiff" -m -incompatible "$released" "$work/current.api" 2>"$work/log")" || fail "apidiff: $(cat "$work/log")"
+  # The functional levels are constants whose documented purpose is to grow.
+  changes="$(sed -E '/^- \.\/pkg\/version\.(Lowest)?Level: value changed from [0-9]+ to [0-9]+$/d' <<<"$changes")"
   [ -z "$changes" ] || fail "the Go API is incompatible with ${release:0:7}:"$'\n'"$changes"
   say "the Go API is compatible with ${release:0:7}"
 }

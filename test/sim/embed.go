@@ -57,7 +57,7 @@ func (h *Host) Truly(local time.Duration) time.Duration { return h.truly(local) 
 // Frozen reports whether the process is stopped.
 func (h *Host) Frozen() bool { return h.frozen }
 
-// SetReady says that nothing of an older generation is left (O3). It is false if the generation has ended. Like the setters below, it
+// SetReady says that nothing of an older generation is left (O3). It is false if the generation has ended. Like the Announce methods, it
 // is for a process that runs.
 func (h *Host) SetReady(generation model.Generation) bool {
 	if h.Status().Self.Generation != generation {
@@ -68,19 +68,36 @@ func (h *Host) SetReady(generation model.Generation) bool {
 	return true
 }
 
-// SetReachesAPI says whether the process reaches the API server.
-func (h *Host) SetReachesAPI(reaches bool) {
+// AnnounceReachesAPI says whether the process reaches the API server.
+func (h *Host) AnnounceReachesAPI(reaches bool) {
 	h.step(func(now time.Duration) { h.machine.SetReachesAPI(reaches, now) })
 }
 
-// SetPending says whether the process uses its journal.
-func (h *Host) SetPending(pending bool) {
+// AnnouncePending says whether the process uses its journal.
+func (h *Host) AnnouncePending(pending bool) {
 	h.step(func(now time.Duration) { h.machine.SetPending(pending, now) })
 }
 
-// SetState says that Keeps has a newer state.
-func (h *Host) SetState(version uint64) {
+// AnnounceState says that Keeps has a newer state.
+func (h *Host) AnnounceState(version uint64) {
 	h.step(func(now time.Duration) { h.machine.SetState(version, now) })
+}
+
+// SetReachesAPI is AnnounceReachesAPI for a process that may be unable to act. It reports whether the process could.
+func (h *Host) SetReachesAPI(reaches bool) bool { return h.ifRunning(func() { h.AnnounceReachesAPI(reaches) }) }
+
+// SetPending is AnnouncePending for a process that may be unable to act. It reports whether the process could.
+func (h *Host) SetPending(pending bool) bool { return h.ifRunning(func() { h.AnnouncePending(pending) }) }
+
+// SetState is AnnounceState for a process that may be unable to act. It reports whether the process could.
+func (h *Host) SetState(version uint64) bool { return h.ifRunning(func() { h.AnnounceState(version) }) }
+
+func (h *Host) ifRunning(do func()) bool {
+	if h.machine == nil || h.frozen || h.busy {
+		return false
+	}
+	do()
+	return true
 }
 
 // Reaches reports whether what a host sends to another arrives on any network.

@@ -25,7 +25,11 @@ const Name = string(v1alpha1.TypePhysicalDisk)
 type Type struct {
 	disks *holding.Set
 	host  storage
+	*tracking
+}
 
+// tracking is what a Type remembers about the host's devices. It is behind a pointer so that Type stays comparable.
+type tracking struct {
 	drains  drains
 	layouts layouts
 	// serving holds the devices of the logical volumes that are online. A raw one may have no user yet.
@@ -63,8 +67,9 @@ type layout struct {
 // New returns the type.
 func New() *Type {
 	return &Type{
-		disks: holding.New(func(disk string, _ model.NodeID) (reservation.Device, error) { return reservation.OpenDisk(disk) }),
-		host:  &linux{devices: blockdev.Host(), lvm: lvm{run: runTool}},
+		tracking: &tracking{},
+		disks:    holding.New(func(disk string, _ model.NodeID) (reservation.Device, error) { return reservation.OpenDisk(disk) }),
+		host:     &linux{devices: blockdev.Host(), lvm: lvm{run: runTool}},
 	}
 }
 

@@ -91,6 +91,7 @@ func (h hostStorage) Layout(context.Context, *v1alpha1.PhysicalDisk) (layout, er
 func (d *disk) host() *Type {
 	real := &linux{devices: blockdev.Host()}
 	return &Type{
+		tracking: &tracking{},
 		disks: holding.New(func(_ string, node model.NodeID) (reservation.Device, error) {
 			return called{d.fake.Host(fmt.Sprint("node-", node)), d}, nil
 		}),

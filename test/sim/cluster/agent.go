@@ -111,7 +111,7 @@ func (n *node) startAgent() {
 	pending := a.journal.Open()
 	a.step(n.host.Status())
 	if pending && a.snapshot.Self.Generation != n.lease.Generation {
-		n.host.SetPending(true)
+		n.host.AnnouncePending(true)
 	}
 	a.after(n.c.Between(time.Millisecond, 20*time.Millisecond), a.serve)
 }
@@ -227,13 +227,13 @@ func (a *agent) SetReady(_ context.Context, generation model.Generation) error {
 
 // SetPending implements journal.Membership.
 func (a *agent) SetPending(_ context.Context, pending bool) error {
-	a.node.host.SetPending(pending)
+	a.node.host.AnnouncePending(pending)
 	return nil
 }
 
 // SetState implements journal.WitnessMembership.
 func (a *agent) SetState(_ context.Context, version uint64) error {
-	a.node.host.SetState(version)
+	a.node.host.AnnounceState(version)
 	return nil
 }
 

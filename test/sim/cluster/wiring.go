@@ -94,7 +94,7 @@ func (a *agent) objectChanged(obj kube.Object) {
 }
 
 func (a *agent) reachabilityChanged(reachable bool) {
-	a.node.host.SetReachesAPI(reachable)
+	a.node.host.AnnounceReachesAPI(reachable)
 	if reachable {
 		a.reconciler.Touch(nil)
 		a.publisher.Resync()

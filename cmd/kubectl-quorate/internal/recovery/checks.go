@@ -62,19 +62,25 @@ func differences(f *backup.File, all contents) []string {
 		if there == nil || isCore(o) {
 			continue
 		}
-		var fields []string
-		ours, theirs := specOf(o), specOf(there)
-		for i := range ours.NumField() {
-			if !equality.Semantic.DeepEqual(ours.Field(i).Interface(), theirs.Field(i).Interface()) {
-				name, _, _ := strings.Cut(ours.Type().Field(i).Tag.Get("json"), ",")
-				fields = append(fields, "spec."+name)
-			}
-		}
-		if len(fields) > 0 {
+		if fields := differingFields(specOf(o), specOf(there)); len(fields) > 0 {
 			found = append(found, fmt.Sprintf("%s differs from the saved object in %s", label(o), strings.Join(fields, ", ")))
 		}
 	}
 	return found
+}
+
+func differingFields(ours, theirs reflect.Value) []string {
+	var fields []string
+	for i := range ours.NumField() {
+		field := ours.Type().Field(i)
+		if field.Anonymous {
+			fields = append(fields, differingFields(ours.Field(i), theirs.Field(i))...)
+		} else if !equality.Semantic.DeepEqual(ours.Field(i).Interface(), theirs.Field(i).Interface()) {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			fields = append(fields, "spec."+name)
+		}
+	}
+	return fields
 }
 
 // additions lists the resources that the API has in a saved group and the backup lacks. If one is running, its host would replace it.

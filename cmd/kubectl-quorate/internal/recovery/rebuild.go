@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -42,6 +43,9 @@ func (r *rebuilder) rebuild(ctx context.Context, refill bool) error {
 	existing := all.of(r.file.Cluster.Name)
 	if existing.Cluster != nil && existing.Cluster.Status.ClusterID != "" {
 		return r.refill(ctx, all, refill)
+	}
+	if err := r.checkPermissions(ctx); err != nil {
+		return err
 	}
 	risks, err := r.missingSecrets(ctx)
 	if err != nil {
@@ -107,6 +111,23 @@ func (r *rebuilder) createAsNew(ctx context.Context, missing []client.Object) er
 		return err
 	}
 	r.say("Created %d objects.%s", len(missing), list(labels(missing)))
+	return nil
+}
+
+// checkPermissions refuses a user who could create the objects but not give them their identities.
+func (r *rebuilder) checkPermissions(ctx context.Context) error {
+	for _, resource := range []string{"clusters", "nodes", "resourcegroups", "resources"} {
+		review := &authorizationv1.SelfSubjectAccessReview{}
+		review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{
+			Verb: "patch", Group: v1alpha1.SchemeGroupVersion.Group, Resource: resource, Subresource: "status",
+		}
+		if err := r.api.Create(ctx, review); err != nil {
+			return fmt.Errorf("checking your permissions: %w", err)
+		}
+		if !review.Status.Allowed {
+			return refused(fmt.Errorf("you may not patch the status of %s.quorate.io: use credentials with the role cluster-admin", resource))
+		}
+	}
 	return nil
 }
 

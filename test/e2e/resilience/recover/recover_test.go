@@ -133,6 +133,7 @@ func TestRecoverFromHost(t *testing.T) {
 	undisturbed := o.watch()
 	o.loseEtcd()
 	o.run(0, "kubectl quorate recover --host node-b --dry-run", "ResourceGroup demo/shop")
+	o.run(1, "kubectl quorate recover --host node-b --kubeconfig "+bed.Kubeconfig(), "cluster-admin")
 	o.wantEmpty()
 	o.run(0, "kubectl quorate recover --host node-b", "has its identity back")
 	o.run(0, "kubectl quorate recover --host node-b", "Created 0 objects")
