@@ -66,7 +66,7 @@ func printTable(w io.Writer, s *nodeagent.LocalStatus) error {
 	row("Vote record", s.Record)
 	row("Reaches the API", fmt.Sprintf("%v, reporter %s", s.ReachesAPI, s.Reporter))
 	if s.Journal != "" {
-		row("Using the journal", s.Journal)
+		row("Using the journal", "the hosts decide for themselves until a manager has recorded their journal (details: -o json)")
 	}
 	for _, d := range s.Decided {
 		row("", fmt.Sprintf("%s %s: %s", d.Time.Format("15:04:05.000"), d.Object, d.What))

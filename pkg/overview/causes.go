@@ -13,6 +13,9 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
+// storagePaused is lifecycle.ReasonStoragePaused, which the agent writes into a Resource's status.
+const storagePaused = "StoragePaused"
+
 // unseen says that no manager has looked at the cluster yet, which is one finding and not one for each object.
 func unseen(o *snapshot.Objects) bool {
 	return o.Cluster == nil || len(o.Cluster.Status.Conditions) == 0
@@ -42,7 +45,7 @@ func nodeFindings(o *snapshot.Objects, n *v1alpha1.Node) []Finding {
 		for _, p := range agent.Problems {
 			list = append(list, Finding{
 				Severity: Warning, Kind: "Node", Name: n.Name, Reason: p.Reason, Message: strings.TrimPrefix(p.Object+": "+p.Message, ": "),
-				Next: problemNext(n.Name, p.Reason),
+				Next: problemNext(n.Name, p),
 			})
 		}
 	}
@@ -59,7 +62,7 @@ func nodeReadiness(o *snapshot.Objects, n *v1alpha1.Node, ready *metav1.Conditio
 			Severity: Warning, Kind: "Node", Name: n.Name, Reason: v1alpha1.ReasonUnknown, Message: "no manager has reconciled the node yet", Next: checkManagers,
 		}
 	}
-	if ready.Status == metav1.ConditionTrue {
+	if ready.Status == metav1.ConditionTrue || recoveryNeeded(o) != nil {
 		return nil
 	}
 	next := readAgentLog(n.Name)
@@ -114,6 +117,19 @@ func groupFinding(o *snapshot.Objects, g *v1alpha1.ResourceGroup, resources []*v
 	}
 	f.Next = groupNext(g, ready.Reason, culprit)
 	return f
+}
+
+// storageFinding warns of a resource that waits for its disk while the group is still Ready; nil if there is none.
+func storageFinding(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *Finding {
+	for _, r := range resources {
+		if st := &r.Status; st.State == v1alpha1.ResourceOnline && (st.Reason == storagePaused || st.Reason == string(model.PreconditionStorage)) {
+			return &Finding{
+				Severity: Warning, Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name, Reason: st.Reason, Message: resourceSentence(r),
+				Next: "check the array and the host's paths to it; after storagePauseTimeout the group moves if another node reaches the disk",
+			}
+		}
+	}
+	return nil
 }
 
 func severity(g *v1alpha1.ResourceGroup, reason string) Severity {

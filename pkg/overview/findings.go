@@ -65,10 +65,13 @@ func findings(o *snapshot.Objects) []Finding {
 	for _, n := range o.Nodes {
 		list = append(list, nodeFindings(o, n)...)
 	}
-	byGroup := o.ResourcesByGroup()
-	for _, g := range o.Groups {
-		if f := groupFinding(o, g, byGroup[snapshot.Key(g)]); f != nil {
-			list = append(list, *f)
+	if recoveryNeeded(o) == nil { // until the recovery, the groups' statuses say nothing about the hosts
+		byGroup := o.ResourcesByGroup()
+		for _, g := range o.Groups {
+			resources := byGroup[snapshot.Key(g)]
+			if f := cmp.Or(groupFinding(o, g, resources), storageFinding(g, resources)); f != nil {
+				list = append(list, *f)
+			}
 		}
 	}
 	rank := []Severity{Error, Warning, Notice}
@@ -138,6 +141,8 @@ func versionFindings(o *snapshot.Objects) []Finding {
 
 func clusterNext(o *snapshot.Objects, reason string) string {
 	switch reason {
+	case v1alpha1.ClusterReasonRecoveryNeeded:
+		return "kubectl quorate recover --host USER@HOST (see docs/how-to/recover.md); the groups keep running, so do not reboot the hosts"
 	case v1alpha1.ClusterReasonNoQuorumConfig:
 		return "apply a QuorumConfig named " + o.Name
 	case v1alpha1.ClusterReasonWaitingForNodes, v1alpha1.ClusterReasonForming:

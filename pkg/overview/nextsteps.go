@@ -1,6 +1,10 @@
 package overview
 
-import "github.com/quorate/quorate/api/v1alpha1"
+import (
+	"strings"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
 
 // checkManagers is the next step when no manager is at work. The objects do not show whether the managers run as pods or on hosts.
 const checkManagers = "check that quorate-manager is running and reaches the API server; if it runs as pods: kubectl get pods -n " +
@@ -16,7 +20,7 @@ var problemRemedies = map[string]string{
 	v1alpha1.ProblemNoKey:            "create the Secret in spec.heartbeat.keySecretRef of the Cluster, and allow the agents to read it",
 	v1alpha1.ProblemOtherVersion:     "compare the agents with kubectl quorate version, and finish the upgrade",
 	v1alpha1.ProblemMissingTool:      "install it on the host, or remove the node from possibleOwners",
-	v1alpha1.ProblemMissingDevice:    "connect it to the host, or remove the node from possibleOwners",
+	v1alpha1.ProblemMissingDevice:    "check the storage and the host's paths to it, or remove the node from possibleOwners",
 	v1alpha1.ProblemMissingImage:     "pull or import the image on the host, or remove the node from possibleOwners",
 	v1alpha1.ProblemContainerd:       "run systemctl status containerd on the host",
 	v1alpha1.ProblemMissingAddress:   "configure the address on the host, or correct spec.addresses of the Node",
@@ -37,8 +41,11 @@ var problemRemedies = map[string]string{
 }
 
 // problemNext is the next step for a problem that a node's agent reports: the usual fix, if there is one, and the agent's log.
-func problemNext(node, reason string) string {
-	if remedy, ok := problemRemedies[reason]; ok {
+func problemNext(node string, p v1alpha1.AgentProblem) string {
+	if p.Reason == v1alpha1.ProblemMissingDevice && strings.HasPrefix(p.Message, "the disk answers again") {
+		return "wait: this warning clears by itself"
+	}
+	if remedy, ok := problemRemedies[p.Reason]; ok {
 		return remedy + "; " + readAgentLog(node)
 	}
 	return readAgentLog(node)

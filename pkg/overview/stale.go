@@ -40,10 +40,13 @@ func Stale(o *snapshot.Objects, s Silence) []Finding {
 	}
 	add(s.API, ReasonAPIUnreachable, "the API server is not responding: the state of nodes and groups is unknown",
 		"run `quorate-agent status` on a host")
-	add(s.Manager, ReasonManagerSilent,
-		"no manager is renewing its Lease: the state of nodes and groups is unknown, and no group fails over through the API server",
-		checkManagers)
-	if o.Cluster == nil {
+	lost := recoveryNeeded(o)
+	if lost != nil {
+		list = append(list, about(Error, "Cluster", o.Name, lost, clusterNext(o, lost.Reason)))
+	}
+	message, next := withoutManager(o)
+	add(s.Manager, ReasonManagerSilent, message, next)
+	if o.Cluster == nil || lost != nil {
 		return list
 	}
 	const reason = v1alpha1.ClusterReasonReporterSilent
@@ -51,10 +54,33 @@ func Stale(o *snapshot.Objects, s Silence) []Finding {
 		return append(list, about(Error, "Cluster", o.Name, c, clusterNext(o, reason)))
 	}
 	if o.Cluster.Status.Quorate {
-		add(s.Reporter, reason, "no agent reports quorum: either quorum is lost and all groups have stopped, or no member reaches the API server",
+		add(s.Reporter, reason,
+			"no agent reports quorum: either quorum is lost and all groups are frozen or stopped, or no member reaches the API server",
 			clusterNext(o, reason))
 	}
 	return list
+}
+
+// recoveryNeeded returns the Cluster's condition Formed if it says that the objects do not describe what the hosts run, or else nil.
+func recoveryNeeded(o *snapshot.Objects) *metav1.Condition {
+	if o.Cluster == nil {
+		return nil
+	}
+	c := meta.FindStatusCondition(o.Cluster.Status.Conditions, v1alpha1.ClusterConditionFormed)
+	if c == nil || c.Reason != v1alpha1.ClusterReasonRecoveryNeeded {
+		return nil
+	}
+	return c
+}
+
+// withoutManager returns the message and the next step for a silent manager.
+func withoutManager(o *snapshot.Objects) (message, next string) {
+	const silent = "no manager is renewing its Lease: the state of nodes and groups is unknown"
+	if o.Cluster != nil && o.Cluster.Spec.Autonomy == v1alpha1.AutonomyEnabled {
+		return silent + "; the hosts decide failovers themselves, so groups may have moved from the nodes shown",
+			"run `quorate-agent status` on the hosts to see where groups run; " + checkManagers
+	}
+	return silent + ", and no group fails over through the API server", checkManagers
 }
 
 // applySilence replaces the states that are no longer known, and puts the reasons first among the findings.
@@ -99,6 +125,9 @@ func (q *Quorum) markUnknown(s Silence) {
 func (g *Group) markUnknown(cause *Finding) {
 	g.LastKnownState, g.State = g.State, string(Unknown)
 	g.Ready, g.Reason, g.Since = false, cause.Reason, cause.Since
+	if cause.Reason == v1alpha1.ClusterReasonRecoveryNeeded {
+		g.LastKnownState = "" // the object is new, and its state never came from a host
+	}
 }
 
 // CurrentTrees is like Trees, but shows every group and resource as Unknown while the cluster's status is stale.

@@ -125,7 +125,11 @@ func (t *storageTest) testPair(ctx context.Context, owner, successor string) boo
 
 func (t *storageTest) ask(ctx context.Context, s storagetest.Action[string]) v1alpha1.AgentStorageTest {
 	answer := t.agents.ask(ctx, s.Host, s.Step)
-	_, _ = fmt.Fprintf(t.progress, "  %-8s %s %s: %s\n", strings.ToUpper(string(answer.Result)), s.Host, s.Title, printable.Text(answer.Message))
+	detail := ": " + printable.Text(answer.Message)
+	if s.Step == storagetest.Inspect && answer.Result != v1alpha1.ValidationPass {
+		detail = "" // the report gives the reason for a refusal
+	}
+	_, _ = fmt.Fprintf(t.progress, "  %-8s %s %s%s\n", strings.ToUpper(string(answer.Result)), s.Host, s.Title, detail)
 	return answer
 }
 

@@ -77,3 +77,17 @@ func TestStorageTest(t *testing.T) {
 		})
 	}
 }
+
+func TestRefusalIsPrintedOnce(t *testing.T) {
+	agents := &scriptedAgents{open: map[string]bool{}, change: func(_ string, _ storagetest.Step, a *v1alpha1.AgentStorageTest) {
+		a.Result, a.Message = v1alpha1.ValidationFail, "is not blank"
+	}}
+	var out strings.Builder
+	test := &storageTest{device: "/dev/x", nodes: []string{"a", "b"}, agents: agents, progress: &out}
+	for _, f := range test.run(t.Context()) {
+		out.WriteString(f.Message + "\n")
+	}
+	if strings.Count(out.String(), "is not blank") != 2 {
+		t.Errorf("want one refusal for each of two nodes:\n%s", &out)
+	}
+}

@@ -53,7 +53,8 @@ func (env *Env) ClusterName(ctx context.Context, api client.Reader) (string, err
 	case len(names) == 1:
 		return names[0], nil
 	case len(names) == 0:
-		return "", fmt.Errorf("no Cluster found: create one, or select another API server with --kubeconfig or --context")
+		return "", fmt.Errorf("no Cluster found: create one, or select another API server with --kubeconfig or --context; " +
+			"after a loss of etcd, see docs/how-to/recover.md")
 	}
 	return "", fmt.Errorf("found several Clusters; select one with --cluster: %s", strings.Join(names, ", "))
 }

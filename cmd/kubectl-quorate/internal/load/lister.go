@@ -107,6 +107,7 @@ func (g *Lister) unhealthyResources(ctx context.Context, clusters []*snapshot.Ob
 	var namespaces []string
 	for _, o := range clusters {
 		namespaces = append(namespaces, overview.Wanting(o.Groups)...)
+		namespaces = append(namespaces, namespacesWithDiskTrouble(o)...)
 	}
 	slices.Sort(namespaces)
 	namespaces = slices.Compact(namespaces)
@@ -118,6 +119,22 @@ func (g *Lister) unhealthyResources(ctx context.Context, clusters []*snapshot.Ob
 		all = append(all, list.Items...)
 	}
 	return all, nil
+}
+
+// namespacesWithDiskTrouble returns the namespaces of groups whose owner misses a disk. Such a group stays Ready during a storage
+// pause, and only its resources show the pause.
+func namespacesWithDiskTrouble(o *snapshot.Objects) []string {
+	troubled := map[string]bool{}
+	for _, n := range o.Nodes {
+		troubled[n.Name] = snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemMissingDevice)
+	}
+	var namespaces []string
+	for _, g := range o.Groups {
+		if troubled[g.Status.Owner] {
+			namespaces = append(namespaces, g.Namespace)
+		}
+	}
+	return namespaces
 }
 
 // pick returns the clusters that are meant, by name.
@@ -133,7 +150,8 @@ func (g *Lister) pick(clusters *v1alpha1.ClusterList) ([]*snapshot.Objects, erro
 	}
 	switch {
 	case len(names) == 0:
-		return nil, errors.New("no Cluster found: create one, or select another API server with --kubeconfig or --context")
+		return nil, errors.New("no Cluster found: create one, or select another API server with --kubeconfig or --context; " +
+			"after a loss of etcd, see docs/how-to/recover.md")
 	case len(found) == 0:
 		return nil, fmt.Errorf("flag --cluster: there is no Cluster %q%s", g.Cluster, nearest.Hint(g.Cluster, names))
 	}
