@@ -132,3 +132,41 @@ func changeLeaderWithSilentMember(c *afterRestore) error {
 	}
 	return nil
 }
+
+// lostStatus returns a scenario whose backup shows g0 on its former owner. No manager runs during the faults, so every restore brings
+// back the same resourceVersion. The owner must write its status again after the last one.
+func lostStatus(faults func(s *stage, repaired func())) scenario {
+	return scenario{layout: Layout{nodes: 3, groups: bareProcess}, script: func(s *stage) {
+		s.api.takeBackup()
+		s.moveTo(s.nodes[0])
+		s.must(s.settle("after the move", stepLimit))
+		managersDie(s.Cluster, Fault{For: time.Hour})
+		repaired := func() {
+			s.await("the owner's status", func() bool {
+				return s.api.objects[ref{"Resource", "g0-app"}].(*v1alpha1.Resource).Status.Node == s.nodes[0].name
+			})
+		}
+		faults(s, repaired)
+		repaired()
+	}}
+}
+
+func TestStatusReturnsAfterEveryRestore(t *testing.T) {
+	t.Run("the owner does not notice the outages", lostStatus(func(s *stage, repaired func()) {
+		restore(s.Cluster, Fault{For: time.Millisecond})
+		repaired()
+		s.pass(time.Second)
+		restore(s.Cluster, Fault{For: time.Millisecond})
+	}).test)
+	t.Run("the owner's cache misses the first repair", lostStatus(func(s *stage, repaired func()) {
+		restore(s.Cluster, Fault{For: 4 * time.Second})
+		repaired()
+		restore(s.Cluster, Fault{For: 4 * time.Second})
+	}).test)
+	t.Run("the repair fails at first", lostStatus(func(s *stage, _ func()) {
+		s.nodes[0].writesRefused = true
+		restore(s.Cluster, Fault{For: time.Millisecond})
+		s.pass(10 * time.Second)
+		s.nodes[0].writesRefused = false
+	}).test)
+}

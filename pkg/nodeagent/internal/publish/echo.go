@@ -16,7 +16,7 @@ const echoTimeout = 3 * time.Second
 
 // echoTracker detects that the API server has lost a write, as after a restore from backup. An unchanged status would
 // otherwise never be written again, and the controllers wait for the reports of all members (O6). The zero value is ready
-// for use.
+// for use. Publisher.mu guards every tracker.
 type echoTracker struct {
 	at time.Time
 	// version is the resourceVersion for which the loss has been answered: one that stays is no reason to write again and again.
@@ -24,6 +24,16 @@ type echoTracker struct {
 }
 
 func (e *echoTracker) wrote(now time.Time) { e.at = now }
+
+// rearm lets the same resourceVersion count as a loss again. Restoring one backup twice brings that version back.
+func (e *echoTracker) rearm() { e.version = "" }
+
+// shown notes the resourceVersion that the cache has delivered.
+func (e *echoTracker) shown(version string) {
+	if version != e.version {
+		e.rearm()
+	}
+}
 
 // missing is asked when the object, at this resourceVersion, does not show the last write. It returns how long to wait for it, or
 // that it is lost, once for each resourceVersion.
@@ -52,6 +62,14 @@ func (p *Publisher) setBack(key kube.Key, object *v1alpha1.Resource, shown *v1al
 	return lost
 }
 
+// rearmEcho rearms the tracker of a resource, if its status was ever written. The caller holds mu.
+func (p *Publisher) rearmEcho(key kube.Key) {
+	if last, wrote := p.written[key]; wrote {
+		last.echo.rearm()
+		p.written[key] = last
+	}
+}
+
 // remember adds to the status what only this node's disk knows of groups, when the API server was set back.
 func (p *Publisher) remember(w *apicache.Reader, o *Observation, status *v1alpha1.AgentStatus) error {
 	s := o.Snapshot
@@ -76,12 +94,19 @@ func (p *Publisher) ObjectChanged(obj kube.Object) {
 	case *v1alpha1.Node:
 		if o.Name == p.cfg.NodeName {
 			p.cfg.Metrics.shown(o.ResourceVersion, p.now())
+			p.mu.Lock()
+			p.nodeEcho.shown(o.ResourceVersion)
+			p.mu.Unlock()
 			p.nodes.AddAfter(p.cfg.NodeName, echoTimeout)
 		}
 	case *v1alpha1.Resource:
 		key := kube.KeyOf(o)
 		p.mu.Lock()
-		_, wrote := p.written[key]
+		last, wrote := p.written[key]
+		if wrote {
+			last.echo.shown(o.ResourceVersion)
+			p.written[key] = last
+		}
 		_, here := p.members[key]
 		p.mu.Unlock()
 		if here && o.Status.OriginalUID != "" && o.Status.State == "" {

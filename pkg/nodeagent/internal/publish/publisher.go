@@ -48,7 +48,8 @@ type Publisher struct {
 	// members is the group of each resource.
 	members map[kube.Key]string
 	// written is the last status of each resource that was written successfully, with the uid of the object.
-	written map[kube.Key]writtenStatus
+	written  map[kube.Key]writtenStatus
+	nodeEcho echoTracker
 
 	// lastNode is the last status.agent that was written, lazySince when it began to differ in what can wait. They belong to the
 	// one worker of nodes.
@@ -58,7 +59,6 @@ type Publisher struct {
 	// group's news would keep the API server from what it is waited for.
 	nodeRest time.Time
 	refresh  refreshLimiter
-	nodeEcho echoTracker
 	rollCall rollCall
 	lazy     *rate.Limiter
 }
@@ -153,7 +153,9 @@ func contains(r monitor.GroupReport, uid string, same func(int) bool) bool {
 // Resync compares all statuses with the API cache, for example after the API server was unreachable.
 func (p *Publisher) Resync() {
 	p.mu.Lock()
+	p.nodeEcho.rearm()
 	for key := range p.members {
+		p.rearmEcho(key)
 		p.resources.Add(key)
 	}
 	p.mu.Unlock()
@@ -269,6 +271,8 @@ func (p *Publisher) wroteNode(w *apicache.Reader, status *v1alpha1.AgentStatus, 
 		p.nodeRest = p.now().Add(throttleRest)
 		p.refresh.next = p.nodeRest
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.nodeEcho.wrote(p.now())
 }
 
@@ -304,7 +308,9 @@ func (p *Publisher) awaitEcho(node *v1alpha1.Node) {
 	if p.lastNode == nil || equality.Semantic.DeepEqual(node.Status.Agent, p.lastNode) {
 		return
 	}
+	p.mu.Lock()
 	wait, setBack := p.nodeEcho.missing(node.ResourceVersion, p.now())
+	p.mu.Unlock()
 	if wait > 0 {
 		p.nodes.AddAfter(p.cfg.NodeName, wait)
 	}

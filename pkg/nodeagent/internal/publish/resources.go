@@ -116,6 +116,9 @@ func (p *Publisher) writeIfChanged(
 				// A later owner has written: its word counts, and the cache will show it.
 				p.cfg.Log.Info("The API server rejected a resource's status", "resource", key, "epoch", status.Epoch, "reason", err.Error())
 			}
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.rearmEcho(key) // if this write replaced a lost one, the retry must see that loss again
 			return err
 		}
 	}
