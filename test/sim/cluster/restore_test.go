@@ -140,6 +140,7 @@ func lostStatus(faults func(s *stage, repaired func())) scenario {
 		s.api.takeBackup()
 		s.moveTo(s.nodes[0])
 		s.must(s.settle("after the move", stepLimit))
+		s.pass(time.Second)
 		managersDie(s.Cluster, Fault{For: time.Hour})
 		repaired := func() {
 			s.await("the owner's status", func() bool {
