@@ -80,7 +80,7 @@ func (d *witnessDisk) begin(h *Host, op membership.WitnessOp) {
 	}
 	given := false
 	d.w.After(witnessTimeout, func() {
-		if d.busy[h.id] && !given && h.life == life {
+		if !given && h.life == life { // the limit includes the time that the agent takes to adopt a load
 			given = true
 			answer(membership.WitnessResult{Err: "timed out"})
 		}
