@@ -30,6 +30,8 @@ type checker struct {
 	// owners is who was given a group at an epoch, and who has started it there (S5).
 	owners, starters map[groupEpoch]model.Member
 	starts           []start
+	// fromManager says of each assignment ever seen whether it first appeared in the API server, and not in a journal.
+	fromManager map[grant]bool
 	// highest is the highest epoch at which anything of a group was started.
 	highest map[string]model.Epoch
 	// thawed is when a host last stood still past a deadline.
@@ -49,7 +51,7 @@ type ended struct {
 func newChecker(c *Cluster) *checker {
 	return &checker{
 		c: c, owners: map[groupEpoch]model.Member{}, starters: map[groupEpoch]model.Member{}, highest: map[string]model.Epoch{},
-		late: map[model.NodeID]time.Duration{}, exits: map[ended]time.Duration{},
+		late: map[model.NodeID]time.Duration{}, exits: map[ended]time.Duration{}, fromManager: map[grant]bool{},
 	}
 }
 
@@ -273,6 +275,7 @@ func (k *checker) assigned(old, now model.Assignment, g *v1alpha1.ResourceGroup)
 		k.c.Fail("S5: epoch %d of %s is given to %v after %v", now.Epoch, g.Name, owner, other)
 	}
 	k.owners[at] = owner
+	k.noteOrigin(at, owner, true)
 	if !known { // else it was decided without the API server, by what was known then, and is only written down now
 		k.possible(g, now.Node)
 	}

@@ -92,7 +92,7 @@ func (k *checker) committed(n *node, before, after *autonomy.State) {
 		k.membersCommitted(g)
 		a := snapshot.Assignment(g.Status.Assignment)
 		at, owner := epochKey(string(g.UID), a.Epoch), model.Member{ID: a.ID, Generation: a.Generation}
-		if a.Node == "" || a.View.Number == 0 {
+		if a.Node == "" || a.View.Number == 0 || k.merelyCopied(at, owner) {
 			continue
 		}
 		if other, ok := k.owners[at]; ok && other != owner {

@@ -60,6 +60,7 @@ func (k *checker) membersWritten(old, now *v1alpha1.ResourceGroup) {
 			k.c.Fail("S5: epoch %d of %s is given to %v after %v", m.Epoch, now.Name, owner, other)
 		}
 		k.owners[at] = owner
+		k.noteOrigin(at, owner, true)
 		if !m.Withdrawn {
 			k.possible(now, m.Node)
 		}
@@ -70,6 +71,9 @@ func (k *checker) membersWritten(old, now *v1alpha1.ResourceGroup) {
 func (k *checker) membersCommitted(g *v1alpha1.ResourceGroup) {
 	for _, m := range snapshot.Members(g) {
 		at, owner := epochKey(string(g.UID), m.Epoch), model.Member{ID: m.ID, Generation: m.Generation}
+		if k.merelyCopied(at, owner) {
+			continue
+		}
 		if other, ok := k.owners[at]; ok && other != owner {
 			k.c.Fail("S5: epoch %d of %s is given to %v after %v, by the journal", m.Epoch, g.Name, owner, other)
 		}

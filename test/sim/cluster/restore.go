@@ -69,3 +69,24 @@ func (k *checker) forgetErased() {
 		k.highest[s.scope] = max(k.highest[s.scope], s.epoch)
 	}
 }
+
+// grant is an epoch with its owner.
+type grant struct {
+	at    groupEpoch
+	owner model.Member
+}
+
+// noteOrigin records where an assignment first appeared, and reports whether that was in the API server.
+func (k *checker) noteOrigin(at groupEpoch, owner model.Member, inAPI bool) bool {
+	g := grant{at, owner}
+	if _, seen := k.fromManager[g]; !seen {
+		k.fromManager[g] = inAPI
+	}
+	return k.fromManager[g]
+}
+
+// merelyCopied reports whether an assignment in a session's copy is one that a manager made. It was checked when it was written. Like
+// a lagging cache, the copy can outlive its erasure by a restore, and does not make it a new assignment. Its start is still checked.
+func (k *checker) merelyCopied(at groupEpoch, owner model.Member) bool {
+	return k.noteOrigin(at, owner, false)
+}
