@@ -99,7 +99,7 @@ func (w *world) install(number uint64, ids ...model.NodeID) {
 
 func (w *world) observe() {
 	for id, m := range w.machines {
-		st := &membership.Status{Self: model.Member{ID: id, Generation: 1}, ReachesAPI: w.reaches[id], Committed: w.record}
+		st := &membership.Status{Self: model.Member{ID: id, Generation: 1}, ReachesAPI: w.reaches[id], Committed: w.record, Pending: m.Pending()}
 		if w.view.Has(id) {
 			st.View, st.ViewSince, st.Acting, st.ActingUntil = w.view, w.now, true, w.now+time.Minute
 		}

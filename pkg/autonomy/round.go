@@ -45,6 +45,8 @@ func (m *Machine) mayDecide(now time.Duration) bool {
 	switch {
 	case !m.cfg.Decides || !st.Acting || now >= st.ActingUntil:
 		return false
+	case !st.Pending && enforced(ruleAnnounced):
+		return false // a node that joins the view would not learn of the decision, and would follow the API server (J2)
 	case !m.lead.hasty && (m.anyReaches() || now-m.reached < m.cfg.Wait && enforced(ruleWait)):
 		return false
 	case m.needsWitness() && (m.lead.kept == nil || !m.lead.kept.Begun || m.lead.kept.Trouble != ""):

@@ -9,6 +9,8 @@ const (
 	ruleJoined rule = "J3" // nothing is decided before every member has joined and reported
 	ruleJump   rule = "J4" // epochs begin far above what is known
 	ruleLost   rule = "J5" // a journal that is in nobody's hands is remembered
+	// ruleAnnounced lets the coordinator decide only after its own heartbeats announce the journal.
+	ruleAnnounced rule = "J2 announced"
 	// ruleUnreported makes nodes outside the view unproven for every group that is decided about (O6).
 	ruleUnreported rule = "J6"
 	// ruleRead and ruleKept make the witness one more member of a view that needs its vote: what it keeps is read before its vote counts,

@@ -6,6 +6,7 @@ package autonomy
 const (
 	RuleWait       = ruleWait
 	RuleTold       = ruleTold
+	RuleAnnounced  = ruleAnnounced
 	RuleJoined     = ruleJoined
 	RuleJump       = ruleJump
 	RuleLost       = ruleLost

@@ -6,6 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -57,4 +61,64 @@ func TestAgentFreezesAfterLateRestart(t *testing.T) {
 			t.Errorf("frozen after %v: %v", runs, err)
 		}
 	}
+}
+
+// A node takes the witness while its state disk is too slow to adopt the journal there in time. The load must fail and be repeated.
+func TestWitnessLoadTimesOut(t *testing.T) {
+	scenario{layout: Layout{nodes: 2, autonomy: true, witness: true, groups: bareProcess}, script: func(s *stage) {
+		first, second := s.nodes[0], s.nodes[1]
+		s.api.setDown(true)
+		powerOut(s.Cluster, Fault{Node: int(second.id), For: time.Hour})
+		s.awaitOnline(first)
+		powerOut(s.Cluster, Fault{Node: int(first.id), For: time.Hour})
+		s.powerOn(second)
+		s.await("a view", func() bool { return second.host.Status().View != nil })
+		second.stateDisk.Delay = 2 * loadTimeout
+		s.pass(3 * time.Second)
+		second.stateDisk.Delay = 0
+		s.awaitOnline(second)
+	}}.test(t)
+}
+
+// An agent restarts with a journal, and writes its Node's status before its slow disk lets the journal finish a step. No status may
+// hide that journal, or the manager would continue from the session's epochs (J14).
+func TestRestartedAgentReportsItsJournal(t *testing.T) {
+	scenario{layout: autonomous(2), script: func(s *stage) {
+		n := s.nodes[0]
+		managersDie(s.Cluster, Fault{For: time.Hour})
+		powerOut(s.Cluster, Fault{Node: 2, For: time.Hour})
+		s.awaitOnline(n)
+		hidden := func() bool {
+			j := s.api.objects[ref{"Node", n.name}].(*v1alpha1.Node).Status.Agent.Journal
+			return j == nil || !j.Pending || j.LastView == 0
+		}
+		s.await("a report of the journal", func() bool { return !hidden() })
+		n.host.Crash()
+		n.stateDisk.Delay = time.Second
+		s.restart(n)
+		if _, seen := s.RunUntil(5*time.Second, hidden); seen {
+			s.Fail("J14: the restarted agent has reported no journal")
+		}
+		n.stateDisk.Delay = 0
+	}}.test(t)
+}
+
+// A restore erases an assignment that no host has started, so its epoch may be used again. The checker must not take a session's copy
+// that still has it for a new assignment.
+func TestCopyOutlivesErasedAssignment(t *testing.T) {
+	scenario{layout: Layout{nodes: 3, autonomy: true, groups: bareProcess}, script: func(s *stage) {
+		s.api.takeBackup()
+		target := s.nodes[1]
+		target.cache.lag = time.Hour
+		s.requestMove(target)
+		s.await("an assignment to n2", func() bool { return s.api.group("g0").Status.Assignment.Node == target.name })
+		erased := s.api.group("g0")
+		at := epochKey(string(erased.UID), model.Epoch(erased.Status.Assignment.Epoch))
+		restore(s.Cluster, Fault{For: time.Second})
+		copied := &autonomy.State{Pending: true, Copy: &replica.Copy{Groups: []*v1alpha1.ResourceGroup{erased}}}
+		s.check.committed(s.nodes[0], &autonomy.State{Copy: &replica.Copy{}}, copied)
+		if owner, taken := s.check.owners[at]; taken {
+			s.Fail("S5: the copy has given the erased epoch to %v again", owner)
+		}
+	}}.test(t)
 }

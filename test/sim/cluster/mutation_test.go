@@ -5,6 +5,7 @@ package cluster
 import (
 	"flag"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/decision"
@@ -14,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/policy"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/reservation"
+	"github.com/quorate/quorate/test/sim"
 )
 
 var mutantSeeds = flag.Uint64("sim.mutant-seeds", 3, "number of seeds with which each mutant's scenario runs")
@@ -62,6 +64,8 @@ var (
 	noGate          = off(agentsim.GateDisabled, agentsim.RuleMembers)
 	noStepIn        = off(&autonomy.Disabled, autonomy.RuleStepIn)
 	noGiveUp        = off(&autonomy.Disabled, autonomy.RuleGiveUp)
+
+	noOwnAnnouncement = off(&autonomy.Disabled, autonomy.RuleAnnounced)
 )
 
 func restored(name string) scenario { return restoreScenario(restoreCases[name]) }
@@ -99,6 +103,8 @@ var mutants = []mutant{
 	without(off(&autonomy.Disabled, autonomy.RuleWait), "J1 a session opens at once", briefAPIOutage, "J1"),
 	without(noAnnouncements, "J2 the journal ignores announcements", returnsOutsideSession, "S5", noGate, noJournalStatus),
 	without(noGate, "J2 the gate ignores announcements", returnsOutsideSession, "S5", noAnnouncements, noJournalStatus),
+	without(noOwnAnnouncement, "J2 a decision precedes its announcement, full disk", joinsUnannouncedSession(sim.DiskFault{Fails: true}), "S1"),
+	without(noOwnAnnouncement, "J2 a decision precedes its announcement, slow disk", joinsUnannouncedSession(sim.DiskFault{Delay: 8 * time.Second}), "S1"),
 	without(off(&autonomy.Disabled, autonomy.RuleJoined), "J3 no wait for all members", ownerCannotJoin, "S1"),
 	without(off(&autonomy.Disabled, autonomy.RuleJump), "J4 epochs do not jump", bothDecide, "S5"),
 	without(off(&autonomy.Disabled, autonomy.RuleLost), "J5 a lost journal is forgotten", journalLeavesView, "S1"),

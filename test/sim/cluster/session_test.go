@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/replica"
+	"github.com/quorate/quorate/test/sim"
 )
 
 // awaitAPILoss returns when the coordinator has learned that no member reaches the API server.
@@ -47,6 +48,26 @@ var returnsOutsideSession = scenario{layout: autonomous(3), script: func(s *stag
 	former.apiCut = false
 	s.pass(4 * time.Second)
 }}
+
+// joinsUnannouncedSession has the only member of a view open a session that its state disk does not record yet. Another node joins
+// the view, sees no journal in the heartbeats, and gets the group from the manager. Then the disk recovers (J2).
+func joinsUnannouncedSession(fault sim.DiskFault) scenario {
+	return scenario{layout: autonomous(2), script: func(s *stage) {
+		alone, owner := s.n(1), s.n(2)
+		s.inject("powerout", alone, owner)
+		s.powerOn(alone)
+		s.await("a report from "+alone.name, func() bool { return s.leader.cache.node(alone.name).Status.Agent.Generation > 1 })
+		s.inject("apicut", alone)
+		s.awaitView(alone)
+		alone.stateDisk = fault // membership has already written what it needs
+		s.require(!alone.inSession(), "script", "the session began before the disk failed")
+		s.pass(2 * time.Second)
+		s.powerOn(owner)
+		s.awaitOnline(owner)
+		owner.slowStops, alone.stateDisk = true, sim.DiskFault{}
+		s.pass(10 * time.Second)
+	}}
+}
 
 // ownerCannotJoin opens a session that the owner cannot join. The other members have missed the move to that owner (J3).
 var ownerCannotJoin = scenario{layout: autonomous(4), script: func(s *stage) {

@@ -49,5 +49,6 @@ func (o *Source) reader(s *state.Snapshot, api *apicache.Reader) *apicache.Reade
 // MayPublish reports whether the view may be published: at once without autonomy, otherwise when every member has reported
 // whether it uses a journal.
 func (o *Source) MayPublish(s *state.Snapshot) bool {
-	return !o.Autonomy && !o.Pending || o.AllReported && o.View.Equal(s.View)
+	autonomy := o.Autonomy || s.Settings != nil && s.Settings.Autonomy // a source from before the journal's first step lacks the setting
+	return !autonomy && !o.Pending || o.AllReported && o.View.Equal(s.View)
 }

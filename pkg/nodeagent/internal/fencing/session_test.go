@@ -149,6 +149,7 @@ func (o *outage) install(number uint64, ids ...model.NodeID) {
 func (o *outage) snapshot(h *outageHost) *state.Snapshot {
 	s := &state.Snapshot{Settings: &state.Settings{Self: h.id, Nodes: []state.NodeSettings{{Name: nodeName(victim.ID), ID: victim.ID}}}}
 	s.Self, s.Peers = model.Member{ID: h.id, Generation: 1}, []membership.PeerStatus{o.absent}
+	s.Pending = h.machine.Pending()
 	if o.view.Has(h.id) {
 		s.View, s.Acting, s.ActingUntil = o.view, true, time.Since(o.began)+time.Second
 	}

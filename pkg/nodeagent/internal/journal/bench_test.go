@@ -209,7 +209,7 @@ func (n *cluster) install(number uint64, ids ...model.NodeID) {
 func (s *node) Snapshot() *state.Snapshot {
 	n := s.net
 	out := &state.Snapshot{Settings: &state.Settings{Self: s.id, NodeName: s.cfg.NodeName, Autonomy: !s.noAutonomy}}
-	out.Self, out.ReachesAPI = model.Member{ID: s.id, Generation: 1}, n.reaches
+	out.Self, out.ReachesAPI, out.Pending = model.Member{ID: s.id, Generation: 1}, n.reaches, s.pending
 	out.Committed = quorum.NewRecord(1, 1, []model.NodeID{1, 2, 3})
 	out.Witness.Holding, out.Witness.Needed = n.holder == s.id, n.needed
 	if n.view.Has(s.id) {

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -123,11 +124,13 @@ func (j *Journal) Open() (pending bool) {
 	j.loop.saved = state
 	j.loop.config = autonomy.Config{Node: j.cfg.NodeName, Cluster: j.cfg.Cluster, Boot: j.cfg.Boot}
 	j.loop.machine = autonomy.New(j.loop.config, state, j.cfg.Clock.Now())
-	if j.loop.machine.Pending() {
-		j.cfg.Gate.Close()
+	pending = j.loop.machine.Pending()
+	// The node's status may be written before the first step, and must not hide the journal from the manager (J14).
+	j.cfg.Gate.Set(&assignment.Source{UseAPI: !pending, Closed: pending, Pending: pending, Status: j.agentStatus()})
+	if pending {
 		j.cfg.Log.Info("Using the journal from an earlier API server outage", "state", j.loop.machine.String())
 	}
-	return j.loop.machine.Pending()
+	return pending
 }
 
 // WakeUp requests a step. It never blocks.
