@@ -133,15 +133,15 @@ func changeLeaderWithSilentMember(c *afterRestore) error {
 	return nil
 }
 
-// lostStatus returns a scenario whose backup shows g0 on its former owner. No manager runs during the faults, so every restore brings
-// back the same resourceVersion. The owner must write its status again after the last one.
+// lostStatus returns a scenario whose backup shows g0 on its former owner. Neither that node nor a manager writes during the faults, so
+// the Resource keeps the backup's resourceVersion. The owner must write its status again after the last restore.
 func lostStatus(faults func(s *stage, repaired func())) scenario {
 	return scenario{layout: Layout{nodes: 3, groups: bareProcess}, script: func(s *stage) {
 		s.api.takeBackup()
 		s.moveTo(s.nodes[0])
 		s.must(s.settle("after the move", stepLimit))
-		s.pass(time.Second)
 		managersDie(s.Cluster, Fault{For: time.Hour})
+		s.nodes[2].writesRefused = true
 		repaired := func() {
 			s.await("the owner's status", func() bool {
 				return s.api.objects[ref{"Resource", "g0-app"}].(*v1alpha1.Resource).Status.Node == s.nodes[0].name
