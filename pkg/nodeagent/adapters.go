@@ -69,6 +69,8 @@ func (s statusSource) Observe() *publish.Observation            { return s.a.obs
 func (s statusSource) Applied(uid string) (state.Applied, bool) { return s.a.groups.Applied(uid) }
 func (s statusSource) EpochFloor(uid string) model.Epoch        { return s.a.store.Floor(uid) }
 
+func (s statusSource) Journal() *v1alpha1.AgentJournal { return s.a.gate.Current().Status }
+
 func (s statusSource) GenerationBegun() bool {
 	return s.a.groups.HasBegun(s.a.member.Snapshot().Self.Generation)
 }

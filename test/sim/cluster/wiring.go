@@ -131,6 +131,8 @@ func (s statusSource) EpochFloor(uid string) model.Epoch {
 
 func (s statusSource) BalancerStatus(string) (*v1alpha1.BalancerStatus, bool) { return nil, true }
 
+func (s statusSource) Journal() *v1alpha1.AgentJournal { return s.a.gate.Current().Status }
+
 func (s statusSource) GenerationBegun() bool {
 	return s.a.reconciler.HasBegun(s.a.snapshot.Self.Generation)
 }

@@ -3,6 +3,7 @@ package assignment
 import (
 	"sync"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -59,12 +60,22 @@ func (g *Gate) Set(o *Source) (missed bool) {
 
 // Close blocks all assignments until the next Set. The published status stays as it was.
 func (g *Gate) Close() {
+	g.update(func(o *Source) { o.Closed = true })
+}
+
+// SetStatus replaces only the published status.
+func (g *Gate) SetStatus(status *v1alpha1.AgentJournal) {
+	g.update(func(o *Source) { o.Status = status })
+}
+
+// update replaces the source with a changed copy.
+func (g *Gate) update(change func(*Source)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	o := *apiSource
 	if g.current != nil {
 		o = *g.current
 	}
-	o.Closed = true
+	change(&o)
 	g.current = &o
 }

@@ -40,7 +40,7 @@ func (o *Source) reader(s *state.Snapshot, api *apicache.Reader) *apicache.Reade
 		return o.Journal
 	case s.MembersPending() && enforced(ruleMembers):
 		return nil
-	case o.Autonomy && (!o.UseAPI || !o.View.Equal(s.View)):
+	case o.autonomous(s) && (!o.UseAPI || !o.View.Equal(s.View)):
 		return nil // who is in this view, and what they have said, is not known yet
 	}
 	return api
@@ -49,6 +49,10 @@ func (o *Source) reader(s *state.Snapshot, api *apicache.Reader) *apicache.Reade
 // MayPublish reports whether the view may be published: at once without autonomy, otherwise when every member has reported
 // whether it uses a journal.
 func (o *Source) MayPublish(s *state.Snapshot) bool {
-	autonomy := o.Autonomy || s.Settings != nil && s.Settings.Autonomy // a source from before the journal's first step lacks the setting
-	return !autonomy && !o.Pending || o.AllReported && o.View.Equal(s.View)
+	return !o.autonomous(s) && !o.Pending || o.AllReported && o.View.Equal(s.View)
+}
+
+// autonomous reports whether the Cluster allows sessions. A source from before the journal's first step lacks the setting.
+func (o *Source) autonomous(s *state.Snapshot) bool {
+	return o.Autonomy || s.Settings != nil && s.Settings.Autonomy
 }

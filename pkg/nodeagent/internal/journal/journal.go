@@ -76,7 +76,7 @@ type loopState struct {
 	// unkept goes to the witness once all earlier state is on disk. loading is a witness load that has not finished.
 	unkept  *autonomy.Keep
 	loading *load
-	// told is the pending flag that the heartbeats carry; nil before it was first set.
+	// told is the pending flag that the heartbeats carry; nil while it is unknown.
 	told *bool
 	// spoken are the resource statuses last reported, by UID.
 	spoken   map[string]v1alpha1.ResourceStatus
@@ -90,6 +90,8 @@ type loopState struct {
 	status  *v1alpha1.AgentJournal
 	growth  growth
 	usedAPI bool
+	// notified is the journal's status when AssignmentsChanged was last called for it.
+	notified *v1alpha1.AgentJournal
 	// reportAt is when this node's changes are next passed to the machine outside a session; 0 if there are none.
 	reportAt time.Duration
 	replay   replayWatch

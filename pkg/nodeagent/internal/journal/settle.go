@@ -75,6 +75,7 @@ func (j *Journal) write() error {
 		return err
 	}
 	if j.loop.unsaved.Pending && j.loop.unsaved.Copy != nil {
+		j.cfg.Gate.SetStatus(j.agentStatus()) // a raised epoch may be published at once, and must not appear without its journal (J14)
 		for _, g := range j.loop.unsaved.Copy.Groups {
 			uid, epoch := g.Identity(), model.Epoch(max(0, replica.FloorFor(g, j.cfg.NodeName)))
 			if epoch <= j.loop.raised[uid] {
@@ -94,6 +95,7 @@ func (j *Journal) write() error {
 func (j *Journal) deliver(ctx context.Context) error {
 	if pending := j.loop.machine.Pending(); j.loop.told == nil || *j.loop.told != pending {
 		j.announced.Store(false)
+		j.loop.told = nil // a call that fails may still take effect
 		if err := j.cfg.Membership.SetPending(ctx, pending); err != nil {
 			return err
 		}

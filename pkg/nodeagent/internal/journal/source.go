@@ -30,8 +30,8 @@ func (j *Journal) setSource(changed bool) {
 	j.tellWitness()
 	missed := j.cfg.Gate.Set(o)
 	same := o.UseAPI == j.loop.usedAPI && before.AllReported == o.AllReported
-	if changed || missed || !same || !reflect.DeepEqual(before.Status, o.Status) {
-		j.loop.usedAPI = o.UseAPI
+	if changed || missed || !same || !reflect.DeepEqual(j.loop.notified, o.Status) {
+		j.loop.usedAPI, j.loop.notified = o.UseAPI, o.Status
 		var groups []*v1alpha1.ResourceGroup
 		if same && before.Pending == o.Pending && before.View.Equal(o.View) && before.Journal != nil {
 			groups = changedGroups(before.Journal, o.Journal)

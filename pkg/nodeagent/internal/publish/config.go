@@ -43,6 +43,8 @@ type Source interface {
 	Applied(groupUID string) (state.Applied, bool)
 	// EpochFloor returns the highest epoch of a group on this node's disk.
 	EpochFloor(groupUID string) model.Epoch
+	// Journal returns the current value of status.agent.journal.
+	Journal() *v1alpha1.AgentJournal
 	// GenerationBegun reports whether it is known what the node's previous generation left behind.
 	GenerationBegun() bool
 	// BalancerStatus returns this node's share of a load balancer. If known is false, the published status stays.

@@ -81,6 +81,9 @@ func (p *Publisher) remember(w *apicache.Reader, o *Observation, status *v1alpha
 		return err
 	}
 	status.Groups = snapshot.Remembered(status.Groups, groups, s.Self.Generation, p.cfg.Source.EpochFloor)
+	if j := p.cfg.Source.Journal(); j != nil {
+		status.Journal = j // it may have raised these epochs since the observation (J14)
+	}
 	return nil
 }
 
