@@ -121,6 +121,7 @@ var mutants = []mutant{
 	without(noGiveUp, "J13 no giving up, full disk", controlPlaneScenario(withFullDisk), "L1"),
 	without(noGiveUp, "J13 no giving up, blocked mesh", controlPlaneScenario(withBlockedMesh), "L1"),
 	without(off(agentsim.JournalDisabled, agentsim.RuleLastView), "J14 the journal's view is hidden", controlPlaneScenario(withUninformedManager), "S1"),
+	without(off(&autonomy.Disabled, autonomy.RuleJump), "J15 members get no epoch jump", membersInConflict, "S5"),
 	without(off(&replica.Disabled, replica.RuleMerge), "J15 the replay overwrites members", membersInConflict, "S5"),
 }
 
