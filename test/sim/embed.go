@@ -84,10 +84,14 @@ func (h *Host) AnnounceState(version uint64) {
 }
 
 // SetReachesAPI is AnnounceReachesAPI for a process that may be unable to act. It reports whether the process could.
-func (h *Host) SetReachesAPI(reaches bool) bool { return h.ifRunning(func() { h.AnnounceReachesAPI(reaches) }) }
+func (h *Host) SetReachesAPI(reaches bool) bool {
+	return h.ifRunning(func() { h.AnnounceReachesAPI(reaches) })
+}
 
 // SetPending is AnnouncePending for a process that may be unable to act. It reports whether the process could.
-func (h *Host) SetPending(pending bool) bool { return h.ifRunning(func() { h.AnnouncePending(pending) }) }
+func (h *Host) SetPending(pending bool) bool {
+	return h.ifRunning(func() { h.AnnouncePending(pending) })
+}
 
 // SetState is AnnounceState for a process that may be unable to act. It reports whether the process could.
 func (h *Host) SetState(version uint64) bool { return h.ifRunning(func() { h.AnnounceState(version) }) }
