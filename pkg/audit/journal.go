@@ -26,6 +26,12 @@ func withJournal(l *Look) *Look {
 		return &out
 	}
 	applied := replica.Of(&snapshot.Objects{Groups: l.Objects.Groups, Nodes: l.Objects.Nodes}).Apply(entries)
+	// The floor is judged as the API stores it. Applying an entry that is already written raises it to a value that is never stored.
+	for i, g := range applied.Groups {
+		stored := *g
+		stored.Status.EpochFloor = l.Objects.Groups[i].Status.EpochFloor
+		applied.Groups[i] = &stored
+	}
 	objects.Groups, objects.Nodes = applied.Groups, applied.Nodes
 	out.Objects = &objects
 	return &out

@@ -44,3 +44,27 @@ func TestJournalOfSeveralPages(t *testing.T) {
 		}
 	}
 }
+
+// A page stays published for a moment after the manager has written it. Its older entries must not count as a floor that the API had.
+func TestFloorIsJudgedAsStored(t *testing.T) {
+	w := newWorld(t)
+	w.group("shop").Status.EpochFloor = 3
+	w.pass(3 * time.Second)
+	older := w.group("shop").Status.DeepCopy()
+	older.Assignment.Epoch--
+	page, token, _, err := replica.Page([]replica.Entry{{Namespace: "demo", Name: "shop", UID: string(w.group("shop").UID), Status: older}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.node("a").Status.Agent.Journal = &v1alpha1.AgentJournal{Pending: true, Page: page, Token: token}
+	w.pass(3 * time.Second)
+	w.node("a").Status.Agent.Journal = nil
+	w.pass(3 * time.Second)
+	w.nothing("the stored floor has not changed")
+
+	w.node("a").Status.Agent.Journal = &v1alpha1.AgentJournal{Pending: true, Page: page, Token: token}
+	w.group("shop").Status.EpochFloor = 2
+	if w.pass(3 * time.Second); len(w.found) == 0 {
+		t.Error("a floor that falls in the API during a replay is not reported")
+	}
+}
