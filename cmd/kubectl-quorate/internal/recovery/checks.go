@@ -13,10 +13,8 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
-
-// identityLevel is the first functional level whose agents and managers know status.originalUID.
-const identityLevel = 2
 
 // conflict returns an error if the saved objects cannot belong in this API.
 func conflict(f *backup.File, all contents) error {
@@ -47,7 +45,7 @@ func hostConflict(f *backup.File, nodes []*v1alpha1.Node) error {
 		case agent.ClusterID != "" && agent.ClusterID != f.Cluster.Status.ClusterID:
 			return fmt.Errorf("the backup is from another cluster: it has id %s, and the host %s belongs to the cluster with id %s",
 				f.Cluster.Status.ClusterID, n.Name, agent.ClusterID)
-		case agent.FunctionalLevel < identityLevel:
+		case agent.FunctionalLevel < version.Level2:
 			return fmt.Errorf("the agent of %s has version %s, which would restart its groups: upgrade it first", n.Name, agent.Version)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // takeOver creates the missing objects and gives all of them their identities. The Cluster's id comes last, because the manager and the
@@ -137,6 +138,6 @@ func (r *rebuilder) identifyCluster(ctx context.Context, lastNodeID int32) error
 		st := &c.Status
 		st.ClusterID, st.Formation = from.ClusterID, &v1alpha1.Formation{Completed: true}
 		st.LastNodeID = max(st.LastNodeID, from.LastNodeID, lastNodeID)
-		st.FunctionalLevel = max(st.FunctionalLevel, from.FunctionalLevel, identityLevel)
+		st.FunctionalLevel = max(st.FunctionalLevel, from.FunctionalLevel, version.Level2)
 	})
 }
