@@ -44,8 +44,12 @@ type Backend interface {
 type Traits struct {
 	// Port is the TCP port on which clients connect.
 	Port uint16
-	// FoldCase says that share names which differ only in case are the same name.
-	FoldCase bool
+	// Key returns the form in which the server compares share names. Nil compares them as they are.
+	Key func(name string) string
+	// CheckName says why a subdirectory cannot be shared under its name. It may be nil.
+	CheckName func(name string) error
+	// HostService is the systemd unit of the distribution's own server, which may hold the port.
+	HostService string
 	// Gather is how long a share waits for others that start or stop with it, so that clients never reach a server that has only
 	// some of its shares.
 	Gather time.Duration
@@ -75,7 +79,9 @@ type Server struct {
 	// Spawn starts a foreground process in the control group, with PATH and env as its environment. The server has failed when
 	// any such process exits. It is set in Start and Apply only.
 	Spawn func(argv, env []string) (pid int, err error)
-	Log   logr.Logger
+	// Secret reads a Secret. It is nil in a separate monitor process, where Prepare has inst.Variables, and never nil in Maintain.
+	Secret func(ctx context.Context, namespace, name string) (map[string][]byte, error)
+	Log    logr.Logger
 }
 
 // Share is one FileShare resource.
@@ -85,10 +91,14 @@ type Share struct {
 	// Exports are the directories to serve: first Spec.Path under Spec.ShareName, then the subdirectories if the spec asks for them.
 	// Names are unique within the server, valid UTF-8, and have no control characters and none of /\[]:|<>+=;,?*".
 	Exports []Export `json:"exports"`
+	// Created tells Prepare that Spec.Path has just been created, with mode 1777.
+	Created bool `json:"-"`
 }
 
 // Export is a directory under the name that clients use.
 type Export struct {
 	Name string `json:"name"`
 	Path string `json:"path"`
+	// Handle is the kernel's file handle of the directory. It changes when the directory is replaced.
+	Handle string `json:"handle"`
 }
