@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Usage: hack/setup.sh [lab] [PACKAGE:FILE...]
-# Installs missing Debian packages and says which: without arguments all that the tests use, with "lab" only those that the
-# lab and the demo use, and any that are named.
+# Usage: hack/setup.sh [lab|servers] [PACKAGE:FILE...]
+# Installs missing Debian packages and says which: without arguments those that `make test` uses, with "lab" only those that the
+# lab and the demo use, with "servers" the file and print servers of the share and workload suites, and any that are named.
 . "$(dirname "$0")/env.sh"
 
 # package:a file that it brings, so that a machine that has it by another way is left alone
@@ -39,9 +39,31 @@ tests=(
   "cpio:/usr/bin/cpio /bin/cpio"
   "kmod:/usr/sbin/depmod /sbin/depmod"
 )
+servers=(
+  "samba:/usr/sbin/smbd"
+  "samba-vfs-modules:/usr/lib/*/samba/vfs/acl_xattr.so"
+  "libnss-wrapper:/usr/lib/*/libnss_wrapper.so"
+  "smbclient:/usr/bin/smbclient"
+  # Samba's domain controller, and a member of its domain
+  "samba-ad-provision:/usr/share/samba/setup/provision.ldif"
+  "samba-dsdb-modules:/usr/lib/*/samba/ldb/samba_dsdb.so"
+  "winbind:/usr/sbin/winbindd"
+  "libnss-winbind:/usr/lib/*/libnss_winbind.so.2 /lib/*/libnss_winbind.so.2"
+  "krb5-user:/usr/bin/kinit"
+  "nfs-ganesha:/usr/bin/ganesha.nfsd"
+  "nfs-ganesha-vfs:/usr/lib/*/ganesha/libfsalvfs.so"
+  "libnfs-utils:/usr/bin/nfs-cp"
+  "rpcbind:/usr/sbin/rpcbind /sbin/rpcbind"
+  "acl:/usr/bin/getfacl /bin/getfacl"
+  "attr:/usr/bin/getfattr"
+  "cups-daemon:/usr/sbin/cupsd"
+  "cups-client:/usr/bin/lp"
+  "cups-core-drivers:/usr/lib/cups/filter/pstops"
+)
 case "${1:-}" in
   "") wanted=("${lab[@]}" "${tests[@]}") ;;
   lab) wanted=("${lab[@]}" "${@:2}") ;;
+  servers) wanted=("${servers[@]}" "${@:2}") ;;
   *) wanted=("$@") ;;
 esac
 missing=()
@@ -65,13 +87,19 @@ if [[ " ${missing[*]} " == *" postgresql "* ]]; then
   echo 'create_main_cluster = false' | "${as_root[@]}" tee /etc/postgresql-common/createcluster.d/quorate.conf >/dev/null
 fi
 "${as_root[@]}" apt-get update -q >/dev/null || fail "apt-get update failed: is the package mirror reachable?"
-DEBIAN_FRONTEND=noninteractive "${as_root[@]}" apt-get install -y -q --no-install-recommends "${missing[@]}" >/dev/null ||
-  fail "apt-get install ${missing[*]} failed"
-# On a machine with systemd some packages start a server, now and at every boot. Tests run their own, so those that came just now are switched off.
-if [ -d /run/systemd/system ]; then
-  for entry in bind9:named containerd:containerd rsync:rsync haproxy:haproxy; do
-    if [[ " ${missing[*]} " == *" ${entry%%:*} "* ]]; then
-      "${as_root[@]}" systemctl disable --now "${entry##*:}.service" >/dev/null 2>&1 || say "${entry##*:}.service could not be switched off"
-    fi
+# On a machine with systemd, packages and their dependencies start servers, now and at every boot. Tests run their own, so every
+# unit that this installation enables is disabled again, even if the installation fails half way.
+enabled_units() { systemctl list-unit-files --state=enabled --type=service,socket,path,timer,target --no-legend | awk '{ print $1 }' | sort; }
+disable_new_units() {
+  local unit
+  for unit in $(comm -13 <(echo "$enabled_before") <(enabled_units)); do
+    say "disabling $unit"
+    "${as_root[@]}" systemctl disable --now "$unit" >/dev/null 2>&1 || say "cannot disable $unit: run systemctl disable --now $unit"
   done
+}
+if [ -d /run/systemd/system ]; then
+  enabled_before="$(enabled_units)"
+  trap disable_new_units EXIT
 fi
+"${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >/dev/null ||
+  fail "apt-get install ${missing[*]} failed"

@@ -6,7 +6,7 @@
 suite=bookworm
 packages=(
   systemd systemd-sysv dbus libpam-systemd iproute2 iputils-ping nftables netbase procps psmisc curl ca-certificates
-  e2fsprogs xfsprogs postgresql firewalld network-manager
+  e2fsprogs xfsprogs postgresql rsync firewalld network-manager
 )
 options=(
   --mode=root --variant=minbase --include="${packages[*]}"

@@ -160,6 +160,15 @@ func KillDaemon(layout protocol.Layout) error {
 	return root.Sub(layout.CgroupName()).Kill()
 }
 
+// DaemonPID returns the daemon's process id. The lab's bridges are in its network namespace.
+func DaemonPID(layout protocol.Layout) (int, error) {
+	root, err := cgroup.Root()
+	if err != nil {
+		return 0, err
+	}
+	return root.Sub(layout.CgroupName()).Sub(daemonGroup).First()
+}
+
 // Clean removes what a lab without a daemon has left on the machine and its lock, which the caller must hold. Doing it again is no
 // error.
 func Clean(ctx context.Context, layout protocol.Layout) error {

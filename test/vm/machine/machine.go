@@ -54,6 +54,8 @@ type Spec struct {
 	WatchdogDevice bool
 	// IntelChipset gives the machine an ICH9 chipset, whose watchdog timer (iTCO_wdt) may reset it.
 	IntelChipset bool
+	// NICs are the guest's network cards, eth0 and so on. They are up before Script starts. Without any, the guest has no network.
+	NICs []NIC
 	// Limit ends the run; 0 is ten minutes.
 	Limit time.Duration
 }
@@ -120,7 +122,7 @@ func Run(ctx context.Context, spec Spec) (Result, error) {
 	runCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	m := &running{output: spec.Output, code: -1}
+	m := &running{output: spec.Output, nics: spec.NICs, code: -1}
 	// The parent's death must kill qemu; the kernel ties that to the thread that started it.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -134,7 +136,7 @@ func Run(ctx context.Context, spec Spec) (Result, error) {
 	return r, nil
 }
 
-// arguments of qemu. Files 3, 4 and 5 are the three serial lines: console, output, report.
+// arguments of qemu. Files 3, 4 and 5 are the three serial lines: console, output, report. The tap devices follow.
 func arguments(spec Spec, payload string) []string {
 	memory, cpus := spec.MemoryMB, spec.CPUs
 	if memory == 0 {
@@ -146,6 +148,9 @@ func arguments(spec Spec, payload string) []string {
 	args := append(base(spec.Dir, memory, cpus), "-display", "none", "-qmp", "stdio", "-drive", "if=virtio,format=raw,readonly=on,file="+payload)
 	for fd := 3; fd <= 5; fd++ {
 		args = append(args, "-serial", "file:/dev/fd/"+strconv.Itoa(fd))
+	}
+	for i, nic := range spec.NICs {
+		args = append(args, nic.arguments(i, 6+i)...)
 	}
 	if spec.WatchdogDevice {
 		args = append(args, "-device", "i6300esb", "-action", "watchdog=reset")
@@ -184,6 +189,7 @@ func explain(err error) error {
 // running is one qemu.
 type running struct {
 	output io.Writer
+	nics   []NIC
 
 	console bytes.Buffer
 	report  bytes.Buffer
@@ -220,6 +226,9 @@ func (m *running) run(ctx context.Context, args []string) error {
 		ours, theirs = append(ours, r), append(theirs, w)
 	}
 	cmd.ExtraFiles = theirs
+	for _, nic := range m.nics {
+		cmd.ExtraFiles = append(cmd.ExtraFiles, nic.Tap)
+	}
 	if err := cmd.Start(); err != nil {
 		return explain(err)
 	}

@@ -18,7 +18,7 @@ func pack(spec Spec) (string, error) {
 	}
 	defer out.Close()
 	w := tar.NewWriter(out)
-	script := "#!/bin/sh\n" + spec.Script + "\n"
+	script := "#!/bin/sh\n" + networkScript(spec.NICs) + spec.Script + "\n"
 	err = w.WriteHeader(&tar.Header{Name: "run", Mode: 0o755, Size: int64(len(script))})
 	if err == nil {
 		_, err = io.WriteString(w, script)
