@@ -84,6 +84,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ClusterAccessApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ClusterAccessStatus"):
 		return &apiv1alpha1.ClusterAccessStatusApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ClusterAware"):
+		return &apiv1alpha1.ClusterAwareApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ClusterNetwork"):
 		return &apiv1alpha1.ClusterNetworkApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ClusterNetworkStatus"):

@@ -92,6 +92,11 @@ type ResourceSpec struct {
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s')",message="retryPeriodOnFailure must not be negative"
 	RetryPeriodOnFailure *metav1.Duration `json:"retryPeriodOnFailure,omitempty"`
+	// clusterAware gives the application an HTTP API on the Unix socket named in QUORATE_SOCKET. There it can read its group,
+	// owner and epoch, report its health, and wait for notice of a move. It applies to GenericApplication, GenericService,
+	// Container and Custom, and requires functional level 2. Adding or removing it restarts the resource.
+	// +optional
+	ClusterAware *ClusterAware `json:"clusterAware,omitempty"`
 	// Timing are the resource's own intervals and timeouts; what is not set is inherited.
 	Timing `json:",inline"`
 	// separateMonitor runs the resource's start, stop and health check calls in a separate process (about 20 MB), so that a hung
@@ -151,7 +156,7 @@ type ResourceParameters struct {
 	// networkLoadBalancer is an address that all nodes of the group serve together.
 	// +optional
 	NetworkLoadBalancer *NetworkLoadBalancer `json:"networkLoadBalancer,omitempty"`
-	// custom is an out-of-tree executable. This type is not implemented, and resources of it are refused.
+	// custom is a resource that an out-of-tree driver manages.
 	// +optional
 	Custom *Custom `json:"custom,omitempty"`
 }

@@ -35,6 +35,11 @@ var gatedFields = []gatedField{
 	{"spec.ocf.secretParameters", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.OCF != nil && len(s.OCF.SecretParameters) > 0
 	}},
+	{"spec.custom", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.Custom != nil }},
+	{"spec.custom.secretParameters", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.Custom != nil && len(s.Custom.SecretParameters) > 0
+	}},
+	{"spec.clusterAware", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.ClusterAware != nil }},
 	// Older agents never kill the holders of a mount, so Report is safe at every level.
 	{"spec.physicalDisk.mountHolders", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.PhysicalDisk != nil && s.PhysicalDisk.MountHolders == v1alpha1.MountHoldersKill

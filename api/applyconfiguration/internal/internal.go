@@ -905,6 +905,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: state
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.GroupState
+- name: com.github.quorate.quorate.api.v1alpha1.ClusterAware
+  map:
+    fields:
+    - name: healthTimeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: prepareTimeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
 - name: com.github.quorate.quorate.api.v1alpha1.ClusterNetwork
   map:
     fields:
@@ -1233,6 +1242,14 @@ var schemaYAML = typed.YAMLObject(`types:
         list:
           elementType:
             namedType: com.github.quorate.quorate.api.v1alpha1.NameValue
+          elementRelationship: associative
+          keys:
+          - name
+    - name: secretParameters
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.SecretParameter
           elementRelationship: associative
           keys:
           - name
@@ -2615,6 +2632,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - path
+    - name: clusterAware
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ClusterAware
     - name: container
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.Container

@@ -5,13 +5,18 @@ package v1alpha1
 // CustomApplyConfiguration represents a declarative configuration of the Custom type for use
 // with apply.
 //
-// Custom is an out-of-tree executable that acts as a resource type. This type is not implemented, and resources of it are
-// refused.
+// Custom is a resource that an out-of-tree driver manages. The driver is an executable that implements Quorate's driver protocol,
+// and must be installed on every possible owner. It runs as root. The processes that it starts run in their own cgroup and survive
+// a restart of the agent. The type requires functional level 2.
 type CustomApplyConfiguration struct {
-	// driver is the name of the executable in the agent's driver directory.
+	// driver is the name of the executable in /opt/quorate/drivers or, if it is not there, in /usr/lib/quorate/drivers on the host.
 	Driver *string `json:"driver,omitempty"`
-	// parameters of the driver.
+	// parameters of the driver, which it receives as QUORATE_PARAM_NAME. Names consist of letters, digits and underscores.
+	// `quorate-agent driver describe` lists the parameters that a driver accepts.
 	Parameters []NameValueApplyConfiguration `json:"parameters,omitempty"`
+	// secretParameters are parameters whose values come from Secrets, such as passwords. A change to a Secret takes effect at
+	// the next start.
+	SecretParameters []SecretParameterApplyConfiguration `json:"secretParameters,omitempty"`
 }
 
 // CustomApplyConfiguration constructs a declarative configuration of the Custom type for use with
@@ -37,6 +42,19 @@ func (b *CustomApplyConfiguration) WithParameters(values ...*NameValueApplyConfi
 			panic("nil value passed to WithParameters")
 		}
 		b.Parameters = append(b.Parameters, *values[i])
+	}
+	return b
+}
+
+// WithSecretParameters adds the given value to the SecretParameters field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the SecretParameters field.
+func (b *CustomApplyConfiguration) WithSecretParameters(values ...*SecretParameterApplyConfiguration) *CustomApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithSecretParameters")
+		}
+		b.SecretParameters = append(b.SecretParameters, *values[i])
 	}
 	return b
 }

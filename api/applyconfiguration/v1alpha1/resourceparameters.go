@@ -27,7 +27,7 @@ type ResourceParametersApplyConfiguration struct {
 	Container *ContainerApplyConfiguration `json:"container,omitempty"`
 	// networkLoadBalancer is an address that all nodes of the group serve together.
 	NetworkLoadBalancer *NetworkLoadBalancerApplyConfiguration `json:"networkLoadBalancer,omitempty"`
-	// custom is an out-of-tree executable. This type is not implemented, and resources of it are refused.
+	// custom is a resource that an out-of-tree driver manages.
 	Custom *CustomApplyConfiguration `json:"custom,omitempty"`
 }
 

@@ -29,6 +29,10 @@ type ResourceSpecApplyConfiguration struct {
 	// retryPeriodOnFailure is how long to wait before retrying a resource that was left Failed. 0s disables retries; any other
 	// value must be at least restart.period. Defaults to 1h, or to restart.period if that is longer.
 	RetryPeriodOnFailure *v1.Duration `json:"retryPeriodOnFailure,omitempty"`
+	// clusterAware gives the application an HTTP API on the Unix socket named in QUORATE_SOCKET. There it can read its group,
+	// owner and epoch, report its health, and wait for notice of a move. It applies to GenericApplication, GenericService,
+	// Container and Custom, and requires functional level 2. Adding or removing it restarts the resource.
+	ClusterAware *ClusterAwareApplyConfiguration `json:"clusterAware,omitempty"`
 	// Timing are the resource's own intervals and timeouts; what is not set is inherited.
 	TimingApplyConfiguration `json:""`
 	// separateMonitor runs the resource's start, stop and health check calls in a separate process (about 20 MB), so that a hung
@@ -111,6 +115,14 @@ func (b *ResourceSpecApplyConfiguration) WithRestart(value *RestartApplyConfigur
 // If called multiple times, the RetryPeriodOnFailure field is set to the value of the last call.
 func (b *ResourceSpecApplyConfiguration) WithRetryPeriodOnFailure(value v1.Duration) *ResourceSpecApplyConfiguration {
 	b.RetryPeriodOnFailure = &value
+	return b
+}
+
+// WithClusterAware sets the ClusterAware field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ClusterAware field is set to the value of the last call.
+func (b *ResourceSpecApplyConfiguration) WithClusterAware(value *ClusterAwareApplyConfiguration) *ResourceSpecApplyConfiguration {
+	b.ClusterAware = value
 	return b
 }
 

@@ -96,6 +96,33 @@ spec:
                 x-kubernetes-list-map-keys:
                 - path
                 x-kubernetes-list-type: map
+              clusterAware:
+                description: |-
+                  clusterAware gives the application an HTTP API on the Unix socket named in QUORATE_SOCKET. There it can read its group,
+                  owner and epoch, report its health, and wait for notice of a move. It applies to GenericApplication, GenericService,
+                  Container and Custom, and requires functional level 2. Adding or removing it restarts the resource.
+                properties:
+                  healthTimeout:
+                    description: |-
+                      healthTimeout is the longest time that the application may go without reporting its health while it is Online. The
+                      resource fails when it expires. By default reports are optional.
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: healthTimeout must be at least 1s
+                      rule: duration(self) >= duration('1s')
+                  prepareTimeout:
+                    description: |-
+                      prepareTimeout is the longest time that a planned move or stop waits for the application to confirm that it is prepared.
+                      The wait is also limited to half of deadlockTimeout. By default the application is notified, but nothing waits for it.
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: prepareTimeout must be at most 10m
+                      rule: duration(self) <= duration('10m')
+                type: object
               container:
                 description: container is a container outside Kubernetes.
                 properties:
@@ -583,18 +610,19 @@ spec:
                   rule: '!has(self.bridge) || (has(self.network) && self.network ==
                     ''Bridged'')'
               custom:
-                description: custom is an out-of-tree executable. This type is not
-                  implemented, and resources of it are refused.
+                description: custom is a resource that an out-of-tree driver manages.
                 properties:
                   driver:
-                    description: driver is the name of the executable in the agent's
-                      driver directory.
+                    description: driver is the name of the executable in /opt/quorate/drivers
+                      or, if it is not there, in /usr/lib/quorate/drivers on the host.
                     maxLength: 63
                     minLength: 1
                     pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     type: string
                   parameters:
-                    description: parameters of the driver.
+                    description: |-
+                      parameters of the driver, which it receives as QUORATE_PARAM_NAME. Names consist of letters, digits and underscores.
+                      `quorate-agent driver describe` lists the parameters that a driver accepts.
                     items:
                       description: NameValue is a named parameter.
                       properties:
@@ -611,6 +639,49 @@ spec:
                       - name
                       type: object
                     maxItems: 64
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  secretParameters:
+                    description: |-
+                      secretParameters are parameters whose values come from Secrets, such as passwords. A change to a Secret takes effect at
+                      the next start.
+                    items:
+                      description: SecretParameter is a parameter whose value comes
+                        from a Secret.
+                      properties:
+                        name:
+                          description: name of the parameter. It must not also be
+                            in parameters.
+                          maxLength: 128
+                          minLength: 1
+                          pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                          type: string
+                        secretKeyRef:
+                          description: |-
+                            secretKeyRef selects a key of a Secret in the resource's namespace. A Role in that namespace must allow agents to get the
+                            Secret by name.
+                          properties:
+                            key:
+                              description: key in the Secret's data.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            name:
+                              description: name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                      required:
+                      - name
+                      - secretKeyRef
+                      type: object
+                    maxItems: 16
                     type: array
                     x-kubernetes-list-map-keys:
                     - name
