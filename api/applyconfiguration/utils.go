@@ -100,6 +100,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ContainerApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ContainerMount"):
 		return &apiv1alpha1.ContainerMountApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ContainerSharedDisk"):
+		return &apiv1alpha1.ContainerSharedDiskApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Custom"):
 		return &apiv1alpha1.CustomApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DepartedResource"):

@@ -329,6 +329,10 @@ type AllowedResourceTypes struct {
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=14
 	RequiredDropCapabilities []Capability `json:"requiredDropCapabilities,omitempty"`
+	// containerClusterSupport allows containers to set clusterSupport. This gives the namespaces root access to the hosts: no other
+	// restriction of the entry confines such a container.
+	// +optional
+	ContainerClusterSupport bool `json:"containerClusterSupport,omitempty"`
 	// mountRoots are the host directories under which disks may be mounted and files may be used. Empty allows none.
 	// +optional
 	// +listType=set

@@ -116,10 +116,17 @@ type Container struct {
 	// +kubebuilder:validation:items:MaxLength=256
 	// +kubebuilder:validation:items:Pattern=`^/dev/[A-Za-z0-9/_.:-]+$`
 	Devices []string `json:"devices,omitempty"`
-	// clusterSupport is not implemented, and a resource that sets it is refused. It is reserved for a socket that reports the
-	// epoch, the owner and upcoming moves to the container.
+	// clusterSupport lets the container be a node of another Quorate cluster. It gets the capabilities, the cgroup, the loop
+	// devices and the boot ID that an agent needs. This amounts to root on the host, so the Cluster must allow it. The container
+	// needs network Bridged or Private, and a mount at /var/lib/quorate for its agent's state.
 	// +optional
 	ClusterSupport bool `json:"clusterSupport,omitempty"`
+	// sharedDisks is the storage that the container shares with the other nodes of its cluster. Each entry has the same path in
+	// the container as on the host. It needs clusterSupport, and exactly one node in the resource's possibleOwners.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	SharedDisks []ContainerSharedDisk `json:"sharedDisks,omitempty"`
 	// useNetworkName gives the container the group's network name as its host name.
 	// +optional
 	UseNetworkName bool `json:"useNetworkName,omitempty"`
@@ -167,4 +174,24 @@ type ContainerMount struct {
 	// readOnly mounts the directory read-only.
 	// +optional
 	ReadOnly bool `json:"readOnly,omitempty"`
+}
+
+// ContainerSharedDisk is storage that containers share as the nodes of a cluster. Set exactly one field.
+// +kubebuilder:validation:MinProperties=1
+// +kubebuilder:validation:MaxProperties=1
+type ContainerSharedDisk struct {
+	// device is a whole SAN disk to pass through, or a file whose server enforces reservations. It must be among the devices that
+	// the Cluster allows. Reservations belong to the host, so containers that share a device must run on different hosts.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^(/[^/]+)+$`
+	Device string `json:"device,omitempty"`
+	// directory is an existing directory on a local file system of the host, for the files of LoopbackDisks. It must be under one
+	// of the mountRoots that the Cluster allows. Containers that share a directory must run on the same host.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^(/[^/]+)+$`
+	Directory string `json:"directory,omitempty"`
 }

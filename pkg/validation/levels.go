@@ -31,6 +31,12 @@ var gatedFields = []gatedField{
 	{"spec.container.dropCapabilities", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.Container != nil && len(s.Container.DropCapabilities) > 0
 	}},
+	{"spec.container.clusterSupport", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.Container != nil && s.Container.ClusterSupport
+	}},
+	{"spec.container.sharedDisks", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.Container != nil && len(s.Container.SharedDisks) > 0
+	}},
 	{"spec.storagePauseTimeout", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.StoragePauseTimeout != nil }},
 	{"spec.ocf.secretParameters", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.OCF != nil && len(s.OCF.SecretParameters) > 0

@@ -678,6 +678,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             scalar: string
           elementRelationship: associative
+    - name: containerClusterSupport
+      type:
+        scalar: boolean
     - name: containerNetworks
       type:
         list:
@@ -1200,6 +1203,12 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ContainerPullPolicy
       default: IfNotPresent
+    - name: sharedDisks
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.ContainerSharedDisk
+          elementRelationship: atomic
     - name: stop
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.Stop
@@ -1231,6 +1240,15 @@ var schemaYAML = typed.YAMLObject(`types:
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ContainerPullPolicy
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.ContainerSharedDisk
+  map:
+    fields:
+    - name: device
+      type:
+        scalar: string
+    - name: directory
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.Custom
   map:
     fields:

@@ -24,6 +24,9 @@ type AllowedResourceTypesApplyConfiguration struct {
 	AddressRanges []string `json:"addressRanges,omitempty"`
 	// requiredDropCapabilities are the capabilities that every container must list in dropCapabilities, such as NET_RAW.
 	RequiredDropCapabilities []apiv1alpha1.Capability `json:"requiredDropCapabilities,omitempty"`
+	// containerClusterSupport allows containers to set clusterSupport. This gives the namespaces root access to the hosts: no other
+	// restriction of the entry confines such a container.
+	ContainerClusterSupport *bool `json:"containerClusterSupport,omitempty"`
 	// mountRoots are the host directories under which disks may be mounted and files may be used. Empty allows none.
 	MountRoots []string `json:"mountRoots,omitempty"`
 	// mountOptions are patterns (Go path.Match syntax) for the mount options that disks may have, such as noatime or commit=*.
@@ -99,6 +102,14 @@ func (b *AllowedResourceTypesApplyConfiguration) WithRequiredDropCapabilities(va
 	for i := range values {
 		b.RequiredDropCapabilities = append(b.RequiredDropCapabilities, values[i])
 	}
+	return b
+}
+
+// WithContainerClusterSupport sets the ContainerClusterSupport field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ContainerClusterSupport field is set to the value of the last call.
+func (b *AllowedResourceTypesApplyConfiguration) WithContainerClusterSupport(value bool) *AllowedResourceTypesApplyConfiguration {
+	b.ContainerClusterSupport = &value
 	return b
 }
 

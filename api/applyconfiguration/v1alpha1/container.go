@@ -43,9 +43,13 @@ type ContainerApplyConfiguration struct {
 	Limits *LimitsApplyConfiguration `json:"limits,omitempty"`
 	// devices of the host that the container may use; the Cluster must allow them.
 	Devices []string `json:"devices,omitempty"`
-	// clusterSupport is not implemented, and a resource that sets it is refused. It is reserved for a socket that reports the
-	// epoch, the owner and upcoming moves to the container.
+	// clusterSupport lets the container be a node of another Quorate cluster. It gets the capabilities, the cgroup, the loop
+	// devices and the boot ID that an agent needs. This amounts to root on the host, so the Cluster must allow it. The container
+	// needs network Bridged or Private, and a mount at /var/lib/quorate for its agent's state.
 	ClusterSupport *bool `json:"clusterSupport,omitempty"`
+	// sharedDisks is the storage that the container shares with the other nodes of its cluster. Each entry has the same path in
+	// the container as on the host. It needs clusterSupport, and exactly one node in the resource's possibleOwners.
+	SharedDisks []ContainerSharedDiskApplyConfiguration `json:"sharedDisks,omitempty"`
 	// useNetworkName gives the container the group's network name as its host name.
 	UseNetworkName *bool `json:"useNetworkName,omitempty"`
 	// stop configures how the container is stopped. The signal defaults to the image's stop signal, or SIGTERM.
@@ -192,6 +196,19 @@ func (b *ContainerApplyConfiguration) WithDevices(values ...string) *ContainerAp
 // If called multiple times, the ClusterSupport field is set to the value of the last call.
 func (b *ContainerApplyConfiguration) WithClusterSupport(value bool) *ContainerApplyConfiguration {
 	b.ClusterSupport = &value
+	return b
+}
+
+// WithSharedDisks adds the given value to the SharedDisks field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the SharedDisks field.
+func (b *ContainerApplyConfiguration) WithSharedDisks(values ...*ContainerSharedDiskApplyConfiguration) *ContainerApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithSharedDisks")
+		}
+		b.SharedDisks = append(b.SharedDisks, *values[i])
+	}
 	return b
 }
 

@@ -188,6 +188,11 @@ spec:
                       maxItems: 32
                       type: array
                       x-kubernetes-list-type: set
+                    containerClusterSupport:
+                      description: |-
+                        containerClusterSupport allows containers to set clusterSupport. This gives the namespaces root access to the hosts: no other
+                        restriction of the entry confines such a container.
+                      type: boolean
                     containerNetworks:
                       description: containerNetworks are the network modes that containers
                         may use. Empty allows all.

@@ -144,8 +144,9 @@ spec:
                     type: string
                   clusterSupport:
                     description: |-
-                      clusterSupport is not implemented, and a resource that sets it is refused. It is reserved for a socket that reports the
-                      epoch, the owner and upcoming moves to the container.
+                      clusterSupport lets the container be a node of another Quorate cluster. It gets the capabilities, the cgroup, the loop
+                      devices and the boot ID that an agent needs. This amounts to root on the host, so the Cluster must allow it. The container
+                      needs network Bridged or Private, and a mount at /var/lib/quorate for its agent's state.
                     type: boolean
                   command:
                     description: command replaces the image's entry point and arguments.
@@ -561,6 +562,36 @@ spec:
                     - Always
                     - Never
                     type: string
+                  sharedDisks:
+                    description: |-
+                      sharedDisks is the storage that the container shares with the other nodes of its cluster. Each entry has the same path in
+                      the container as on the host. It needs clusterSupport, and exactly one node in the resource's possibleOwners.
+                    items:
+                      description: ContainerSharedDisk is storage that containers
+                        share as the nodes of a cluster. Set exactly one field.
+                      maxProperties: 1
+                      minProperties: 1
+                      properties:
+                        device:
+                          description: |-
+                            device is a whole SAN disk to pass through, or a file whose server enforces reservations. It must be among the devices that
+                            the Cluster allows. Reservations belong to the host, so containers that share a device must run on different hosts.
+                          maxLength: 256
+                          minLength: 1
+                          pattern: ^(/[^/]+)+$
+                          type: string
+                        directory:
+                          description: |-
+                            directory is an existing directory on a local file system of the host, for the files of LoopbackDisks. It must be under one
+                            of the mountRoots that the Cluster allows. Containers that share a directory must run on the same host.
+                          maxLength: 256
+                          minLength: 1
+                          pattern: ^(/[^/]+)+$
+                          type: string
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
                   stop:
                     description: stop configures how the container is stopped. The
                       signal defaults to the image's stop signal, or SIGTERM.
