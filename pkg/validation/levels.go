@@ -22,6 +22,9 @@ var gatedFields = []gatedField{
 	{"spec.genericApplication.limits.openFiles", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.GenericApplication != nil && limitsOpenFiles(s.GenericApplication.Limits)
 	}},
+	{"spec.genericService.useNetworkName", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
+		return s.GenericService != nil && s.GenericService.UseNetworkName
+	}},
 	{"spec.container.limits.openFiles", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.Container != nil && limitsOpenFiles(s.Container.Limits)
 	}},

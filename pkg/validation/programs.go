@@ -22,9 +22,10 @@ func programs(s *scope) []Finding {
 			return tooTight(r, "spec.genericApplication.limits", spec.GenericApplication.Limits)
 		case spec.Container != nil:
 			return tooTight(r, "spec.container.limits", spec.Container.Limits)
-		case spec.GenericService != nil && spec.GenericService.UseNetworkName:
-			return aboutResource(r, "spec.genericService.useNetworkName", v1alpha1.ResourceReasonTypeNotSupported,
-				"a systemd unit cannot be given another host name: remove the field and have the unit read QUORATE_NETWORK_NAME, or use a GenericApplication"), true
+		case spec.GenericService != nil && spec.GenericService.UseNetworkName &&
+			!s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.NetworkName != nil }):
+			return aboutResource(r, "spec.genericService.useNetworkName", s.lacking(r),
+				"the unit can use its group's network name only if the resource depends on a NetworkName: add one to spec.dependsOn"), true
 		}
 		return Finding{}, false
 	})

@@ -1211,9 +1211,9 @@ spec:
                       rule: '!self.endsWith(''@.service'')'
                   useNetworkName:
                     description: |-
-                      useNetworkName is refused, because systemd 252 (Debian 12) cannot give a unit another host name. If the resource depends
-                      on a NetworkName, directly or indirectly, the unit gets the name in the variable QUORATE_NETWORK_NAME. Use a
-                      GenericApplication to have it as the host name.
+                      useNetworkName sets the host name of the unit's processes to the network name that the resource depends on, and makes that
+                      name resolve to the group's addresses. The host keeps its own name. The unit gets a mount namespace and ProtectHostname=yes,
+                      for which systemd 252 sets NoNewPrivileges=yes if the unit has User=. A change takes effect the next time the resource starts.
                     type: boolean
                 required:
                 - unit
