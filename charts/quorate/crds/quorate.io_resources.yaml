@@ -1213,7 +1213,7 @@ spec:
                     description: |-
                       useNetworkName sets the host name of the unit's processes to the network name that the resource depends on, and makes that
                       name resolve to the group's addresses. The host keeps its own name. The unit gets a mount namespace and ProtectHostname=yes,
-                      for which systemd 252 sets NoNewPrivileges=yes if the unit has User=. A change takes effect the next time the resource starts.
+                      for which systemd 252 sets NoNewPrivileges=yes if the unit has User=. A change restarts the resource.
                     type: boolean
                 required:
                 - unit
