@@ -108,6 +108,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.DepartedResourceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Dependency"):
 		return &apiv1alpha1.DependencyApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("DFSLink"):
+		return &apiv1alpha1.DFSLinkApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DiskWitness"):
 		return &apiv1alpha1.DiskWitnessApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DNSRegistration"):
@@ -180,6 +182,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.NetworkLoadBalancerApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("NetworkName"):
 		return &apiv1alpha1.NetworkNameApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("NFSOptions"):
+		return &apiv1alpha1.NFSOptionsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Node"):
 		return &apiv1alpha1.NodeApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("NodeAddress"):
@@ -248,6 +252,12 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ServicePortApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ShareClient"):
 		return &apiv1alpha1.ShareClientApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ShareDomain"):
+		return &apiv1alpha1.ShareDomainApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("SMBGroup"):
+		return &apiv1alpha1.SMBGroupApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("SMBOptions"):
+		return &apiv1alpha1.SMBOptionsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SourceRoutes"):
 		return &apiv1alpha1.SourceRoutesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Stop"):

@@ -20,49 +20,231 @@ const (
 	ShareReadWrite ShareAccess = "ReadWrite"
 )
 
-// FileShare is an exported directory. It depends on the disk that holds the path. This type is not implemented, and
-// resources of it are refused.
+// FileShare is a directory that clients use over SMB or NFS. It depends on the disk that holds the path, and on an IPAddress or a
+// NetworkName. The shares of a group have one server for each protocol.
 // +kubebuilder:validation:XValidation:rule="!has(self.dfsRoot) || !self.dfsRoot || self.protocol == 'SMB'",message="dfsRoot is for protocol SMB only",fieldPath=".dfsRoot"
+// +kubebuilder:validation:XValidation:rule="!has(self.smb) || self.protocol == 'SMB'",message="smb is for protocol SMB only",fieldPath=".smb"
+// +kubebuilder:validation:XValidation:rule="!has(self.nfs) || self.protocol == 'NFS'",message="nfs is for protocol NFS only",fieldPath=".nfs"
+// +kubebuilder:validation:XValidation:rule="self.protocol == 'NFS' || !has(self.clients) || self.clients.all(c, !has(c.squash))",message="squash is for protocol NFS only",fieldPath=".clients"
+// +kubebuilder:validation:XValidation:rule="!has(self.dfsLinks) || (has(self.dfsRoot) && self.dfsRoot)",message="dfsLinks needs dfsRoot",fieldPath=".dfsLinks"
 type FileShare struct {
 	// protocol of the export.
 	// +required
 	Protocol ShareProtocol `json:"protocol"`
-	// path of the directory, below the mountPath of a disk of the group.
+	// path of the directory, at or below the mountPath of a disk of the group.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:Pattern=`^(/[^/]+)+$`
 	// +kubebuilder:validation:XValidation:rule="!self.matches('/[.][.]?(/|$)')",message="path must be an absolute path without . or .. in it"
 	Path string `json:"path"`
-	// shareName that clients use.
+	// shareName that clients use: \\NAME\shareName for SMB, ADDRESS:/shareName for NFS.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=80
 	// +kubebuilder:validation:Pattern=`^[^/\\\[\]:|<>+=;,?*"]+$`
 	ShareName string `json:"shareName"`
-	// clients that may use the share; empty for all.
+	// clients that may use the share; empty for all. For NFS, the first matching entry applies. For SMB, a client must match one of
+	// the networks, if any are listed, and one of the users, if any are listed.
 	// +optional
 	// +listType=map
 	// +listMapKey=client
 	// +kubebuilder:validation:MaxItems=64
 	Clients []ShareClient `json:"clients,omitempty"`
-	// subdirectories shares each directory below path under its own name.
+	// subdirectories also shares each directory directly below path, under its own name. New directories are shared automatically.
 	// +optional
 	Subdirectories bool `json:"subdirectories,omitempty"`
 	// dfsRoot makes the share a DFS root (SMB only).
 	// +optional
 	DFSRoot bool `json:"dfsRoot,omitempty"`
+	// dfsLinks are folders of a DFS root that refer clients to other shares.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=256
+	DFSLinks []DFSLink `json:"dfsLinks,omitempty"`
+	// smb holds the settings that apply to protocol SMB only.
+	// +optional
+	SMB *SMBOptions `json:"smb,omitempty"`
+	// nfs holds the settings that apply to protocol NFS only.
+	// +optional
+	NFS *NFSOptions `json:"nfs,omitempty"`
 }
 
 // ShareClient is a client of a file share.
 type ShareClient struct {
-	// client is an address, a CIDR, a host name or, for SMB, a user.
+	// client is an address or a CIDR. For NFS it can also be a host name. For SMB it can also be a user of usersSecretRef, a group of
+	// such users as @name, or a user or group of the domain as DOMAIN\name.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Client string `json:"client"`
-	// access of the client; default ReadWrite.
+	// access of the client; default ReadWrite. All addresses and CIDRs of an SMB share must have the same access.
 	// +optional
 	// +kubebuilder:default=ReadWrite
 	Access ShareAccess `json:"access,omitempty"`
+	// squash overrides nfs.squash for this client (NFS only).
+	// +optional
+	Squash NFSSquash `json:"squash,omitempty"`
+}
+
+// DFSLink is a folder of a DFS root that refers clients to other shares.
+type DFSLink struct {
+	// name of the folder, directly below the root.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=80
+	Name string `json:"name"`
+	// targets in order of preference, each as \\server\share or \\server\share\directory.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:items:MaxLength=120
+	Targets []string `json:"targets"`
+}
+
+// SMBSync says when an SMB server writes data to the disk.
+// +kubebuilder:validation:Enum=Always;OnFlush
+type SMBSync string
+
+// Sync modes of SMB shares.
+const (
+	SyncAlways  SMBSync = "Always"
+	SyncOnFlush SMBSync = "OnFlush"
+)
+
+// SMBOptions are the settings of an SMB share.
+type SMBOptions struct {
+	// usersSecretRef names the Secret with the users of this share: each key is a user name, and its value is the password. Agents
+	// need a Role that lets them get it.
+	// +optional
+	UsersSecretRef *LocalSecretReference `json:"usersSecretRef,omitempty"`
+	// groups of those users, for use in clients, administrators and file ACLs.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=64
+	Groups []SMBGroup `json:"groups,omitempty"`
+	// administrators are users and groups, written as in clients, that file permissions do not restrict. They act as root within the
+	// share, and can change any file's owner and ACL.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=253
+	Administrators []string `json:"administrators,omitempty"`
+	// guestAccess admits clients without a password, with this access. By default, guests are refused.
+	// +optional
+	GuestAccess ShareAccess `json:"guestAccess,omitempty"`
+	// comment that clients see in the list of shares.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	Comment string `json:"comment,omitempty"`
+	// userLimit is the maximum number of simultaneous connections to the share. By default there is no limit.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	UserLimit *int32 `json:"userLimit,omitempty"`
+	// hidden leaves the share out of the list of shares, as does a shareName that ends in $. Clients that know the name can use it.
+	// +optional
+	Hidden bool `json:"hidden,omitempty"`
+	// requireEncryption refuses clients that do not encrypt their traffic (SMB 3).
+	// +optional
+	RequireEncryption bool `json:"requireEncryption,omitempty"`
+	// sync says when data is written to the disk. With Always, the default, the server acknowledges a write only once it is on the
+	// disk. OnFlush is faster, but a host failure loses the writes that the client has not flushed.
+	// +optional
+	Sync SMBSync `json:"sync,omitempty"`
+	// domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. All SMB shares
+	// of a group must have the same domain.
+	// +optional
+	Domain *ShareDomain `json:"domain,omitempty"`
+}
+
+// SMBGroup is a group of the users of an SMB share.
+type SMBGroup struct {
+	// name of the group.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=32
+	Name string `json:"name"`
+	// members are users of usersSecretRef.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:items:MaxLength=32
+	Members []string `json:"members,omitempty"`
+}
+
+// ShareDomain is the Active Directory domain of an SMB server.
+type ShareDomain struct {
+	// realm is the DNS name of the domain, such as ad.example.org.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=180
+	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9]([-A-Za-z0-9]{0,62})(\.[A-Za-z0-9]([-A-Za-z0-9]{0,62}))*$`
+	Realm string `json:"realm"`
+	// workgroup is the short (NetBIOS) name of the domain, as in EXAMPLE\alice.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=15
+	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][-A-Za-z0-9_]*$`
+	Workgroup string `json:"workgroup"`
+	// joinSecretRef names a Secret with the keys username and password of an account that may join computers to the domain. The
+	// server needs it only until it has joined. Agents need a Role that lets them get it.
+	// +optional
+	JoinSecretRef *LocalSecretReference `json:"joinSecretRef,omitempty"`
+	// organizationalUnit in which the join creates the computer account, from the top down, such as Servers/Files. Defaults to
+	// the domain's container for computers.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^[^/\\,=\x00-\x1f]+(/[^/\\,=\x00-\x1f]+)*$`
+	OrganizationalUnit string `json:"organizationalUnit,omitempty"`
+	// nameServers are the addresses of DNS servers that know the domain, usually its controllers. Only this SMB server uses them.
+	// Defaults to the host's resolver.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=3
+	// +kubebuilder:validation:items:MaxLength=45
+	// +kubebuilder:validation:items:XValidation:rule="isIP(self)",message="a name server must be an address such as 192.168.7.2"
+	NameServers []string `json:"nameServers,omitempty"`
+}
+
+// NFSSquash says which users of an NFS client act as the anonymous user.
+// +kubebuilder:validation:Enum=Root;All;None
+type NFSSquash string
+
+// Squash modes of NFS shares.
+const (
+	SquashRoot NFSSquash = "Root"
+	SquashAll  NFSSquash = "All"
+	SquashNone NFSSquash = "None"
+)
+
+// NFSOptions are the settings of an NFS share.
+type NFSOptions struct {
+	// squash maps users of the clients to the anonymous user: Root (the default) maps root only, All maps every user, None maps nobody.
+	// +optional
+	Squash NFSSquash `json:"squash,omitempty"`
+	// anonymousUID is the user id of squashed users; default 65534.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=4294967294
+	AnonymousUID *int64 `json:"anonymousUID,omitempty"`
+	// anonymousGID is the group id of squashed users; default 65534.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=4294967294
+	AnonymousGID *int64 `json:"anonymousGID,omitempty"`
+	// version3 serves the share over NFSv3 (TCP, without locks) as well as NFSv4.0 to 4.2.
+	// +optional
+	Version3 bool `json:"version3,omitempty"`
+	// unprivilegedPorts accepts clients whose source port is above 1023, as the export option `insecure` does.
+	// +optional
+	UnprivilegedPorts bool `json:"unprivilegedPorts,omitempty"`
+	// leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover;
+	// default 60. The server uses the largest value among the group's shares when it starts.
+	// +optional
+	// +kubebuilder:validation:Minimum=10
+	// +kubebuilder:validation:Maximum=180
+	LeaseSeconds *int32 `json:"leaseSeconds,omitempty"`
 }

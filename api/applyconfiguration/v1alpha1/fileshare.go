@@ -9,21 +9,28 @@ import (
 // FileShareApplyConfiguration represents a declarative configuration of the FileShare type for use
 // with apply.
 //
-// FileShare is an exported directory. It depends on the disk that holds the path. This type is not implemented, and
-// resources of it are refused.
+// FileShare is a directory that clients use over SMB or NFS. It depends on the disk that holds the path, and on an IPAddress or a
+// NetworkName. The shares of a group have one server for each protocol.
 type FileShareApplyConfiguration struct {
 	// protocol of the export.
 	Protocol *apiv1alpha1.ShareProtocol `json:"protocol,omitempty"`
-	// path of the directory, below the mountPath of a disk of the group.
+	// path of the directory, at or below the mountPath of a disk of the group.
 	Path *string `json:"path,omitempty"`
-	// shareName that clients use.
+	// shareName that clients use: \\NAME\shareName for SMB, ADDRESS:/shareName for NFS.
 	ShareName *string `json:"shareName,omitempty"`
-	// clients that may use the share; empty for all.
+	// clients that may use the share; empty for all. For NFS, the first matching entry applies. For SMB, a client must match one of
+	// the networks, if any are listed, and one of the users, if any are listed.
 	Clients []ShareClientApplyConfiguration `json:"clients,omitempty"`
-	// subdirectories shares each directory below path under its own name.
+	// subdirectories also shares each directory directly below path, under its own name. New directories are shared automatically.
 	Subdirectories *bool `json:"subdirectories,omitempty"`
 	// dfsRoot makes the share a DFS root (SMB only).
 	DFSRoot *bool `json:"dfsRoot,omitempty"`
+	// dfsLinks are folders of a DFS root that refer clients to other shares.
+	DFSLinks []DFSLinkApplyConfiguration `json:"dfsLinks,omitempty"`
+	// smb holds the settings that apply to protocol SMB only.
+	SMB *SMBOptionsApplyConfiguration `json:"smb,omitempty"`
+	// nfs holds the settings that apply to protocol NFS only.
+	NFS *NFSOptionsApplyConfiguration `json:"nfs,omitempty"`
 }
 
 // FileShareApplyConfiguration constructs a declarative configuration of the FileShare type for use with
@@ -82,5 +89,34 @@ func (b *FileShareApplyConfiguration) WithSubdirectories(value bool) *FileShareA
 // If called multiple times, the DFSRoot field is set to the value of the last call.
 func (b *FileShareApplyConfiguration) WithDFSRoot(value bool) *FileShareApplyConfiguration {
 	b.DFSRoot = &value
+	return b
+}
+
+// WithDFSLinks adds the given value to the DFSLinks field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the DFSLinks field.
+func (b *FileShareApplyConfiguration) WithDFSLinks(values ...*DFSLinkApplyConfiguration) *FileShareApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithDFSLinks")
+		}
+		b.DFSLinks = append(b.DFSLinks, *values[i])
+	}
+	return b
+}
+
+// WithSMB sets the SMB field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the SMB field is set to the value of the last call.
+func (b *FileShareApplyConfiguration) WithSMB(value *SMBOptionsApplyConfiguration) *FileShareApplyConfiguration {
+	b.SMB = value
+	return b
+}
+
+// WithNFS sets the NFS field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the NFS field is set to the value of the last call.
+func (b *FileShareApplyConfiguration) WithNFS(value *NFSOptionsApplyConfiguration) *FileShareApplyConfiguration {
+	b.NFS = value
 	return b
 }

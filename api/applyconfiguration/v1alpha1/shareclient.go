@@ -11,10 +11,13 @@ import (
 //
 // ShareClient is a client of a file share.
 type ShareClientApplyConfiguration struct {
-	// client is an address, a CIDR, a host name or, for SMB, a user.
+	// client is an address or a CIDR. For NFS it can also be a host name. For SMB it can also be a user of usersSecretRef, a group of
+	// such users as @name, or a user or group of the domain as DOMAIN\name.
 	Client *string `json:"client,omitempty"`
-	// access of the client; default ReadWrite.
+	// access of the client; default ReadWrite. All addresses and CIDRs of an SMB share must have the same access.
 	Access *apiv1alpha1.ShareAccess `json:"access,omitempty"`
+	// squash overrides nfs.squash for this client (NFS only).
+	Squash *apiv1alpha1.NFSSquash `json:"squash,omitempty"`
 }
 
 // ShareClientApplyConfiguration constructs a declarative configuration of the ShareClient type for use with
@@ -36,5 +39,13 @@ func (b *ShareClientApplyConfiguration) WithClient(value string) *ShareClientApp
 // If called multiple times, the Access field is set to the value of the last call.
 func (b *ShareClientApplyConfiguration) WithAccess(value apiv1alpha1.ShareAccess) *ShareClientApplyConfiguration {
 	b.Access = &value
+	return b
+}
+
+// WithSquash sets the Squash field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Squash field is set to the value of the last call.
+func (b *ShareClientApplyConfiguration) WithSquash(value apiv1alpha1.NFSSquash) *ShareClientApplyConfiguration {
+	b.Squash = &value
 	return b
 }

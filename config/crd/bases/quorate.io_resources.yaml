@@ -778,22 +778,35 @@ spec:
                   implemented, and resources of it are refused.
                 properties:
                   clients:
-                    description: clients that may use the share; empty for all.
+                    description: |-
+                      clients that may use the share; empty for all. For NFS, the first matching entry applies. For SMB, a client must match one of
+                      the networks, if any are listed, and one of the users, if any are listed.
                     items:
                       description: ShareClient is a client of a file share.
                       properties:
                         access:
                           default: ReadWrite
-                          description: access of the client; default ReadWrite.
+                          description: access of the client; default ReadWrite. All
+                            addresses and CIDRs of an SMB share must have the same
+                            access.
                           enum:
                           - ReadOnly
                           - ReadWrite
                           type: string
                         client:
-                          description: client is an address, a CIDR, a host name or,
-                            for SMB, a user.
+                          description: |-
+                            client is an address or a CIDR. For NFS it can also be a host name. For SMB it can also be a user of usersSecretRef, a group of
+                            such users as @name, or a user or group of the domain as DOMAIN\name.
                           maxLength: 253
                           minLength: 1
+                          type: string
+                        squash:
+                          description: squash overrides nfs.squash for this client
+                            (NFS only).
+                          enum:
+                          - Root
+                          - All
+                          - None
                           type: string
                       required:
                       - client
@@ -803,12 +816,87 @@ spec:
                     x-kubernetes-list-map-keys:
                     - client
                     x-kubernetes-list-type: map
+                  dfsLinks:
+                    description: dfsLinks are folders of a DFS root that refer clients
+                      to other shares.
+                    items:
+                      description: DFSLink is a folder of a DFS root that refers clients
+                        to other shares.
+                      properties:
+                        name:
+                          description: name of the folder, directly below the root.
+                          maxLength: 80
+                          minLength: 1
+                          type: string
+                        targets:
+                          description: targets in order of preference, each as \\server\share
+                            or \\server\share\directory.
+                          items:
+                            maxLength: 120
+                            type: string
+                          maxItems: 8
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - name
+                      - targets
+                      type: object
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   dfsRoot:
                     description: dfsRoot makes the share a DFS root (SMB only).
                     type: boolean
+                  nfs:
+                    description: nfs holds the settings that apply to protocol NFS
+                      only.
+                    properties:
+                      anonymousGID:
+                        description: anonymousGID is the group id of squashed users;
+                          default 65534.
+                        format: int64
+                        maximum: 4294967294
+                        minimum: 0
+                        type: integer
+                      anonymousUID:
+                        description: anonymousUID is the user id of squashed users;
+                          default 65534.
+                        format: int64
+                        maximum: 4294967294
+                        minimum: 0
+                        type: integer
+                      leaseSeconds:
+                        description: |-
+                          leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover;
+                          default 60. The server uses the largest value among the group's shares when it starts.
+                        format: int32
+                        maximum: 180
+                        minimum: 10
+                        type: integer
+                      squash:
+                        description: 'squash maps users of the clients to the anonymous
+                          user: Root (the default) maps root only, All maps every
+                          user, None maps nobody.'
+                        enum:
+                        - Root
+                        - All
+                        - None
+                        type: string
+                      unprivilegedPorts:
+                        description: unprivilegedPorts accepts clients whose source
+                          port is above 1023, as the export option `insecure` does.
+                        type: boolean
+                      version3:
+                        description: version3 serves the share over NFSv3 (TCP, without
+                          locks) as well as NFSv4.0 to 4.2.
+                        type: boolean
+                    type: object
                   path:
-                    description: path of the directory, below the mountPath of a disk
-                      of the group.
+                    description: path of the directory, at or below the mountPath
+                      of a disk of the group.
                     maxLength: 256
                     minLength: 1
                     pattern: ^(/[^/]+)+$
@@ -823,14 +911,162 @@ spec:
                     - SMB
                     type: string
                   shareName:
-                    description: shareName that clients use.
+                    description: 'shareName that clients use: \\NAME\shareName for
+                      SMB, ADDRESS:/shareName for NFS.'
                     maxLength: 80
                     minLength: 1
                     pattern: ^[^/\\\[\]:|<>+=;,?*"]+$
                     type: string
+                  smb:
+                    description: smb holds the settings that apply to protocol SMB
+                      only.
+                    properties:
+                      administrators:
+                        description: |-
+                          administrators are users and groups, written as in clients, that file permissions do not restrict. They act as root within the
+                          share, and can change any file's owner and ACL.
+                        items:
+                          maxLength: 253
+                          type: string
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: set
+                      comment:
+                        description: comment that clients see in the list of shares.
+                        maxLength: 256
+                        type: string
+                      domain:
+                        description: |-
+                          domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. All SMB shares
+                          of a group must have the same domain.
+                        properties:
+                          joinSecretRef:
+                            description: |-
+                              joinSecretRef names a Secret with the keys username and password of an account that may join computers to the domain. The
+                              server needs it only until it has joined. Agents need a Role that lets them get it.
+                            properties:
+                              name:
+                                description: name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          nameServers:
+                            description: |-
+                              nameServers are the addresses of DNS servers that know the domain, usually its controllers. Only this SMB server uses them.
+                              Defaults to the host's resolver.
+                            items:
+                              maxLength: 45
+                              type: string
+                              x-kubernetes-validations:
+                              - message: a name server must be an address such as
+                                  192.168.7.2
+                                rule: isIP(self)
+                            maxItems: 3
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          organizationalUnit:
+                            description: |-
+                              organizationalUnit in which the join creates the computer account, from the top down, such as Servers/Files. Defaults to
+                              the domain's container for computers.
+                            maxLength: 256
+                            pattern: ^[^/\\,=\x00-\x1f]+(/[^/\\,=\x00-\x1f]+)*$
+                            type: string
+                          realm:
+                            description: realm is the DNS name of the domain, such
+                              as ad.example.org.
+                            maxLength: 180
+                            minLength: 1
+                            pattern: ^[A-Za-z0-9]([-A-Za-z0-9]{0,62})(\.[A-Za-z0-9]([-A-Za-z0-9]{0,62}))*$
+                            type: string
+                          workgroup:
+                            description: workgroup is the short (NetBIOS) name of
+                              the domain, as in EXAMPLE\alice.
+                            maxLength: 15
+                            minLength: 1
+                            pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
+                            type: string
+                        required:
+                        - realm
+                        - workgroup
+                        type: object
+                      groups:
+                        description: groups of those users, for use in clients, administrators
+                          and file ACLs.
+                        items:
+                          description: SMBGroup is a group of the users of an SMB
+                            share.
+                          properties:
+                            members:
+                              description: members are users of usersSecretRef.
+                              items:
+                                maxLength: 32
+                                type: string
+                              maxItems: 256
+                              type: array
+                              x-kubernetes-list-type: set
+                            name:
+                              description: name of the group.
+                              maxLength: 32
+                              minLength: 1
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      guestAccess:
+                        description: guestAccess admits clients without a password,
+                          with this access. By default, guests are refused.
+                        enum:
+                        - ReadOnly
+                        - ReadWrite
+                        type: string
+                      hidden:
+                        description: hidden leaves the share out of the list of shares,
+                          as does a shareName that ends in $. Clients that know the
+                          name can use it.
+                        type: boolean
+                      requireEncryption:
+                        description: requireEncryption refuses clients that do not
+                          encrypt their traffic (SMB 3).
+                        type: boolean
+                      sync:
+                        description: |-
+                          sync says when data is written to the disk. With Always, the default, the server acknowledges a write only once it is on the
+                          disk. OnFlush is faster, but a host failure loses the writes that the client has not flushed.
+                        enum:
+                        - Always
+                        - OnFlush
+                        type: string
+                      userLimit:
+                        description: userLimit is the maximum number of simultaneous
+                          connections to the share. By default there is no limit.
+                        format: int32
+                        minimum: 1
+                        type: integer
+                      usersSecretRef:
+                        description: |-
+                          usersSecretRef names the Secret with the users of this share: each key is a user name, and its value is the password. Agents
+                          need a Role that lets them get it.
+                        properties:
+                          name:
+                            description: name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                    type: object
                   subdirectories:
-                    description: subdirectories shares each directory below path under
-                      its own name.
+                    description: subdirectories also shares each directory directly
+                      below path, under its own name. New directories are shared automatically.
                     type: boolean
                 required:
                 - path
@@ -841,6 +1077,19 @@ spec:
                 - fieldPath: .dfsRoot
                   message: dfsRoot is for protocol SMB only
                   rule: '!has(self.dfsRoot) || !self.dfsRoot || self.protocol == ''SMB'''
+                - fieldPath: .smb
+                  message: smb is for protocol SMB only
+                  rule: '!has(self.smb) || self.protocol == ''SMB'''
+                - fieldPath: .nfs
+                  message: nfs is for protocol NFS only
+                  rule: '!has(self.nfs) || self.protocol == ''NFS'''
+                - fieldPath: .clients
+                  message: squash is for protocol NFS only
+                  rule: self.protocol == 'NFS' || !has(self.clients) || self.clients.all(c,
+                    !has(c.squash))
+                - fieldPath: .dfsLinks
+                  message: dfsLinks needs dfsRoot
+                  rule: '!has(self.dfsLinks) || (has(self.dfsRoot) && self.dfsRoot)'
               genericApplication:
                 description: genericApplication is a supervised process.
                 properties:
