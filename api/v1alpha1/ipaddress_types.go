@@ -28,6 +28,10 @@ type IPAddress struct {
 	// address is added or removed; built-in default Keep.
 	// +optional
 	ConnectionTracking ConnectionTracking `json:"connectionTracking,omitempty"`
+	// tickleACKs makes the new owner of the address prompt the previous owner's TCP clients to reconnect, so that idle clients do
+	// not wait for a timeout. The agents share up to 4096 connections per address. Changing it does not restart the address.
+	// +optional
+	TickleACKs bool `json:"tickleACKs,omitempty"`
 }
 
 // SourceRoutes configures source-based routing for one address.

@@ -1751,6 +1751,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: sourceRoutes
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.SourceRoutes
+    - name: tickleACKs
+      type:
+        scalar: boolean
     - name: whenIsolated
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.IsolationPolicy

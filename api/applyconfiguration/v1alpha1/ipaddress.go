@@ -26,6 +26,9 @@ type IPAddressApplyConfiguration struct {
 	// connectionTracking selects what happens to the host's conntrack entries for the address, in both directions, when the
 	// address is added or removed; built-in default Keep.
 	ConnectionTracking *apiv1alpha1.ConnectionTracking `json:"connectionTracking,omitempty"`
+	// tickleACKs makes the new owner of the address prompt the previous owner's TCP clients to reconnect, so that idle clients do
+	// not wait for a timeout. The agents share up to 4096 connections per address. Changing it does not restart the address.
+	TickleACKs *bool `json:"tickleACKs,omitempty"`
 }
 
 // IPAddressApplyConfiguration constructs a declarative configuration of the IPAddress type for use with
@@ -71,5 +74,13 @@ func (b *IPAddressApplyConfiguration) WithSourceRoutes(value *SourceRoutesApplyC
 // If called multiple times, the ConnectionTracking field is set to the value of the last call.
 func (b *IPAddressApplyConfiguration) WithConnectionTracking(value apiv1alpha1.ConnectionTracking) *IPAddressApplyConfiguration {
 	b.ConnectionTracking = &value
+	return b
+}
+
+// WithTickleACKs sets the TickleACKs field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the TickleACKs field is set to the value of the last call.
+func (b *IPAddressApplyConfiguration) WithTickleACKs(value bool) *IPAddressApplyConfiguration {
+	b.TickleACKs = &value
 	return b
 }

@@ -1517,6 +1517,11 @@ spec:
                         - message: gateway must be an address such as 192.168.7.1
                           rule: isIP(self)
                     type: object
+                  tickleACKs:
+                    description: |-
+                      tickleACKs makes the new owner of the address prompt the previous owner's TCP clients to reconnect, so that idle clients do
+                      not wait for a timeout. The agents share up to 4096 connections per address. Changing it does not restart the address.
+                    type: boolean
                   whenIsolated:
                     description: |-
                       whenIsolated selects what happens when the host's link is up but the host can reach neither another node nor a gateway on
