@@ -341,6 +341,15 @@ type AllowedResourceTypes struct {
 	// +kubebuilder:validation:items:Pattern=`^(/[^/]+)+$`
 	// +kubebuilder:validation:items:XValidation:rule="!self.matches('/[.][.]?(/|$)')",message="mountRoots must be absolute paths without . or .. in them"
 	MountRoots []string `json:"mountRoots,omitempty"`
+	// checkpointRoots are the host paths that resources may name in checkpoints, together with everything below them. The agent
+	// reads and overwrites these files as root on every node. Empty allows none.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=256
+	// +kubebuilder:validation:items:Pattern=`^(/[^/]+)+$`
+	// +kubebuilder:validation:items:XValidation:rule="!self.matches('/[.][.]?(/|$)')",message="checkpointRoots must be absolute paths without . or .. in them"
+	CheckpointRoots []string `json:"checkpointRoots,omitempty"`
 	// mountOptions are patterns (Go path.Match syntax) for the mount options that disks may have, such as noatime or commit=*.
 	// Empty allows all, including options that panic the host or name another device.
 	// +optional

@@ -105,8 +105,9 @@ type ResourceSpec struct {
 	// the agent holds, and has no effect on network names, IP addresses and load balancers.
 	// +optional
 	SeparateMonitor bool `json:"separateMonitor,omitempty"`
-	// checkpoints is not implemented: it has no effect and causes a warning. It is reserved for host files that follow the
-	// resource to its next owner.
+	// checkpoints are files and directories of the host that follow the resource. They are saved to all nodes when they change, and
+	// restored with owner and mode before the resource starts on another node. Together they may hold 4 MiB in 2,000 entries. The
+	// Cluster must allow them in checkpointRoots. They need TCP connectivity between the nodes on heartbeat.port.
 	// +optional
 	// +listType=map
 	// +listMapKey=path
@@ -255,9 +256,9 @@ type Timing struct {
 	StoragePauseTimeout *metav1.Duration `json:"storagePauseTimeout,omitempty"`
 }
 
-// Checkpoint is a file of the host that follows a resource.
+// Checkpoint is a file or directory of the host that follows a resource.
 type Checkpoint struct {
-	// path of the file, absolute.
+	// path is the absolute path of the file or directory. It must not be, or lead through, a symbolic link.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
@@ -329,6 +330,9 @@ type ResourceStatus struct {
 	// disk.
 	// +optional
 	ForeignReservation *ForeignClearing `json:"foreignReservation,omitempty"`
+	// checkpoint is the state of the files that spec.checkpoints names. It never includes their contents.
+	// +optional
+	Checkpoint *CheckpointStatus `json:"checkpoint,omitempty"`
 	// members is the resource's state on each node of a LoadBalanced group. Each agent writes only its own node's entry. The
 	// manager removes the entries of nodes that the group has left.
 	// +optional

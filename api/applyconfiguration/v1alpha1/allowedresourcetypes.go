@@ -29,6 +29,9 @@ type AllowedResourceTypesApplyConfiguration struct {
 	ContainerClusterSupport *bool `json:"containerClusterSupport,omitempty"`
 	// mountRoots are the host directories under which disks may be mounted and files may be used. Empty allows none.
 	MountRoots []string `json:"mountRoots,omitempty"`
+	// checkpointRoots are the host paths that resources may name in checkpoints, together with everything below them. The agent
+	// reads and overwrites these files as root on every node. Empty allows none.
+	CheckpointRoots []string `json:"checkpointRoots,omitempty"`
 	// mountOptions are patterns (Go path.Match syntax) for the mount options that disks may have, such as noatime or commit=*.
 	// Empty allows all, including options that panic the host or name another device.
 	MountOptions []string `json:"mountOptions,omitempty"`
@@ -119,6 +122,16 @@ func (b *AllowedResourceTypesApplyConfiguration) WithContainerClusterSupport(val
 func (b *AllowedResourceTypesApplyConfiguration) WithMountRoots(values ...string) *AllowedResourceTypesApplyConfiguration {
 	for i := range values {
 		b.MountRoots = append(b.MountRoots, values[i])
+	}
+	return b
+}
+
+// WithCheckpointRoots adds the given value to the CheckpointRoots field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the CheckpointRoots field.
+func (b *AllowedResourceTypesApplyConfiguration) WithCheckpointRoots(values ...string) *AllowedResourceTypesApplyConfiguration {
+	for i := range values {
+		b.CheckpointRoots = append(b.CheckpointRoots, values[i])
 	}
 	return b
 }

@@ -5,9 +5,9 @@ package v1alpha1
 // CheckpointApplyConfiguration represents a declarative configuration of the Checkpoint type for use
 // with apply.
 //
-// Checkpoint is a file of the host that follows a resource.
+// Checkpoint is a file or directory of the host that follows a resource.
 type CheckpointApplyConfiguration struct {
-	// path of the file, absolute.
+	// path is the absolute path of the file or directory. It must not be, or lead through, a symbolic link.
 	Path *string `json:"path,omitempty"`
 }
 

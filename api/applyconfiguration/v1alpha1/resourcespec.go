@@ -40,8 +40,9 @@ type ResourceSpecApplyConfiguration struct {
 	// run in the agent until one hangs, and in a separate process from then on. It is not allowed for disks, whose reservations
 	// the agent holds, and has no effect on network names, IP addresses and load balancers.
 	SeparateMonitor *bool `json:"separateMonitor,omitempty"`
-	// checkpoints is not implemented: it has no effect and causes a warning. It is reserved for host files that follow the
-	// resource to its next owner.
+	// checkpoints are files and directories of the host that follow the resource. They are saved to all nodes when they change, and
+	// restored with owner and mode before the resource starts on another node. Together they may hold 4 MiB in 2,000 entries. The
+	// Cluster must allow them in checkpointRoots. They need TCP connectivity between the nodes on heartbeat.port.
 	Checkpoints []CheckpointApplyConfiguration `json:"checkpoints,omitempty"`
 	// type of the resource. The parameter field of the same name must be set, and no other. It is immutable.
 	Type *apiv1alpha1.ResourceType `json:"type,omitempty"`

@@ -39,6 +39,8 @@ type ResourceStatusApplyConfiguration struct {
 	// foreignReservation is an operator's latest request to remove the reservation keys of another cluster or program from the
 	// disk.
 	ForeignReservation *ForeignClearingApplyConfiguration `json:"foreignReservation,omitempty"`
+	// checkpoint is the state of the files that spec.checkpoints names. It never includes their contents.
+	Checkpoint *CheckpointStatusApplyConfiguration `json:"checkpoint,omitempty"`
 	// members is the resource's state on each node of a LoadBalanced group. Each agent writes only its own node's entry. The
 	// manager removes the entries of nodes that the group has left.
 	Members []ResourceMemberApplyConfiguration `json:"members,omitempty"`
@@ -142,6 +144,14 @@ func (b *ResourceStatusApplyConfiguration) WithOnlineSince(value v1.MicroTime) *
 // If called multiple times, the ForeignReservation field is set to the value of the last call.
 func (b *ResourceStatusApplyConfiguration) WithForeignReservation(value *ForeignClearingApplyConfiguration) *ResourceStatusApplyConfiguration {
 	b.ForeignReservation = value
+	return b
+}
+
+// WithCheckpoint sets the Checkpoint field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Checkpoint field is set to the value of the last call.
+func (b *ResourceStatusApplyConfiguration) WithCheckpoint(value *CheckpointStatusApplyConfiguration) *ResourceStatusApplyConfiguration {
+	b.Checkpoint = value
 	return b
 }
 

@@ -71,13 +71,16 @@ spec:
             properties:
               checkpoints:
                 description: |-
-                  checkpoints is not implemented: it has no effect and causes a warning. It is reserved for host files that follow the
-                  resource to its next owner.
+                  checkpoints are files and directories of the host that follow the resource. They are saved to all nodes when they change, and
+                  restored with owner and mode before the resource starts on another node. Together they may hold 4 MiB in 2,000 entries. The
+                  Cluster must allow them in checkpointRoots. They need TCP connectivity between the nodes on heartbeat.port.
                 items:
-                  description: Checkpoint is a file of the host that follows a resource.
+                  description: Checkpoint is a file or directory of the host that
+                    follows a resource.
                   properties:
                     path:
-                      description: path of the file, absolute.
+                      description: path is the absolute path of the file or directory.
+                        It must not be, or lead through, a symbolic link.
                       maxLength: 256
                       minLength: 1
                       pattern: ^(/[^/]+)+$
@@ -2370,6 +2373,42 @@ spec:
                 - spec
                 type: object
                 x-kubernetes-map-type: atomic
+              checkpoint:
+                description: checkpoint is the state of the files that spec.checkpoints
+                  names. It never includes their contents.
+                properties:
+                  message:
+                    description: message explains any state other than Saved, and
+                      says what to do.
+                    maxLength: 1024
+                    type: string
+                  savedAt:
+                    description: savedAt is when that save became safe. While the
+                      state stays the same, version and savedAt are updated at most
+                      once a minute.
+                    format: date-time
+                    type: string
+                  state:
+                    description: |-
+                      state is Saved if every node that is up has stored the current files, Pending if a node has been behind for several
+                      seconds, Failed if the owner cannot save or restore them, Waiting if the resource does not start because the newest save may
+                      be on an unreachable node, and Inactive if the files are neither saved nor restored.
+                    enum:
+                    - Saved
+                    - Pending
+                    - Failed
+                    - Waiting
+                    - Inactive
+                    type: string
+                  version:
+                    description: version identifies the last safe save, as epoch.sequence.
+                      While the state is Waiting, it is the newest reachable save,
+                      or none.
+                    maxLength: 64
+                    type: string
+                required:
+                - state
+                type: object
               conditions:
                 description: conditions describe the resource's health.
                 items:
