@@ -39,6 +39,7 @@ var gatedFields = []gatedField{
 	}},
 	{"spec.container.sharedDisks", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.Container != nil && len(s.Container.SharedDisks) > 0
+	}},
 	{"spec.ipAddress.tickleACKs", version.Level2, func(s *v1alpha1.ResourceSpec) bool {
 		return s.IPAddress != nil && s.IPAddress.TickleACKs
 	}},

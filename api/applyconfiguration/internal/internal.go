@@ -678,6 +678,12 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             scalar: string
           elementRelationship: associative
+    - name: checkpointRoots
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: associative
     - name: containerClusterSupport
       type:
         scalar: boolean
@@ -850,6 +856,23 @@ var schemaYAML = typed.YAMLObject(`types:
   map:
     fields:
     - name: path
+      type:
+        scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.CheckpointState
+  scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.CheckpointStatus
+  map:
+    fields:
+    - name: message
+      type:
+        scalar: string
+    - name: savedAt
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
+    - name: state
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.CheckpointState
+    - name: version
       type:
         scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ClearingState
@@ -1271,6 +1294,18 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - name
+- name: com.github.quorate.quorate.api.v1alpha1.DFSLink
+  map:
+    fields:
+    - name: name
+      type:
+        scalar: string
+    - name: targets
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
 - name: com.github.quorate.quorate.api.v1alpha1.DNSRegistration
   map:
     fields:
@@ -1503,9 +1538,20 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - client
+    - name: dfsLinks
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.DFSLink
+          elementRelationship: associative
+          keys:
+          - name
     - name: dfsRoot
       type:
         scalar: boolean
+    - name: nfs
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.NFSOptions
     - name: path
       type:
         scalar: string
@@ -1515,6 +1561,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: shareName
       type:
         scalar: string
+    - name: smb
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.SMBOptions
     - name: subdirectories
       type:
         scalar: boolean
@@ -1888,6 +1937,29 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: token
       type:
         scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.NFSOptions
+  map:
+    fields:
+    - name: anonymousGID
+      type:
+        scalar: numeric
+    - name: anonymousUID
+      type:
+        scalar: numeric
+    - name: leaseSeconds
+      type:
+        scalar: numeric
+    - name: squash
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.NFSSquash
+    - name: unprivilegedPorts
+      type:
+        scalar: boolean
+    - name: version3
+      type:
+        scalar: boolean
+- name: com.github.quorate.quorate.api.v1alpha1.NFSSquash
+  scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.NameService
   map:
     fields:
@@ -2747,6 +2819,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: accepted
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.AcceptedResource
+    - name: checkpoint
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.CheckpointStatus
     - name: conditions
       type:
         list:
@@ -2859,6 +2934,61 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: weight
       type:
         scalar: numeric
+- name: com.github.quorate.quorate.api.v1alpha1.SMBGroup
+  map:
+    fields:
+    - name: members
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: associative
+    - name: name
+      type:
+        scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.SMBOptions
+  map:
+    fields:
+    - name: administrators
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: associative
+    - name: comment
+      type:
+        scalar: string
+    - name: domain
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ShareDomain
+    - name: groups
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.SMBGroup
+          elementRelationship: associative
+          keys:
+          - name
+    - name: guestAccess
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ShareAccess
+    - name: hidden
+      type:
+        scalar: boolean
+    - name: requireEncryption
+      type:
+        scalar: boolean
+    - name: sync
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.SMBSync
+    - name: userLimit
+      type:
+        scalar: numeric
+    - name: usersSecretRef
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.LocalSecretReference
+- name: com.github.quorate.quorate.api.v1alpha1.SMBSync
+  scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.SecretKeyReference
   map:
     fields:
@@ -2923,6 +3053,30 @@ var schemaYAML = typed.YAMLObject(`types:
         namedType: com.github.quorate.quorate.api.v1alpha1.ShareAccess
       default: ReadWrite
     - name: client
+      type:
+        scalar: string
+    - name: squash
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.NFSSquash
+- name: com.github.quorate.quorate.api.v1alpha1.ShareDomain
+  map:
+    fields:
+    - name: joinSecretRef
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.LocalSecretReference
+    - name: nameServers
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: organizationalUnit
+      type:
+        scalar: string
+    - name: realm
+      type:
+        scalar: string
+    - name: workgroup
       type:
         scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ShareProtocol

@@ -188,6 +188,21 @@ spec:
                       maxItems: 32
                       type: array
                       x-kubernetes-list-type: set
+                    checkpointRoots:
+                      description: |-
+                        checkpointRoots are the host paths that resources may name in checkpoints, together with everything below them. The agent
+                        reads and overwrites these files as root on every node. Empty allows none.
+                      items:
+                        maxLength: 256
+                        pattern: ^(/[^/]+)+$
+                        type: string
+                        x-kubernetes-validations:
+                        - message: checkpointRoots must be absolute paths without
+                            . or .. in them
+                          rule: '!self.matches(''/[.][.]?(/|$)'')'
+                      maxItems: 32
+                      type: array
+                      x-kubernetes-list-type: set
                     containerClusterSupport:
                       description: |-
                         containerClusterSupport allows containers to set clusterSupport. This gives the namespaces root access to the hosts: no other
