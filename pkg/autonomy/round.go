@@ -18,7 +18,7 @@ import (
 
 const (
 	// epochJump is by how much the epochs of a view are above those of the view before. 28 bits of epoch last for 500,000 views.
-	epochJump = 512
+	epochJump = snapshot.EpochsPerView
 	// epochsEach is how many epochs a group gets in one session, well below epochJump: then it waits for the next view or the API server.
 	epochsEach = 128
 )

@@ -15,7 +15,7 @@ func TestSkipLostEpochs(t *testing.T) {
 		skipLostEpochs(s)
 		return s.Groups[0].EpochFloor
 	}
-	if got := floorIn(assignedIn + 3); got < assigned+2*epochsPerView+sessionEpochs || got+sessionEpochs > assigned+3*epochsPerView {
+	if got := floorIn(assignedIn + 3); got < assigned+2*EpochsPerView+sessionEpochs || got+sessionEpochs > assigned+3*EpochsPerView {
 		t.Errorf("floor %d is not between the sessions of the last view and of this one", got)
 	}
 	if same, late := floorIn(assignedIn), floorIn(1<<40); same != 0 || late != 0 {

@@ -57,9 +57,14 @@ func (h *Host) Truly(local time.Duration) time.Duration { return h.truly(local) 
 // Frozen reports whether the process is stopped.
 func (h *Host) Frozen() bool { return h.frozen }
 
-// SetReady says that nothing of an older generation is left (O3). It is false if the generation has ended. Like the Announce methods, it
-// is for a process that runs.
-func (h *Host) SetReady(generation model.Generation) bool {
+// SetReady is AnnounceReady for a process that may be unable to act. It reports whether the announcement was made.
+func (h *Host) SetReady(generation model.Generation) (done bool) {
+	h.ifRunning(func() { done = h.AnnounceReady(generation) })
+	return done
+}
+
+// AnnounceReady says that nothing of an older generation is left (O3). It is false if the generation has ended.
+func (h *Host) AnnounceReady(generation model.Generation) bool {
 	if h.Status().Self.Generation != generation {
 		return false
 	}

@@ -219,7 +219,7 @@ func (a *agent) Snapshot() *agentsim.Snapshot { return a.snapshot }
 
 // SetReady implements groups.Membership.
 func (a *agent) SetReady(_ context.Context, generation model.Generation) error {
-	if !a.node.host.SetReady(generation) {
+	if !a.node.host.AnnounceReady(generation) {
 		return fmt.Errorf("generation %d has ended", generation)
 	}
 	return nil
