@@ -30,4 +30,9 @@
 // A message of the agents is JSON, compressed with zstd, in as many frames as it takes. Each frame is answered with one that says so,
 // and when nothing was sent for a while a ping is; an agent that has no answer for a second gives the connection up and dials anew,
 // with the other networks first. Nothing is ever sent twice: those who speak repeat what matters.
+//
+// # Channels
+//
+// Other components send opaque messages on named channels (SendData). These are not compressed, end with a frame of their own kind, and
+// are sent only if the answer to the connection's first ping has announced support.
 package mesh

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 
 	"github.com/flynn/noise"
 
@@ -24,6 +25,8 @@ const (
 	// kindPing asks for an answer, kindAnswer is one.
 	kindPing
 	kindAnswer
+	// kindChannel is the end of a channel message.
+	kindChannel
 )
 
 const (
@@ -40,6 +43,8 @@ type secured struct {
 	receive *noise.CipherState
 	// key is that of the handshake.
 	key heartbeat.KeyID
+	// channels is set once the accepting side has announced featureChannels.
+	channels atomic.Bool
 
 	mu   sync.Mutex
 	send *noise.CipherState
@@ -102,7 +107,7 @@ type assembler struct{ parts []byte }
 // add takes a frame. whole is the message that is complete with it, nil when none is; it is valid until the next call.
 func (a *assembler) add(k kind, data []byte) (whole []byte, err error) {
 	switch k {
-	case kindPart, kindLast:
+	case kindPart, kindLast, kindChannel:
 	case kindPing:
 		return nil, nil
 	default:

@@ -120,7 +120,7 @@ func (m *Mesh) greet(conn net.Conn) (model.NodeID, *secured, error) {
 	case k != kindPing:
 		return from, nil, fmt.Errorf("the first frame is of kind %d, expected a ping", k)
 	}
-	if err := c.write(kindAnswer, nil); err != nil {
+	if err := c.write(kindAnswer, []byte{featureChannels}); err != nil {
 		return from, nil, err
 	}
 	return from, c, nil
@@ -222,6 +222,10 @@ func (m *Mesh) hear(from model.NodeID, c *secured) error {
 			return err
 		}
 		if packed == nil {
+			continue
+		}
+		if k == kindChannel {
+			m.receiveData(from, packed)
 			continue
 		}
 		if !m.keep(from, c, packed) {

@@ -67,6 +67,9 @@ type Config struct {
 	Receive func(from model.NodeID, m *autonomy.Message)
 	// ReceiveWord takes a word about a balancer, in the same way.
 	ReceiveWord func(from model.NodeID, balancer string, w *balance.Word)
+	// ReceiveData takes what a peer passed to SendData, and may keep data. It runs on the goroutine that reads the peer's
+	// connection, and must not block. If it is nil, such messages are dropped.
+	ReceiveData func(from model.NodeID, channel, key string, data []byte)
 	Log         logr.Logger
 
 	// DialContext and ListenTCP are the kernel's when nil.

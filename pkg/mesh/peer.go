@@ -24,6 +24,7 @@ type peer struct {
 
 	mu        sync.Mutex
 	waiting   []waiting // the newest of each slot, in order
+	queue     []channelMessage
 	addresses []netip.AddrPort
 	suspect   map[netip.AddrPort]time.Time
 	current   *secured
@@ -157,14 +158,14 @@ func (o *peer) serve(ctx context.Context, c *secured) error {
 	if err := c.write(kindPing, nil); err != nil {
 		return err
 	}
-	group.Go(func() error { return answers(c) })
+	group.Go(func() error { return answers(c, o.wake) })
 	group.Go(func() error { return pings(ctx, c) })
 	group.Go(func() error {
 		for {
-			for msg := o.take(); msg != nil; msg = o.take() {
-				if err := o.send(c, msg); err != nil {
-					return err
-				}
+			if sent, err := o.sendNext(c); err != nil {
+				return err
+			} else if sent {
+				continue
 			}
 			select {
 			case <-ctx.Done():
@@ -177,12 +178,12 @@ func (o *peer) serve(ctx context.Context, c *secured) error {
 }
 
 // answers reads the other side's answers. Some must come at least after each ping.
-func answers(c *secured) error {
+func answers(c *secured, wake chan<- struct{}) error {
 	for {
 		if err := c.conn.SetReadDeadline(time.Now().Add(pingEvery + deadAfter)); err != nil {
 			return fmt.Errorf("setting a deadline: %w", err)
 		}
-		k, _, err := c.read()
+		k, features, err := c.read()
 		switch {
 		case isTimeout(err):
 			return errSilent
@@ -190,6 +191,9 @@ func answers(c *secured) error {
 			return err
 		case k != kindAnswer:
 			return fmt.Errorf("unexpected frame of kind %d, expected a reply", k)
+		case len(features) > 0 && features[0]&featureChannels != 0:
+			c.channels.Store(true)
+			signal(wake)
 		}
 	}
 }
@@ -219,17 +223,22 @@ func (o *peer) send(c *secured, msg *parcel) error {
 		o.mesh.sayOnce(fmt.Sprintf("encode %d", o.id), "Failed to encode a message for another agent", err, "node", o.id)
 		return nil
 	}
+	return c.writeMessage(kindLast, packed)
+}
+
+// writeMessage sends a message in frames, the last of which has the given kind.
+func (s *secured) writeMessage(last kind, packed []byte) error {
 	for len(packed) > 0 {
 		part := packed[:min(len(packed), maxData)]
 		packed = packed[len(part):]
 		k := kindPart
 		if len(packed) == 0 {
-			k = kindLast
+			k = last
 		}
-		if err := c.extend(); err != nil {
+		if err := s.extend(); err != nil {
 			return err
 		}
-		if err := c.write(k, part); err != nil {
+		if err := s.write(k, part); err != nil {
 			return err
 		}
 	}

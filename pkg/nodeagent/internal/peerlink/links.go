@@ -35,12 +35,13 @@ type Config struct {
 
 // Links are this node's connections to the other agents.
 type Links struct {
-	cfg     Config
-	current atomic.Pointer[mesh.Mesh]
+	cfg      Config
+	current  atomic.Pointer[mesh.Mesh]
+	channels map[string]ChannelConfig
 }
 
 // New returns links that drop all messages until Run has connected them.
-func New(cfg Config) *Links { return &Links{cfg: cfg} }
+func New(cfg Config) *Links { return &Links{cfg: cfg, channels: map[string]ChannelConfig{}} }
 
 // meshKey identifies the node and cluster of a mesh. The zero value means that no mesh is needed.
 type meshKey struct {
@@ -66,7 +67,10 @@ func (l *Links) SendBalancerMessage(to model.NodeID, balancer string, w *balance
 // be decided.
 func (l *Links) needed() meshKey {
 	s, o := l.cfg.Snapshot(), l.cfg.Source()
-	if s.Settings == nil || s.Settings.Self == 0 || !s.Settings.Autonomy && !s.Settings.Balancers && !o.Pending && !s.MembersPending() {
+	if s.Settings == nil || s.Settings.Self == 0 {
+		return meshKey{}
+	}
+	if !s.Settings.Autonomy && !s.Settings.Balancers && !o.Pending && !s.MembersPending() && !l.channelNeeded() {
 		return meshKey{}
 	}
 	return meshKey{self: s.Settings.Self, cluster: s.Settings.ClusterID}
@@ -94,8 +98,9 @@ func (l *Links) keep(ctx context.Context, key meshKey) {
 	defer cancel()
 	m := mesh.New(mesh.Config{
 		Self: key.self, Cluster: key.cluster, Receive: l.cfg.OnJournalMessage, ReceiveWord: l.cfg.OnBalancerMessage, Log: l.cfg.Log,
-		Listen: func() []netip.AddrPort { return meshAddresses(l.cfg.Snapshot().Settings, key.self) },
-		Peers:  func() []mesh.Peer { return meshPeers(l.cfg.Snapshot().Settings) },
+		ReceiveData: l.receiveData,
+		Listen:      func() []netip.AddrPort { return meshAddresses(l.cfg.Snapshot().Settings, key.self) },
+		Peers:       func() []mesh.Peer { return meshPeers(l.cfg.Snapshot().Settings) },
 		Keys: func() [][]byte {
 			if s := l.cfg.Snapshot().Settings; s != nil {
 				return s.Keys
