@@ -14,6 +14,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/smbconf"
 	"github.com/quorate/quorate/pkg/dnsupdate"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -43,8 +44,8 @@ type Config struct {
 	Problems *state.Problems
 }
 
-// Cache holds the Secrets for DNS updates, variables, image pulls and fence devices. It reads them before they are needed, and
-// can read only those that a Role lets the agent get by name.
+// Cache holds the Secrets for DNS updates, variables, image pulls, SMB users and fence devices. It reads them before they are needed,
+// and can read only those that a Role lets the agent get by name.
 type Cache struct {
 	cfg Config
 
@@ -114,6 +115,7 @@ func (c *Cache) Variables(ctx context.Context, namespace string, raw json.RawMes
 		return nil, fmt.Errorf("reading the spec: %w", err)
 	}
 	values := c.cachedPullSecrets(namespace, &spec)
+	c.addSMBUsers(ctx, namespace, &spec, values)
 	for _, v := range envOf(&spec) {
 		if v.ValueFrom == nil {
 			continue
@@ -222,6 +224,8 @@ type secretRef struct {
 	pulls bool
 	// fences is true for the credentials of a fence device.
 	fences bool
+	// smbUsers is true for the users of an SMB share.
+	smbUsers bool
 }
 
 func (r *secretRef) check(data map[string][]byte) error {
@@ -232,6 +236,11 @@ func (r *secretRef) check(data map[string][]byte) error {
 	}
 	if r.pulls {
 		if err := container.CheckPullSecret(data[container.PullSecretKey]); err != nil {
+			return err
+		}
+	}
+	if r.smbUsers {
+		if _, err := smbconf.ParseUsers(data); err != nil {
 			return err
 		}
 	}
@@ -247,6 +256,9 @@ func (r *secretRef) problem(err error) v1alpha1.AgentProblem {
 	p := v1alpha1.AgentProblem{Reason: v1alpha1.ProblemSecret, Object: r.key.String(), Message: "this node cannot set variables from the Secret: " + err.Error()}
 	if r.pulls {
 		p.Message = "this node cannot use the Secret to pull images: " + err.Error()
+	}
+	if r.smbUsers {
+		p.Message = "this node cannot read the users of an SMB share from the Secret: " + err.Error()
 	}
 	if r.fences {
 		p.Reason, p.Message = v1alpha1.ProblemFencing, "this node cannot refresh the credentials of a fence device: "+err.Error()
@@ -288,6 +300,9 @@ func secretRefs(w *apicache.Reader, cluster string, self *state.Settings) ([]*se
 		}
 		for _, ref := range pullSecretsOf(&r.Spec) {
 			at(r.Namespace, ref.Name).pulls = true
+		}
+		if ref := smbUsersSecretOf(&r.Spec); ref != nil {
+			at(r.Namespace, ref.Name).smbUsers = true
 		}
 		for _, v := range envOf(&r.Spec) {
 			if v.ValueFrom != nil {

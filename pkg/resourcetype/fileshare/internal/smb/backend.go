@@ -1,0 +1,165 @@
+// Package smb runs Samba's smbd as the SMB server of one group.
+//
+// The group's disk holds what must move with the group: identity.json (the server's SID, account ids and password hashes) and the
+// databases that clients and domain controllers change. Everything else is generated in the run directory at each start, so a
+// power cut cannot corrupt it and a full disk cannot prevent a start. smbd sees the group's accounts, and not the host's, through
+// nss_wrapper. A mount namespace could do the same, but it would keep the disks of other groups mounted.
+package smb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/smbconf"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+)
+
+const (
+	port = 445
+	// pollInterval is how often a wait for the server checks again.
+	pollInterval = 10 * time.Millisecond
+	// gather is the longest that a share waits for the other shares of its group before the server starts.
+	gather = 300 * time.Millisecond
+	// stopTimeout is how long smbd may take to exit before its control group is killed.
+	stopTimeout = 2 * time.Second
+)
+
+type samba struct{}
+
+// New returns the backend for protocol SMB.
+func New() backend.Backend { return samba{} }
+
+func (samba) Traits() backend.Traits {
+	return backend.Traits{Port: port, Key: smbconf.Key, CheckName: smbconf.CheckName, HostService: "smbd", Gather: gather}
+}
+
+func (samba) Prepare(ctx context.Context, srv *backend.Server, share *backend.Share, inst *resourcetype.Instance) error {
+	if field, err := smbconf.Check(&share.Spec); err != nil {
+		return fmt.Errorf("spec.fileShare.%s: %w", field, err)
+	}
+	if missing := missingParts(); len(missing) > 0 {
+		return errors.New(missing[0].Message)
+	}
+	if share.Created {
+		// Without the sticky bit, users can replace each other's files, which is how office programs save.
+		if err := unix.Chmod(share.Spec.Path, 0o777); err != nil {
+			return fmt.Errorf("setting the mode of %s: %w", share.Spec.Path, err)
+		}
+	}
+	users, usersErr := readUsers(ctx, srv, share, inst.Variables)
+	return withIdentity(ctx, srv, func(id *identity) error {
+		if err := prepareAccounts(srv, id, &share.Spec, users, usersErr); err != nil {
+			return err
+		}
+		return prepareLinks(srv, share)
+	})
+}
+
+func (samba) Start(ctx context.Context, srv *backend.Server) error {
+	run := &runState{Name: netbiosName(srv), Addresses: srv.Addresses}
+	err := withIdentity(ctx, srv, func(id *identity) error {
+		if err := createRunDir(srv, id); err != nil {
+			return err
+		}
+		return configure(srv, id, run)
+	})
+	if err != nil {
+		return err
+	}
+	argv := []string{findProgram("smbd"), "--foreground", "--no-process-group", "--configfile=" + configPath(srv)}
+	if _, err := srv.Spawn(argv, environment(srv)); err != nil {
+		return fmt.Errorf("starting smbd: %w", err)
+	}
+	return await(ctx, func() error { return probeAll(ctx, srv.Addresses) })
+}
+
+func (samba) Apply(ctx context.Context, srv *backend.Server, before []backend.Share) error {
+	for _, addr := range srv.Addresses {
+		if !slices.Contains(srv.Listening, addr) {
+			return fmt.Errorf("smbd cannot listen on the new address %s: %w", addr, backend.ErrRestart)
+		}
+	}
+	changes := compare(before, srv.Shares)
+	err := withIdentity(ctx, srv, func(id *identity) error {
+		run, err := loadRunState(srv)
+		if err != nil {
+			return err
+		}
+		run.retire(changes.removed, srv.Shares, time.Now())
+		return configure(srv, id, run)
+	})
+	if err != nil {
+		return err
+	}
+	return reload(ctx, srv, changes)
+}
+
+func (samba) Stop(ctx context.Context, srv *backend.Server) error {
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	if _, err := os.Stat(configPath(srv)); err != nil || len(srv.PIDs) == 0 {
+		return nil //nolint:nilerr // smbd has never started
+	}
+	if err := control(ctx, srv, "shutdown"); err != nil {
+		return err
+	}
+	return await(ctx, func() error { return noneRunning(srv) })
+}
+
+func (samba) Probe(ctx context.Context, srv *backend.Server, share *backend.Share) error {
+	addr, err := probeAddress(srv)
+	if err != nil {
+		return err
+	}
+	if share == nil {
+		return probeServer(ctx, addr)
+	}
+	if options := smbconf.Options(&share.Spec); options.GuestAccess != "" && options.UserLimit != nil {
+		return probeShare(ctx, addr, "IPC$") // the probe would be admitted as a guest, and take the place of a client
+	}
+	return probeShare(ctx, addr, share.Spec.ShareName)
+}
+
+// Maintain applies changes of the users' Secret. smbd reads the account files at each logon, so it needs no reload.
+func (samba) Maintain(ctx context.Context, srv *backend.Server, share *backend.Share, _ *resourcetype.Instance) error {
+	secret := secretOf(&share.Spec)
+	if secret == "" {
+		return nil
+	}
+	users, err := readUsers(ctx, srv, share, nil)
+	if err != nil {
+		return err
+	}
+	return withIdentity(ctx, srv, func(id *identity) error {
+		run, err := loadRunState(srv)
+		if err != nil {
+			return err
+		}
+		if err := id.update(srv, func(next *identity) error { return next.setUsers(secret, users) }); err != nil {
+			return err
+		}
+		return errors.Join(writeAccounts(srv, id, run), accountProblems(id, run, &share.Spec))
+	})
+}
+
+// await repeats check until it succeeds or ctx ends.
+func await(ctx context.Context, check func() error) error {
+	for {
+		err := check()
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
+		case <-time.After(pollInterval):
+		}
+	}
+}

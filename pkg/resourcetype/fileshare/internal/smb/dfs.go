@@ -1,0 +1,106 @@
+package smb
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+)
+
+const (
+	linksFile = "links.json"
+	// linkPrefix marks a symbolic link as a DFS link for Samba.
+	linkPrefix = "msdfs:"
+)
+
+// linkRecord lists the DFS links that Quorate has created, so that it never removes one that an administrator has made.
+type linkRecord struct {
+	// Links are the paths of the links, by the name of the Resource.
+	Links map[string][]string `json:"links"`
+}
+
+// prepareLinks makes the DFS links in a share's directory match its spec. The caller holds the lock of the state directory.
+func prepareLinks(srv *backend.Server, share *backend.Share) error {
+	record, path := &linkRecord{}, filepath.Join(srv.StateDir, linksFile)
+	if err := readState(path, record); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	old := record.Links[share.Resource.Name]
+	wanted, err := wantedLinks(share)
+	if err != nil || len(old)+len(wanted) == 0 {
+		return err
+	}
+	paths := slices.Sorted(maps.Keys(wanted))
+	save := func(paths []string) error {
+		if record.Links == nil {
+			record.Links = map[string][]string{}
+		}
+		record.Links[share.Resource.Name] = paths
+		return writeDurable(path, record)
+	}
+	// New links are recorded first, so that none is forgotten after a crash.
+	if err := save(sortedSet(slices.Concat(old, paths))); err != nil {
+		return err
+	}
+	for _, link := range sortedSet(slices.Concat(old, paths)) {
+		if filepath.Dir(link) != share.Spec.Path {
+			continue // the share's former directory has not been checked for symbolic links
+		}
+		if err := setLink(link, wanted[link]); err != nil {
+			return fmt.Errorf("updating the DFS link %q: %w", link, err)
+		}
+	}
+	if err := syncDir(share.Spec.Path); err != nil {
+		return err
+	}
+	return save(paths)
+}
+
+// wantedLinks returns the content of a share's links by path. It fails if a link would replace or hide a file.
+func wantedLinks(share *backend.Share) (map[string]string, error) {
+	if len(share.Spec.DFSLinks) == 0 {
+		return nil, nil
+	}
+	wanted := map[string]string{}
+	for _, link := range share.Spec.DFSLinks {
+		var targets []string
+		for _, target := range link.Targets {
+			targets = append(targets, strings.TrimPrefix(target, `\\`))
+		}
+		path := filepath.Join(share.Spec.Path, link.Name)
+		if _, err := os.Lstat(path); err == nil && readLink(path) == "" {
+			return nil, fmt.Errorf("the DFS link %q would replace %q: move that away, or rename the link", link.Name, path)
+		}
+		wanted[path] = linkPrefix + strings.Join(targets, ",")
+	}
+	return wanted, nil
+}
+
+// readLink returns the content of a DFS link, or "" if path is anything else.
+func readLink(path string) string {
+	if content, err := os.Readlink(path); err == nil && strings.HasPrefix(content, linkPrefix) {
+		return content
+	}
+	return ""
+}
+
+// setLink creates, changes or, for empty content, removes a DFS link. It leaves any other kind of file alone.
+func setLink(path, content string) error {
+	switch old := readLink(path); {
+	case old == content:
+		return nil
+	case old == "":
+		return os.Symlink(content, path)
+	case content == "":
+		return os.Remove(path)
+	}
+	return renameio.Symlink(content, path)
+}
