@@ -183,8 +183,14 @@ func (m *Machine) Deciding(now time.Duration) bool {
 	return m.lead != nil && m.lead.running && m.mayDecide(now)
 }
 
-// Told says that all members of the acting view have said in it whether they go by a journal. A view is not published before.
-func (m *Machine) Told() bool { return m.haste == 0 && m.allAnnounced() }
+// Told reports whether all members of the acting view have announced if they use a journal: in that view, or after they could last
+// act in an older one. A view is not published before.
+func (m *Machine) Told() bool {
+	if m.haste != 0 || !m.st.Acting || m.st.View == nil {
+		return false
+	}
+	return !m.anyOther(func(p *membership.PeerStatus) bool { return !m.st.View.Equal(p.View) && !p.Behind })
+}
 
 // allAnnounced reports whether every member's last heartbeat carried the acting view.
 func (m *Machine) allAnnounced() bool {

@@ -24,6 +24,7 @@ type Machine struct {
 	heard idSet
 	// departure is the progress of Leave.
 	departure departure
+	first     firstAction
 
 	// What has gathered since the last Ready.
 	persist  bool
@@ -250,6 +251,7 @@ func (m *Machine) proceed(now time.Duration) {
 		}
 	}
 	m.noteActing(now)
+	m.noteFirstAction(now)
 	m.noteWitness(now)
 	m.arbitrate(now)
 	m.noteKept(now)

@@ -162,6 +162,8 @@ type PeerStatus struct {
 	HearsUs bool
 	// View is the view that it carries.
 	View *View
+	// Behind is true if it has not entered this node's view, and its last heartbeat was sent after it could last act in an older one.
+	Behind bool
 	// GrantUntil is until when its grant counts here; 0 when there is none.
 	GrantUntil time.Duration
 	// PromisedUntil is until when this node has promised to install no view without it; 0 when it has not.

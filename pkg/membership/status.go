@@ -29,7 +29,9 @@ func (m *Machine) Status(now time.Duration) Status {
 	s.Peers = make([]PeerStatus, 0, len(m.v.Peers))
 	for i := range m.v.Peers {
 		if m.has(m.v.Peers[i].ID) {
-			s.Peers = append(s.Peers, m.v.Peers[i].status(m.cfg.Self, now))
+			p := m.v.Peers[i].status(m.cfg.Self, now)
+			p.Behind = m.behind(&m.v.Peers[i])
+			s.Peers = append(s.Peers, p)
 		}
 	}
 	return s

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/observe"
 )
 
@@ -61,6 +62,7 @@ func afterwards(t *testing.T, ctx context.Context) {
 			must(t, client.IgnoreNotFound(cluster.Delete(ctx, object)))
 		}
 		setFencing(t, ctx, c.Spec.SelfFence.Timeout, c.Spec.RequireFencing, nil)
+		beside.Delete(t, ctx, cluster, lonely)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 )
 
@@ -75,6 +76,30 @@ func TestHostRejoinsBesideHungDisk(t *testing.T) {
 		w.Host(3).PowerOn()
 		within(t, w, 3*time.Second, "rejoin", func() bool { return w.Host(3).Status().Acting })
 		run(t, w, 5*time.Second)
+	}
+}
+
+// TestMemberBehind: a member whose disk cannot reserve the new view's number is reported as behind, but only after it has stopped
+// acting in its old view.
+func TestMemberBehind(t *testing.T) {
+	for seed := range uint64(10) {
+		w := calmWorld(t, Options{Seed: seed + 1, Nodes: 3})
+		run(t, w, time.Second)
+		mustSurvive(w, 2, 3)
+		w.Host(2).SetDisk(DiskFault{Fails: true})
+		w.Host(1).PowerOff()
+		run(t, w, 3*time.Second)
+		w.Host(1).PowerOn()
+		var lastActed time.Duration
+		within(t, w, 6*time.Second, "node 2 is behind", func() bool {
+			if w.Host(2).Status().Acting {
+				lastActed = w.Now()
+			}
+			return slices.ContainsFunc(w.Host(3).Status().Peers, func(p membership.PeerStatus) bool { return p.ID == 2 && p.Behind })
+		})
+		if heard := w.Host(3).Truly(w.Host(3).Status().Peers[1].LastHeard); heard <= lastActed {
+			t.Errorf("seed %d: node 2 counts as behind by a heartbeat at %v, but it acted until %v", seed+1, heard, lastActed)
+		}
 	}
 }
 

@@ -24,6 +24,7 @@ var controlPlaneScenarios = map[string]func(*Cluster) error{
 	"J12 the managers do not return after an API outage":        withUnreplayedJournal,
 	"J13 a member with a full disk":                             withFullDisk,
 	"J13 the mesh is blocked during an API outage":              withBlockedMesh,
+	"J2 a member cannot enter the view":                         withMemberBehind,
 	"J14 the manager learns an epoch but not its journal":       withUninformedManager,
 }
 
@@ -128,6 +129,21 @@ func withFullDisk(c *Cluster) error {
 		return err
 	}
 	return c.failUntilMoved()
+}
+
+// withMemberBehind reboots the coordinator while a member's state disk fails. The next view's number is beyond that member's
+// reserve (R12), so it never carries the view. The manager must still be able to move a group.
+func withMemberBehind(c *Cluster) error {
+	coordinator, sick := c.nodes[0], c.nodes[2]
+	kinds["fulldisk"].do(c, Fault{Node: int(sick.id), For: time.Hour})
+	powerOut(c, Fault{Node: int(coordinator.id), For: 3 * time.Second})
+	if err := c.Run(c.Now() + 10*time.Second); err != nil {
+		return err
+	}
+	if view := coordinator.host.Status().View; view == nil || !view.Has(sick.id) || view.Equal(sick.host.Status().View) {
+		return fmt.Errorf("script: %s is not behind in view %v", sick.name, view)
+	}
+	return c.loseOwner(time.Hour)
 }
 
 func withBlockedMesh(c *Cluster) error {

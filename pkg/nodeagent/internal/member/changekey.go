@@ -44,7 +44,7 @@ type peerKey struct {
 	id                         model.NodeID
 	silent, ready, reaches     bool
 	leaving, left, hears, hasR bool
-	pending                    bool
+	pending, behind            bool
 	view                       model.ViewID
 }
 
@@ -65,7 +65,7 @@ func keyOf(s *state.Snapshot) changeKey {
 		k.tentative = *s.Tentative
 	}
 	for _, p := range s.Peers {
-		peer := peerKey{p.ID, p.Silent, p.Ready, p.ReachesAPI, p.Leaving, p.Left, p.HearsUs, p.HasRecord, p.Pending, model.ViewID{}}
+		peer := peerKey{p.ID, p.Silent, p.Ready, p.ReachesAPI, p.Leaving, p.Left, p.HearsUs, p.HasRecord, p.Pending, p.Behind, model.ViewID{}}
 		if p.View != nil {
 			peer.view = p.View.ID
 		}
