@@ -15,12 +15,13 @@ const (
 	problemUnusable    = "AgentUnusable"
 	problemNoProgram   = "NotExecutable"
 	problemInvalid     = "InvalidSpec"
+	problemPortInUse   = "PortInUse"
 )
 
 // softwareProblems are what a host lacks for a resource.
 var softwareProblems = []string{
 	v1alpha1.ProblemMissingTool, v1alpha1.ProblemMissingImage, v1alpha1.ProblemContainerd, problemUnsupported, problemUnusable, problemNoProgram,
-	problemInvalid,
+	problemInvalid, problemPortInUse,
 }
 
 // software looks at what hosts lack for resources that they may get.
@@ -36,9 +37,13 @@ func software(s *scene) []Finding {
 				continue // a disk without reservations is told of by Reservations
 			}
 			needed, here := s.neededBy(n, &p)
+			remedy := "install what is missing"
+			if p.Reason == problemPortInUse {
+				remedy = "free the port"
+			}
 			if here {
-				found = append(found, fail(append([]string{nodeRef(n)}, needed...), "%s (%s): install what is missing on %s, or remove it from possibleOwners",
-					p.Message, p.Reason, n.Name))
+				found = append(found, fail(append([]string{nodeRef(n)}, needed...), "%s (%s): %s on %s, or remove it from possibleOwners",
+					p.Message, p.Reason, remedy, n.Name))
 			}
 		}
 	}
@@ -76,6 +81,8 @@ func concerns(r *v1alpha1.Resource, p *v1alpha1.AgentProblem) bool {
 	case spec.Container != nil:
 		// The agent tells the full name of the image, with its registry and tag.
 		return p.Reason == v1alpha1.ProblemContainerd || strings.Contains(p.Object, spec.Container.Image)
+	case spec.FileShare != nil:
+		return strings.HasPrefix(p.Object, string(spec.FileShare.Protocol)+"/")
 	case spec.OCF != nil:
 		return path.Base(p.Object) == spec.OCF.Agent
 	case spec.GenericApplication != nil:

@@ -303,6 +303,9 @@ func recordless(s *scene) []suspicion {
 		live := map[string]bool{}
 		for _, r := range h.Records {
 			live[r.UID] = r.Live
+			if r.Live && r.Server != "" {
+				live[r.Server] = true
+			}
 			facts := h.tracesOfRecord(&r)
 			if r.Live || len(facts) == 0 {
 				continue

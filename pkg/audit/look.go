@@ -115,6 +115,8 @@ type Record struct {
 	// MountPath and Address are those of its spec, if it has any.
 	MountPath string `json:"mountPath,omitempty"`
 	Address   string `json:"address,omitempty"`
+	// Server is the identity of a file share's group, after which the control group of its server is named.
+	Server string `json:"server,omitempty"`
 }
 
 // Disk is the reservation of a disk, as the disk itself tells it.

@@ -25,6 +25,7 @@ var tunable = map[string][]string{
 	"physicalDisk":       {"fsck", "resize", "mountHolders"},
 	"genericApplication": {"stop", "health"},
 	"container":          {"stop", "looksAlive", "isAlive", "pullPolicy"},
+	"fileShare":          {"clients", "subdirectories", "dfsRoot", "dfsLinks", "smb", "nfs"},
 	"networkName":        {"service"},
 	"networkName.dns":    {"ttl", "required", "tsigSecretRef"},
 	// The members of a balancer agree on these among themselves.

@@ -61,7 +61,7 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 	isolated := func() error { return nil }
 	if r != nil {
 		inst = g.instance(r, a.Serial)
-		inst.ProviderFailed = a.ProviderFailed
+		inst.ProviderFailed, inst.Peers = a.ProviderFailed, g.peers(inst, a.Op)
 		t, unknown = g.typeOf(r)
 		if f := g.isolation(inst.Type, inst.Spec); f != nil && a.Op == lifecycle.OpOnline {
 			isolated = f

@@ -17,6 +17,7 @@ func (a *agent) startNames(ctx context.Context) error {
 		Path: a.files.StatePath(secrets.FileName), Problems: a.problems,
 	})
 	a.secrets.Load()
+	a.connectShares()
 	t, err := a.types.Get(networkname.Name)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcehost"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/container"
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare"
 	"github.com/quorate/quorate/pkg/resourcetype/genericapplication"
 	"github.com/quorate/quorate/pkg/resourcetype/genericservice"
 	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
@@ -34,6 +35,7 @@ func Types(guard addressguard.Guard, containerd string, balancers *networkloadba
 	r.Register(string(v1alpha1.TypeIPAddress), ipaddress.New(guard))
 	r.Register(networkname.Name, networkname.New())
 	r.Register(string(v1alpha1.TypeGenericApplication), genericapplication.New())
+	r.Register(fileshare.Name, fileshare.New())
 	r.Register(string(v1alpha1.TypeGenericService), genericservice.New())
 	r.Register(string(v1alpha1.TypeOCF), ocf.New())
 	r.Register(string(v1alpha1.TypeContainer), container.New(containerd))

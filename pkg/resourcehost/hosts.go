@@ -35,6 +35,9 @@ func New(command func() *exec.Cmd, log logr.Logger) *Hosts {
 func (h *Hosts) Type(t resourcetype.Type, uid string) resourcetype.Type {
 	r := remote{hosts: h, uid: uid}
 	if _, ok := t.(resourcetype.Watcher); ok {
+		if local, ok := t.(resourcetype.Maintainer); ok {
+			return maintained{watcher{r}, local}
+		}
 		return watcher{r}
 	}
 	return r
@@ -134,6 +137,12 @@ func (r remote) IsAlive(ctx context.Context, inst *resourcetype.Instance) error 
 
 func (r remote) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	return r.harmless(ctx, opAdopt, inst)
+}
+
+// maintained is a watcher whose upkeep stays in the agent, where no check or operation waits for it.
+type maintained struct {
+	watcher
+	resourcetype.Maintainer
 }
 
 // watcher is one that also watches.

@@ -186,7 +186,7 @@ type Instance struct {
 	// NetworkName is the name of the virtual server that this resource belongs to (a NetworkName that it depends on, directly or
 	// through others); empty when there is none.
 	NetworkName string
-	// Addresses are those of the IPAddress resources that a NetworkName depends on, directly or through others, sorted; empty for other
+	// Addresses are those of the IPAddress resources that a NetworkName or a FileShare depends on, directly or through others, sorted; empty for other
 	// types. With alternatives (anyOf) some of them may be offline.
 	Addresses []netip.Addr
 	// Variables are the values of those variables of the Spec that come from Secrets, by their names. They are there for Online alone, and
@@ -199,6 +199,9 @@ type Instance struct {
 	// ProviderFailed is there for Offline alone: something has failed without which the resource serves nobody, and is not started again before this
 	// one has stopped. Whoever waits for clients to leave does not wait then.
 	ProviderFailed bool `json:",omitempty"`
+	// Peers are there for a Pooled type alone: the UIDs of the resources of its pool that start together with this one (in Online) or
+	// stop together with it (in Offline and Terminate).
+	Peers []string `json:",omitempty"`
 	// PendingTimeout, which is the time allowed between two reports of progress, and IsAliveInterval are those in force now, whoever has
 	// set them. They are 0 in the guardian.
 	PendingTimeout, IsAliveInterval time.Duration

@@ -44,6 +44,7 @@ var rules = []func(*scope) []Finding{
 	witnessTwice,        // one witness, two clusters
 	neverQuorate,        // votes that are never a majority
 	missingProviders,    // a name without an address, a share without a disk
+	shares,              // a share without an address, a path that cannot be shared, one share name twice
 	balancers,           // port rules that overlap, members with the same priority
 	containers,          // a container's disks that are not there, or not before it
 	programs,            // limits under which nothing can run, a host name that a unit cannot have

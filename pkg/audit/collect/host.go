@@ -269,6 +269,9 @@ func records(o HostOptions, h *audit.Host) error {
 		var spec v1alpha1.ResourceSpec
 		if err := json.Unmarshal(r.Spec, &spec); err == nil {
 			record.MountPath, record.Address = audit.MountPath(&spec), audit.AddressOf(&spec)
+			if spec.FileShare != nil {
+				record.Server = r.Group.UID
+			}
 		}
 		h.Records = append(h.Records, record)
 	}

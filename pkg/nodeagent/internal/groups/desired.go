@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/sharedisk"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
@@ -134,7 +135,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		Timing: snapshot.Timing(r, s.cluster), NetworkName: snapshot.NetworkNameOf(r, s.resources),
 		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources),
 	}
-	if r.Spec.NetworkName != nil {
+	if r.Spec.NetworkName != nil || r.Spec.FileShare != nil {
 		out.Addresses = snapshot.AddressesOf(r, s.resources)
 	}
 	for _, d := range r.Spec.DependsOn {
@@ -176,6 +177,9 @@ func failTokenOf(r *v1alpha1.Resource, node *v1alpha1.Node) string {
 // diskPathsOf are the mount points of the group's disks that a resource's parameters name, by the disks' names. One that is not there, or is
 // not mounted, has none.
 func diskPathsOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) map[string]string {
+	if r.Spec.FileShare != nil {
+		return sharedisk.Mounts(r, all)
+	}
 	if r.Spec.Container == nil {
 		return nil
 	}

@@ -1,0 +1,176 @@
+// Package nfs runs NFS-Ganesha as the server of a group's NFS shares.
+package nfs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/nfsconf"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+)
+
+const (
+	// The ports are the same for every group, because the host's rpcbind has one entry for each program.
+	nfsPort, mountPort = 2049, 20048
+	// gather allows for a second disk that replays its journal. A client that finds its share missing gets stale file handles.
+	gather = 15 * time.Second
+)
+
+// Backend is the backend.Backend for NFS.
+type Backend struct{}
+
+// New returns the backend.
+func New() *Backend { return &Backend{} }
+
+// Traits implements backend.Backend.
+func (*Backend) Traits() backend.Traits {
+	return backend.Traits{Port: nfsPort, HostService: "nfs-ganesha nfs-server", Gather: gather}
+}
+
+// Check implements backend.Backend.
+func (*Backend) Check(ctx context.Context, spec *v1alpha1.FileShare) (problems []resourcetype.Problem) {
+	if _, err := findServer(); err != nil {
+		problems = append(problems, resourcetype.Problem{Reason: resourcetype.ReasonToolMissing, Object: program, Message: err.Error()})
+	}
+	if spec != nil && optionsOf(spec).Version3 && !rpcbindAnswers(ctx) {
+		problems = append(problems, resourcetype.Problem{Reason: resourcetype.ReasonToolMissing, Object: "rpcbind", Message: errNoRpcbind.Error()})
+	}
+	return problems
+}
+
+const program = "ganesha.nfsd"
+
+// findServer returns the path of the server, if the module for local file systems is installed too.
+func findServer() (string, error) {
+	path, err := exec.LookPath(program)
+	if err != nil {
+		path, err = exec.LookPath("/usr/bin/" + program)
+	}
+	if err != nil {
+		return "", errors.New("NFS shares need " + program + ": install the packages nfs-ganesha and nfs-ganesha-vfs")
+	}
+	for _, dir := range []string{"lib*", "lib/*"} {
+		if found, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "..", dir, "ganesha/libfsalvfs.so")); len(found) > 0 {
+			return path, nil
+		}
+	}
+	return "", errors.New("NFS shares need Ganesha's module libfsalvfs.so: install the package nfs-ganesha-vfs")
+}
+
+// Prepare implements backend.Backend.
+func (*Backend) Prepare(ctx context.Context, srv *backend.Server, share *backend.Share, _ *resourcetype.Instance) error {
+	if field, err := nfsconf.Check(&share.Spec); err != nil {
+		return fmt.Errorf("fileShare.%s: %w", field, err)
+	}
+	if err := resolveNew(ctx, srv.StateDir, &share.Spec); err != nil {
+		return err
+	}
+	_ = syncDirectory(share.Spec.Path) // Maintain reports a failure
+	return nil
+}
+
+// Stop implements backend.Backend. It leaves the server to be killed: an orderly shutdown would unregister every group's server
+// from rpcbind. Nothing is lost, because the server keeps no data in its own memory.
+func (*Backend) Stop(context.Context, *backend.Server) error { return nil }
+
+// Probe implements backend.Backend. It holds no state on the server, so the grace period does not affect it.
+func (*Backend) Probe(ctx context.Context, srv *backend.Server, share *backend.Share) error {
+	run, err := loadRun(srv)
+	if err != nil {
+		return err
+	}
+	c, err := dialNFS(ctx, run.Address)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	if share == nil {
+		return c.lookUp("")
+	}
+	if err := c.lookUp(share.Spec.ShareName); err != nil {
+		return fmt.Errorf("%w; see %s", err, srv.LogPath)
+	}
+	return nil
+}
+
+// Maintain implements backend.Backend.
+func (*Backend) Maintain(ctx context.Context, srv *backend.Server, share *backend.Share, _ *resourcetype.Instance) error {
+	run, err := loadRun(srv)
+	if err != nil {
+		return err
+	}
+	notes := []error{resolveAgain(ctx, srv.StateDir, &share.Spec), syncTree(ctx, srv.StateDir, share.Exports[0])}
+	if optionsOf(&share.Spec).Version3 && !run.Version3 {
+		notes = append(notes, fmt.Errorf("NFSv3 is off until the server next starts, because it found no rpcbind, or port %d in use", mountPort))
+	}
+	if len(srv.Addresses) > 1 {
+		notes = append(notes, fmt.Errorf("NFS is served on %s only, because Ganesha listens on one address", run.Address))
+	}
+	if lease := leaseOf(srv.Shares); lease != run.Lease {
+		notes = append(notes, fmt.Errorf("the lease changes from %d s to %d s when the server next starts", run.Lease, lease))
+	}
+	return errors.Join(notes...)
+}
+
+// Apply implements backend.Backend.
+func (*Backend) Apply(ctx context.Context, srv *backend.Server, _ []backend.Share) error {
+	run, err := loadRun(srv)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(srv.Addresses, run.Address) {
+		return fmt.Errorf("%w: no share depends on %s any more", backend.ErrRestart, run.Address)
+	}
+	disk, err := loadPersistent(srv.StateDir)
+	if err != nil {
+		return err
+	}
+	exports, err := disk.exports(srv)
+	if err != nil {
+		return err
+	}
+	// A reload adds exports before it removes any, so a name that passes to another directory is freed by a reload of its own.
+	kept := slices.DeleteFunc(slices.Clone(exports), func(e export) bool { id, known := run.IDs[e.Name]; return known && id != e.id })
+	if len(kept) < len(exports) {
+		if err := reload(ctx, srv, run, kept); err != nil {
+			return err
+		}
+	}
+	return reload(ctx, srv, run, exports)
+}
+
+func optionsOf(spec *v1alpha1.FileShare) v1alpha1.NFSOptions {
+	if spec.NFS == nil {
+		return v1alpha1.NFSOptions{}
+	}
+	return *spec.NFS
+}
+
+// writeFile replaces a file atomically and durably.
+func writeFile(path string, raw []byte) error {
+	f, err := os.CreateTemp(filepath.Dir(path), ".new")
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(raw)
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		_ = os.Remove(f.Name())
+		return err
+	}
+	dir, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}

@@ -1,0 +1,59 @@
+package nfs
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+)
+
+const (
+	rpcbindSocket                  = "/run/rpcbind.sock"
+	rpcbindProgram, rpcbindVersion = 100000, 3
+	// rpcbindTimeout bounds the wait for rpcbind's answer, and for another server's registration.
+	rpcbindTimeout = 2 * time.Second
+)
+
+var errNoRpcbind = errors.New("NFSv3 needs rpcbind, which does not answer on " + rpcbindSocket + ": install it and run systemctl enable --now rpcbind")
+
+// rpcbindAnswers decides whether NFSv3 is enabled. Ganesha exits if it cannot register NFSv3, and cannot enable it by a reload.
+func rpcbindAnswers(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, rpcbindTimeout)
+	defer cancel()
+	c, err := dial(ctx, &net.Dialer{}, "unix", rpcbindSocket)
+	if err != nil {
+		return false
+	}
+	defer c.close()
+	_, err = c.call(rpcbindProgram, rpcbindVersion, 0, nil)
+	return err == nil
+}
+
+func portIsFree(ctx context.Context, address netip.Addr, port uint16) bool {
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(address, port).String())
+	return err == nil && listener.Close() == nil
+}
+
+// lockRpcbind lets the servers of a host start one at a time. Each replaces the entries in rpcbind, and exits if another has added
+// its own in between. A server that hangs on its disk holds up the others for rpcbindTimeout at most.
+func lockRpcbind(ctx context.Context, srv *backend.Server) (unlock func()) {
+	dir, err := os.Open(filepath.Dir(srv.LogPath)) // common to all servers
+	if err != nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithTimeout(ctx, rpcbindTimeout)
+	defer cancel()
+	for unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil {
+		if pause(ctx) != nil {
+			break
+		}
+	}
+	return func() { _ = dir.Close() }
+}

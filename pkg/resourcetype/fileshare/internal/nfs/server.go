@@ -1,0 +1,187 @@
+package nfs
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+)
+
+const (
+	runFormat = 1
+	poll      = 5 * time.Millisecond
+	// The server's log is the only sign that a reload has finished.
+	reloadBegun, reloadDone, reloadFailed = "Received SIGHUP", "Reread exports complete", "Error while parsing"
+)
+
+// run is what was decided when the server started, and the exports that it was last given.
+type run struct {
+	Owner    string     `json:"owner"`
+	Address  netip.Addr `json:"address"`
+	Version3 bool       `json:"version3,omitempty"`
+	// Lease and Grace are in seconds.
+	Lease int32 `json:"lease"`
+	Grace int32 `json:"grace"`
+	// IDs are the export ids by share name.
+	IDs map[string]uint16 `json:"ids,omitempty"`
+}
+
+func runPath(srv *backend.Server) string    { return filepath.Join(srv.RunDir, "nfs.json") }
+func configPath(srv *backend.Server) string { return filepath.Join(srv.RunDir, "ganesha.conf") }
+
+func loadRun(srv *backend.Server) (*run, error) {
+	r := &run{}
+	raw, err := os.ReadFile(runPath(srv))
+	if err == nil {
+		err = fileformat.Unmarshal(raw, runFormat, r)
+	}
+	return r, err
+}
+
+// loaded records the exports that the server now has.
+func (r *run) loaded(srv *backend.Server, exports []export) error {
+	r.IDs = make(map[string]uint16, len(exports))
+	for _, e := range exports {
+		r.IDs[e.Name] = e.id
+	}
+	raw, err := fileformat.Marshal(runFormat, r)
+	if err != nil {
+		return err
+	}
+	return writeFile(runPath(srv), raw)
+}
+
+// Start implements backend.Backend.
+func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
+	server, err := findServer()
+	if err != nil {
+		return err
+	}
+	r, exports, err := plan(srv)
+	if err != nil {
+		return err
+	}
+	if r.Version3 = rpcbindAnswers(ctx) && portIsFree(ctx, r.Address, mountPort); r.Version3 {
+		defer lockRpcbind(ctx, srv)()
+	}
+	err = errors.Join(prepareRecovery(srv.StateDir), writeFile(configPath(srv), configuration(srv.StateDir, r, exports)), r.loaded(srv, exports))
+	if err != nil {
+		return err
+	}
+	// Clients detect a restart by the epoch. The default is the time in seconds, which two hosts may share.
+	epoch := strconv.Itoa(1 + rand.IntN(math.MaxInt32-1))
+	argv := []string{server, "-F", "-f", configPath(srv), "-L", "STDERR", "-N", "NIV_EVENT", "-p", filepath.Join(srv.RunDir, "ganesha.pid"), "-E", epoch}
+	// The server stays off the system bus, where its name can have only one owner. File handles contain the file system's UUID, which
+	// must not come from blkid's cache, because devices are numbered anew on every host.
+	env := []string{"DBUS_SYSTEM_BUS_ADDRESS=unix:path=/dev/null", "BLKID_FILE=/dev/null"}
+	if _, err := srv.Spawn(argv, env); err != nil {
+		return err
+	}
+	for {
+		err := answers(ctx, r.Address)
+		if err == nil {
+			return nil
+		}
+		if pause(ctx) != nil {
+			return fmt.Errorf("the server does not answer: %w", err)
+		}
+	}
+}
+
+// plan decides how the server runs, and saves what the next owner needs to know of it.
+func plan(srv *backend.Server) (*run, []export, error) {
+	disk, err := loadPersistent(srv.StateDir)
+	if err != nil {
+		return nil, nil, err
+	}
+	r := &run{Owner: disk.Owner, Address: disk.Address, Lease: leaseOf(srv.Shares)}
+	if !slices.Contains(srv.Addresses, r.Address) {
+		r.Address = srv.Addresses[0]
+	}
+	r.Grace = max(r.Lease, disk.Lease) // clients still count on the lease of the previous server
+	disk.changed = disk.changed || disk.Address != r.Address || disk.Lease != r.Lease
+	disk.Address, disk.Lease = r.Address, r.Lease
+	exports, err := disk.exports(srv)
+	return r, exports, err
+}
+
+func answers(ctx context.Context, address netip.Addr) error {
+	c, err := dialNFS(ctx, address)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	return c.lookUp("")
+}
+
+func pause(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(poll):
+		return nil
+	}
+}
+
+// reload gives the running server another set of exports.
+func reload(ctx context.Context, srv *backend.Server, r *run, exports []export) error {
+	if err := writeFile(configPath(srv), configuration(srv.StateDir, r, exports)); err != nil {
+		return err
+	}
+	log, err := os.Open(srv.LogPath)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = log.Close() }()
+	for done := false; !done; {
+		offset, err := log.Seek(0, io.SeekEnd)
+		if err != nil {
+			return err
+		}
+		if err := unix.Kill(srv.PIDs[0], unix.SIGHUP); err != nil {
+			return fmt.Errorf("signalling %s: %w", program, err)
+		}
+		if done, err = awaitReload(ctx, log, offset); err != nil {
+			return err
+		}
+	}
+	return r.loaded(srv, exports)
+}
+
+// awaitReload follows the log from offset until a reload has begun and ended. It returns false if the log was truncated meanwhile.
+func awaitReload(ctx context.Context, log *os.File, offset int64) (bool, error) {
+	var text []byte
+	for {
+		more, err := io.ReadAll(log)
+		if err != nil {
+			return false, err
+		}
+		text = append(text, more...)
+		_, since, _ := bytes.Cut(text, []byte(reloadBegun))
+		switch info, err := log.Stat(); {
+		case bytes.Contains(since, []byte(reloadDone)):
+			return true, nil
+		case bytes.Contains(since, []byte(reloadFailed)):
+			return false, fmt.Errorf("%s has refused its configuration: see %s", program, log.Name())
+		case err != nil || info.Size() < offset+int64(len(text)):
+			return false, err
+		}
+		if err := pause(ctx); err != nil {
+			return false, fmt.Errorf("%s has not reloaded its exports: %w", program, err)
+		}
+	}
+}

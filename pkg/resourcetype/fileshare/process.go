@@ -1,0 +1,131 @@
+package fileshare
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/quorate/quorate/pkg/pidfd"
+	"github.com/quorate/quorate/pkg/resourcetype/outlog"
+)
+
+const (
+	defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+	// logTail is how many bytes of the server's log go into an error message.
+	logTail = 500
+)
+
+var errExited = errors.New("has exited")
+
+// process is a main process of a server. The start time tells it from a later one with the same id.
+type process struct {
+	Name      string `json:"name"`
+	PID       int    `json:"pid"`
+	StartTime uint64 `json:"startTime"`
+}
+
+func (p process) exited() error { return fmt.Errorf("%s (process %d) %w", p.Name, p.PID, errExited) }
+
+// open returns the process if it still runs.
+func (p process) open() (*pidfd.Process, error) {
+	proc, err := pidfd.Open(p.PID)
+	switch {
+	case errors.Is(err, syscall.ESRCH) || errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.EINVAL):
+		return nil, p.exited()
+	case err != nil:
+		return nil, fmt.Errorf("looking for %s: %w", p.Name, err)
+	case proc.StartTime != p.StartTime || proc.Ended():
+		proc.Close()
+		return nil, p.exited()
+	}
+	return proc, nil
+}
+
+// follow calls end when the process has exited or cannot be watched, unless ctx ends first.
+func (p process) follow(ctx context.Context, end func(error)) {
+	proc, err := p.open()
+	if err != nil {
+		end(err)
+		return
+	}
+	err = proc.Follow(ctx, func(ended bool) {
+		if ended {
+			end(p.exited())
+		}
+	})
+	if err != nil {
+		proc.Close()
+		end(err)
+	}
+}
+
+// running returns nil if the server has started and none of its main processes has exited.
+func (st *state) running() error {
+	if !st.Ready {
+		return errors.New("the server is not running")
+	}
+	for _, p := range st.Processes {
+		proc, err := p.open()
+		if errors.Is(err, errExited) {
+			return err
+		}
+		if err == nil { // any other error says nothing about the server
+			proc.Close()
+		}
+	}
+	return nil
+}
+
+// spawn starts a process in the server's control group and in a session of its own, so that it outlives the agent.
+func (s *share) spawn(argv, env []string) (process, error) {
+	out, err := outlog.Open(s.logPath)
+	if err != nil {
+		return process{}, err
+	}
+	defer func() { _ = out.Close() }()
+	dir, err := s.cgroup.Open()
+	if err != nil {
+		return process{}, err
+	}
+	defer func() { _ = dir.Close() }()
+	cmd := &exec.Cmd{
+		Path: argv[0], Args: argv, Env: append([]string{defaultPath}, env...), Dir: "/", Stdout: out, Stderr: out,
+		SysProcAttr: &syscall.SysProcAttr{Setsid: true, UseCgroupFD: true, CgroupFD: int(dir.Fd())},
+	}
+	if err := s.inst.MayStart(); err != nil {
+		return process{}, err
+	}
+	if s.cgroup.FreezeRequested() { // the start would block until the thaw
+		return process{}, errors.New("the server is frozen")
+	}
+	if err := cmd.Start(); err != nil {
+		return process{}, fmt.Errorf("starting %s: %w", argv[0], err)
+	}
+	p := process{Name: filepath.Base(argv[0]), PID: cmd.Process.Pid}
+	// The agent is spared when memory runs out, but its servers are not.
+	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", p.PID), []byte("0"), 0)
+	p.StartTime, err = pidfd.StartTime(p.PID)
+	pidfd.Reap(cmd.Process, func(*os.ProcessState, error) {})
+	return p, err
+}
+
+// lastOutput is the end of the server's log, as the end of an error message.
+func (s *share) lastOutput() string {
+	f, err := os.Open(s.logPath)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = f.Close() }()
+	_, _ = f.Seek(-logTail, io.SeekEnd) // a shorter log is read from its start
+	raw, _ := io.ReadAll(io.LimitReader(f, logTail))
+	if len(raw) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; %s ends with: %s", s.logPath, strings.TrimSpace(strings.ToValidUTF8(string(raw), "?")))
+}
