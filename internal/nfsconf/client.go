@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -39,6 +40,11 @@ func ParseClient(text string) (Client, error) {
 		return Client{Host: name}, nil
 	}
 	return Client{}, fmt.Errorf("%q is not an address, a CIDR or a host name: write, for example, 192.0.2.7, 192.0.2.0/24 or app.example.com", text)
+}
+
+// SyncsDirectories reports whether mount options make changes of directories durable at once.
+func SyncsDirectories(options []string) bool {
+	return slices.ContainsFunc(options, func(o string) bool { return o == "dirsync" || o == "sync" || o == "wsync" })
 }
 
 // Check returns the first field, relative to fileShare, that an NFS server cannot use.

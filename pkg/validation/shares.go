@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/nfsconf"
 	"github.com/quorate/quorate/internal/sharedisk"
+	"github.com/quorate/quorate/internal/smbconf"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -25,7 +26,7 @@ func shares(s *scope) []Finding {
 		field, message := s.unusableShare(r)
 		return aboutResource(r, field, v1alpha1.ReasonInvalid, message), message != ""
 	}))
-	return slices.Concat(found, s.note(s.shareNamesTwice()), s.sharesWithoutCommonDisk())
+	return slices.Concat(found, s.note(s.shareNamesTwice()), s.sharesWithoutCommonDisk(), s.eachResource(s.nfsWithoutDirsync))
 }
 
 // unusableShare returns what is wrong with a share by itself.
@@ -105,12 +106,31 @@ func (s *scope) sharesWithoutCommonDisk() []Finding {
 	return found
 }
 
+// nfsWithoutDirsync warns of an NFS share on XFS. Ganesha does not sync directories, and only ext4 has an attribute for that.
+func (s *scope) nfsWithoutDirsync(r *v1alpha1.Resource) (Finding, bool) {
+	if r.Spec.FileShare == nil || r.Spec.FileShare.Protocol != v1alpha1.ShareNFS {
+		return Finding{}, false
+	}
+	for _, disk := range s.resources[snapshot.GroupKeyOf(r)] {
+		xfs := disk.Spec.PhysicalDisk != nil && disk.Spec.PhysicalDisk.FSType == "xfs" || disk.Spec.LoopbackDisk != nil && disk.Spec.LoopbackDisk.FSType == "xfs"
+		options, field := mountOptions(disk)
+		if xfs && field != "" && sharedisk.Within(r.Spec.FileShare.Path, snapshot.MountPath(disk)) && !nfsconf.SyncsDirectories(options) {
+			f := aboutResource(r, "spec.fileShare.path", v1alpha1.ReasonInvalid,
+				fmt.Sprintf("on XFS, a power cut may lose new files and locks of NFS clients: add dirsync to %s of %s", field, disk.Name))
+			f.Warning = true
+			return f, true
+		}
+	}
+	return Finding{}, false
+}
+
 // unusableForProtocol applies the rules of the share's server.
 func unusableForProtocol(share *v1alpha1.FileShare) (field, message string) {
-	if share.Protocol != v1alpha1.ShareNFS {
-		return "", ""
+	check := nfsconf.Check
+	if share.Protocol == v1alpha1.ShareSMB {
+		check = smbconf.Check
 	}
-	if field, err := nfsconf.Check(share); err != nil {
+	if field, err := check(share); err != nil {
 		return "spec.fileShare." + field, err.Error()
 	}
 	return "", ""
@@ -119,7 +139,7 @@ func unusableForProtocol(share *v1alpha1.FileShare) (field, message string) {
 // shareKey is a share's name as its server compares it.
 func shareKey(share *v1alpha1.FileShare) string {
 	if share.Protocol == v1alpha1.ShareSMB {
-		return strings.ToLower(share.ShareName)
+		return smbconf.Key(share.ShareName)
 	}
 	return share.ShareName
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/nfs"
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/smb"
 )
 
 // Name is the type's name in Resource.spec.type.
@@ -34,6 +35,7 @@ var (
 func New() *Type {
 	return &Type{backends: map[v1alpha1.ShareProtocol]backend.Backend{
 		v1alpha1.ShareNFS: nfs.New(),
+		v1alpha1.ShareSMB: smb.New(),
 	}}
 }
 

@@ -11,8 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/nfsconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -142,16 +144,11 @@ func walk(ctx context.Context, dir *os.File, depth int) error {
 // mountedDirsync reports whether the mount options make all directories of dir's file system synchronous.
 func mountedDirsync(dir *os.File) bool {
 	var stat unix.Stat_t
-	mounts, err := os.ReadFile("/proc/self/mountinfo")
-	if err != nil || unix.Fstat(int(dir.Fd()), &stat) != nil {
+	if unix.Fstat(int(dir.Fd()), &stat) != nil {
 		return false
 	}
-	device := fmt.Sprintf("%d:%d", unix.Major(stat.Dev), unix.Minor(stat.Dev))
-	for line := range strings.Lines(string(mounts)) {
-		if fields := strings.Fields(line); len(fields) > 2 && fields[2] == device {
-			options := strings.Split(fields[len(fields)-1], ",")
-			return slices.ContainsFunc(options, func(o string) bool { return o == "dirsync" || o == "sync" || o == "wsync" })
-		}
-	}
-	return false
+	mounts, _ := mountinfo.GetMounts(nil)
+	return slices.ContainsFunc(mounts, func(m *mountinfo.Info) bool {
+		return unix.Mkdev(uint32(m.Major), uint32(m.Minor)) == stat.Dev && nfsconf.SyncsDirectories(strings.Split(m.VFSOptions, ","))
+	})
 }

@@ -1,0 +1,75 @@
+package validation
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/sharedisk"
+)
+
+func shareOn(name string, protocol v1alpha1.ShareProtocol, path, shareName string, on ...string) *v1alpha1.Resource {
+	r := app(name, "shop", on...)
+	r.Spec.Type = v1alpha1.TypeFileShare
+	r.Spec.ResourceParameters = v1alpha1.ResourceParameters{FileShare: &v1alpha1.FileShare{Protocol: protocol, Path: path, ShareName: shareName}}
+	return r
+}
+
+func diskAt(name, path string) *v1alpha1.Resource {
+	r := disk(name, "shop", "/array/"+name)
+	r.Spec.LoopbackDisk.MountPath = path
+	return r
+}
+
+func TestShares(t *testing.T) {
+	const top, nfs, smb = "/srv/quorate/shop", v1alpha1.ShareNFS, v1alpha1.ShareSMB
+	share := func(name string, protocol v1alpha1.ShareProtocol, path, shareName string) *v1alpha1.Resource {
+		return shareOn(name, protocol, path, shareName, "shop-disk", "shop-ip")
+	}
+	first, extra := share("a", nfs, top+"/a", "docs"), diskAt("extra", "/srv/quorate/extra")
+	badClient, xfs := share("a", nfs, top+"/a", "a"), diskAt("xfs", "/srv/quorate/xfs")
+	badClient.Spec.FileShare.Clients = []v1alpha1.ShareClient{{Client: "10.0.0.256"}}
+	xfs.Spec.LoopbackDisk.FSType = "xfs"
+	type resources = []*v1alpha1.Resource
+	for name, tc := range map[string]struct {
+		add  resources
+		want string
+	}{
+		"one name in both protocols": {add: resources{first, share("b", smb, top+"/a", "docs")}},
+		"NFS names differ by case":   {add: resources{first, share("b", nfs, top+"/b", "Docs")}},
+		"SMB names do not":           {resources{share("a", smb, top+"/a", "docs"), share("b", smb, top+"/b", "Docs")}, "demo/b: spec.fileShare.shareName: Resource a"},
+		"one name twice":             {resources{first, share("b", nfs, top+"/b", "docs")}, "demo/b: spec.fileShare.shareName: Resource a"},
+		"no address":                 {resources{shareOn("a", nfs, top+"/a", "a", "shop-disk")}, "must depend on an IPAddress"},
+		"outside the disk":           {resources{share("a", nfs, top+"s/a", "a")}, "must depend on the disk"},
+		"top of the disk":            {resources{share("a", nfs, top, "a")}, "top directory"},
+		"state directory":            {resources{share("a", nfs, top+"/.quorate-shares/smb", "a")}, "holds the file server's state"},
+		"line break":                 {resources{share("a", nfs, top+"/a", "a\nb")}, "control characters"},
+		"mistyped client":            {resources{badClient}, "spec.fileShare.clients[0].client"},
+		"disk inside the share":      {resources{first, diskAt("inner", top+"/a/inner")}, "mounted inside the share"},
+		"second disk":                {add: resources{first, extra, shareOn("b", nfs, "/srv/quorate/extra/b", "b", "extra", "shop-disk", "shop-ip")}},
+		"no common disk":             {resources{first, extra, shareOn("b", nfs, "/srv/quorate/extra/b", "b", "extra", "shop-ip")}, "demo/b: spec.dependsOn: the NFS shares"},
+		"XFS":                        {resources{xfs, shareOn("a", nfs, "/srv/quorate/xfs/a", "a", "xfs", "shop-ip")}, "add dirsync"},
+	} {
+		o := good()
+		o.Resources = append(o.Resources, tc.add...)
+		var got []string
+		for _, f := range Check(o).All() {
+			got = append(got, f.String())
+		}
+		if text := strings.Join(got, "\n"); !strings.Contains(text, tc.want) || tc.want == "" && text != "" {
+			t.Errorf("%s: got %q, want %q", name, text, tc.want)
+		}
+	}
+}
+
+func TestSharesAgreeOnTheStateDisk(t *testing.T) {
+	group := []*v1alpha1.Resource{
+		diskAt("a-disk", "/srv/a"), diskAt("b-disk", "/srv/b"),
+		shareOn("older", v1alpha1.ShareNFS, "/srv/b/x", "x", "b-disk"), shareOn("younger", v1alpha1.ShareNFS, "/srv/a/y", "y", "a-disk", "b-disk"),
+	}
+	for _, share := range group[2:] {
+		if got := sharedisk.Mounts(share, group)[sharedisk.StateKey]; got != "/srv/b" {
+			t.Errorf("%s keeps the state on %q", share.Name, got)
+		}
+	}
+}
