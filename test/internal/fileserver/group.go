@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -58,7 +59,7 @@ func (g Group) Objects(diskSize int64) []client.Object {
 		File: fmt.Sprintf("/array/disk-%d.img", g.Disk), Size: resource.NewQuantity(diskSize, resource.BinarySI), FSType: "ext4", MountPath: g.Path(""),
 	}
 	ip := g.Resource("ip", v1alpha1.TypeIPAddress)
-	ip.Spec.IPAddress = &v1alpha1.IPAddress{Network: "lan", Address: g.Address + "/24"}
+	ip.Spec.IPAddress = &v1alpha1.IPAddress{Network: "lan", Address: g.Address + "/24", TickleACKs: true}
 	name := g.Resource("name", v1alpha1.TypeNetworkName, "ip")
 	name.Spec.NetworkName = &v1alpha1.NetworkName{Name: g.Name}
 	return []client.Object{group, disk, ip, name}
@@ -77,6 +78,13 @@ func (g Group) Resource(suffix string, kind v1alpha1.ResourceType, dependsOn ...
 func (g Group) Share(share string, with v1alpha1.ShareProtocol) *v1alpha1.Resource {
 	r := g.Resource(share, v1alpha1.TypeFileShare, "disk", "ip", "name")
 	r.Spec.FileShare = &v1alpha1.FileShare{Protocol: with, Path: g.Path(share), ShareName: share}
+	return r
+}
+
+// SMBShare is Share for SMB, with the users of a Secret.
+func (g Group) SMBShare(share, usersSecret string) *v1alpha1.Resource {
+	r := g.Share(share, v1alpha1.ShareSMB)
+	r.Spec.FileShare.SMB = &v1alpha1.SMBOptions{UsersSecretRef: &v1alpha1.LocalSecretReference{Name: usersSecret}}
 	return r
 }
 
@@ -123,6 +131,17 @@ func (l Lab) Add(ctx context.Context, objects ...client.Object) error {
 	return nil
 }
 
+// Remove deletes an object and waits until it is gone.
+func (l Lab) Remove(ctx context.Context, object client.Object) error {
+	if err := l.Cluster.Delete(ctx, object); err != nil {
+		return err
+	}
+	return observe.Wait(ctx, Timeout, object.GetName()+" is deleted", func(ctx context.Context) (bool, string, error) {
+		err := l.Cluster.Get(ctx, client.ObjectKeyFromObject(object), object)
+		return apierrors.IsNotFound(err), fmt.Sprint("finalizers ", object.GetFinalizers()), client.IgnoreNotFound(err)
+	})
+}
+
 // WaitOnline waits until a resource is online.
 func (l Lab) WaitOnline(ctx context.Context, name string) error {
 	return observe.Wait(ctx, Timeout, "resource "+name+" is online", func(ctx context.Context) (bool, string, error) {
@@ -154,6 +173,17 @@ func (l Lab) OnOwner(ctx context.Context, g Group, command ...string) (string, e
 		return "", err
 	}
 	return l.Exec(ctx, owner, command...)
+}
+
+// StartRPCBind starts rpcbind, which NFSv3 needs, on a host. It runs until the host loses power.
+func (l Lab) StartRPCBind(ctx context.Context, host string) error {
+	if _, err := l.Exec(ctx, host, "sh", "-ec", "mkdir -p /run/rpcbind; rpcbind"); err != nil {
+		return err
+	}
+	return observe.Wait(ctx, Timeout, "rpcbind answers on "+host, func(ctx context.Context) (bool, string, error) {
+		_, err := l.Exec(ctx, host, "rpcinfo", "-p", "127.0.0.1")
+		return err == nil, "", err
+	})
 }
 
 func (l Lab) allowShares(ctx context.Context) error {
