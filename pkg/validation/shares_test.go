@@ -12,6 +12,9 @@ func shareOn(name string, protocol v1alpha1.ShareProtocol, path, shareName strin
 	r := app(name, "shop", on...)
 	r.Spec.Type = v1alpha1.TypeFileShare
 	r.Spec.ResourceParameters = v1alpha1.ResourceParameters{FileShare: &v1alpha1.FileShare{Protocol: protocol, Path: path, ShareName: shareName}}
+	if protocol == v1alpha1.ShareSMB {
+		r.Spec.FileShare.SMB = &v1alpha1.SMBOptions{GuestAccess: v1alpha1.ShareReadOnly}
+	}
 	return r
 }
 
@@ -54,7 +57,7 @@ func TestShares(t *testing.T) {
 		o.Resources = append(o.Resources, tc.add...)
 		var got []string
 		for _, f := range Check(o).All() {
-			got = append(got, f.String())
+			got = append(got, f.Text())
 		}
 		if text := strings.Join(got, "\n"); !strings.Contains(text, tc.want) || tc.want == "" && text != "" {
 			t.Errorf("%s: got %q, want %q", name, text, tc.want)
