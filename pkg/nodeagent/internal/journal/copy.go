@@ -38,6 +38,16 @@ func HasOwnGroups(c *replica.Copy) bool {
 	return slices.ContainsFunc(c.Groups, func(g *v1alpha1.ResourceGroup) bool { return snapshot.CoreOf(g) == "" })
 }
 
+// writeCopy writes a newer copy of the API server's objects in the background. It begins no write while the state directory is
+// reported as not writable: that report itself changes the copy, and an agent cannot exit while a write hangs.
+func (j *Journal) writeCopy(s *autonomy.State) {
+	if slices.ContainsFunc(j.cfg.Problems.List(), func(p v1alpha1.AgentProblem) bool { return p.Reason == v1alpha1.ProblemStateNotWritable }) {
+		j.notWritten(errors.New("the state directory is not writable"))
+		return
+	}
+	j.store.later(s)
+}
+
 // copyPause is the shortest time between two reads of the API cache while no session needs them.
 func (j *Journal) copyPause() time.Duration {
 	if j.loop.config.Decides {

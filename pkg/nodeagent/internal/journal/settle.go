@@ -21,7 +21,7 @@ func (j *Journal) settle(ctx context.Context) time.Duration {
 		j.loop.unsaved = out.Save
 	default:
 		j.loop.saved = out.Save // a newer copy of what the API server shows, which nobody goes by
-		j.store.later(out.Save)
+		j.writeCopy(out.Save)
 	}
 	for _, e := range out.Send {
 		j.loop.held[e.To] = &e.Message

@@ -92,6 +92,45 @@ func TestFullDiskDoesNotBlockTheManager(t *testing.T) {
 	}
 }
 
+// A write that hangs would keep the agent from exiting, so the copy waits until the state directory works again.
+func TestNoCopyOnHungDisk(t *testing.T) {
+	var disks []*memoryDisk
+	n := newClusterOn(t, func() Disk {
+		disks = append(disks, &memoryDisk{})
+		return disks[len(disks)-1]
+	})
+	n.pass(2 * time.Second)
+	written := func() (count int) {
+		for _, d := range disks {
+			if d.content != nil {
+				count++
+			}
+			d.content = nil
+		}
+		return count
+	}
+	written()
+	changed := *n.objects
+	changed.Cluster = n.objects.Cluster.DeepCopy()
+	changed.Cluster.Labels = map[string]string{"changed": "yes"}
+	n.objects = &changed
+	for _, s := range n.nodes {
+		s.cfg.Problems.SetOne(v1alpha1.ProblemStateNotWritable, "", "writes hang")
+		s.APIChanged()
+	}
+	n.pass(3 * copyRest)
+	if count := written(); count != 0 {
+		t.Errorf("%d nodes wrote to a disk that hangs", count)
+	}
+	for _, s := range n.nodes {
+		s.cfg.Problems.SetOne(v1alpha1.ProblemStateNotWritable, "", "")
+	}
+	n.pass(3 * copyRest)
+	if count := written(); count != len(n.nodes) {
+		t.Errorf("%d of %d nodes wrote the copy after the disk recovered", count, len(n.nodes))
+	}
+}
+
 func TestNoSessionWhileUnlinked(t *testing.T) {
 	n := withoutManager(t)
 	a := n.nodes[1]
