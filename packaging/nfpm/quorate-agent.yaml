@@ -17,6 +17,8 @@ contents:
 - {src: packaging/quorate-shutdown.service, dst: /usr/lib/systemd/system/quorate-shutdown.service, file_info: {mode: 0644}}
 - {src: packaging/quorate-agent.default, dst: /etc/default/quorate-agent, type: config|noreplace, file_info: {mode: 0644}}
 - {dst: /etc/quorate, type: dir, file_info: {mode: 0700}}
+- {dst: /usr/lib/quorate, type: dir, file_info: {mode: 0755}}
+- {dst: /usr/lib/quorate/drivers, type: dir, file_info: {mode: 0755}}
 - {dst: /usr/share/doc/quorate-agent, type: dir, file_info: {mode: 0755}}
 - {src: packaging/README, dst: /usr/share/doc/quorate-agent/README, file_info: {mode: 0644}}
 - {src: packaging/deb/copyright, dst: /usr/share/doc/quorate-agent/copyright, packager: deb, file_info: {mode: 0644}}

@@ -83,6 +83,8 @@ func concerns(r *v1alpha1.Resource, p *v1alpha1.AgentProblem) bool {
 		return p.Reason == v1alpha1.ProblemContainerd || strings.Contains(p.Object, spec.Container.Image)
 	case spec.FileShare != nil:
 		return strings.HasPrefix(p.Object, string(spec.FileShare.Protocol)+"/")
+	case spec.Custom != nil:
+		return path.Base(p.Object) == spec.Custom.Driver
 	case spec.OCF != nil:
 		return path.Base(p.Object) == spec.OCF.Agent
 	case spec.GenericApplication != nil:

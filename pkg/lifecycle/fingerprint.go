@@ -20,6 +20,7 @@ var policyFields = []string{
 // tunable are the parameters, by the path of the object that has them, that a resource which is online takes over as it is: the type's Maintain does what
 // follows from them, or the next start.
 var tunable = map[string][]string{
+	"clusterAware":       {"healthTimeout", "prepareTimeout"},
 	"ipAddress":          {"whenIsolated", "tickleACKs"},
 	"loopbackDisk":       {"fsck", "resize", "size", "mountHolders"},
 	"physicalDisk":       {"fsck", "resize", "mountHolders"},

@@ -149,6 +149,7 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 	case lifecycle.OpOnline:
 		return g.online(ctx, t, inst)
 	case lifecycle.OpOffline:
+		g.awaitApplications(ctx, inst)
 		return t.Offline(ctx, inst)
 	case lifecycle.OpTerminate:
 		return t.Terminate(ctx, inst)

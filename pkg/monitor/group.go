@@ -39,6 +39,8 @@ type group struct {
 	// hold is valid while the machine is held; takenOver says that it ended because another node had reserved a disk.
 	hold      *hold
 	takenOver bool
+	// applications are the sockets of the cluster-aware resources, by UID.
+	applications map[string]*application
 	// checks counts the health checks under way that may start a process. It needs no lock.
 	checks atomic.Int32
 }
@@ -177,6 +179,7 @@ func (g *group) close() {
 			r.unwatch()
 		}
 	}
+	g.closeApplications()
 	for _, cancel := range g.cancels {
 		cancel()
 	}
@@ -200,6 +203,7 @@ func (g *group) step(inputs ...lifecycle.Input) {
 	if err != nil {
 		g.monitor.opts.Log.Error(err, "Failed to write the run state; no resources of the group will be started", "group", g.id.String())
 	}
+	g.serveApplications(actions)
 	for _, a := range actions {
 		g.act(a, err)
 	}

@@ -80,6 +80,7 @@ func (c *checker) run(ctx context.Context) {
 	defer isTimer.Stop()
 	isolated := c.group.monitor.isolations.join(c)
 	defer c.group.monitor.isolations.leave(c)
+	reports := c.followReports()
 	for {
 		var ok bool
 		select {
@@ -102,6 +103,8 @@ func (c *checker) run(ctx context.Context) {
 			if ok {
 				c.maintain(ctx)
 			}
+		case <-reports.alerts:
+			ok = c.checkReports(ctx, reports)
 		case <-isolated:
 			ok = c.network(ctx)
 		case passed := <-c.recheck:

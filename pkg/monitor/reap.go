@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/appsocket"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/runstate"
 )
@@ -106,6 +107,7 @@ func (r *Reaper) terminate(ctx context.Context, record *runstate.Resource) error
 			}
 		}
 	}
+	appsocket.Remove((&resourcetype.Instance{Resource: record.Resource, Spec: record.Spec, RunDir: r.RunDir}).SocketPath())
 	return r.Store.DeleteResource(record.Resource.UID)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcehost"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/container"
+	"github.com/quorate/quorate/pkg/resourcetype/custom"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare"
 	"github.com/quorate/quorate/pkg/resourcetype/genericapplication"
 	"github.com/quorate/quorate/pkg/resourcetype/genericservice"
@@ -39,6 +40,7 @@ func Types(guard addressguard.Guard, containerd string, balancers *networkloadba
 	r.Register(string(v1alpha1.TypeGenericService), genericservice.New())
 	r.Register(string(v1alpha1.TypeOCF), ocf.New())
 	r.Register(string(v1alpha1.TypeContainer), container.New(containerd))
+	r.Register(custom.Name, custom.New())
 	if balancers == nil {
 		alone := balancing.New(balancing.Options{Now: runstate.BootTime, Log: logr.Discard()})
 		balancers = networkloadbalancer.New(guard, alone, func(string) (balancing.Offer, bool) { return balancing.Offer{}, false })

@@ -104,6 +104,7 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 	a.initGuard(ctx, now)
 	a.balancers.Expect(store)
 	a.types = Types(a.guard, a.opts.ContainerdSocket, networkloadbalancer.New(a.guard, a.balancers.Hub(), a.balancers.Offer))
+	containDriverChecks(ctx, a.types, a.opts.CgroupRoot)
 	a.repairer.Attach(UseRegistryConfig(a.types, a.opts.RegistryConfigDir))
 	if err := a.startNames(ctx); err != nil {
 		return err

@@ -262,6 +262,9 @@ func (i *Instance) Environment() []string {
 	if i.NetworkName != "" {
 		env = append(env, "QUORATE_NETWORK_NAME="+i.NetworkName)
 	}
+	if socket := i.SocketPath(); socket != "" {
+		env = append(env, "QUORATE_SOCKET="+socket)
+	}
 	return env
 }
 

@@ -31,6 +31,7 @@ func TestSamplesAreAccepted(t *testing.T) {
 		"nlb boxes":  {"samples/balancer-containers.yaml", "demo"},
 		"3+1":        {"samples/three-plus-one", "demo"},
 		"licences":   {"samples/licence-server.yaml", "demo"},
+		"custom":     {"samples/custom.yaml", "demo"},
 		"dhcp":       {"samples/dhcp.yaml", "demo"},
 		"file sync":  {"samples/file-sync.yaml", "demo"},
 		"pg process": {"samples/postgresql-process.yaml", "demo"},

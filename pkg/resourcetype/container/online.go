@@ -130,6 +130,7 @@ func (s *start) prepare(ctx context.Context) (err error) {
 	for _, m := range s.mounts {
 		s.plan.mounts = append(s.plan.mounts, m.bind)
 	}
+	s.plan.mounts = append(s.plan.mounts, socketMounts(s.inst)...)
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"syscall"
@@ -80,17 +81,21 @@ func programIsThere(p *v1alpha1.GenericApplication) error {
 }
 
 // virtualServer makes a process see the network name as its host's, and a /tmp and /run of its own. It is run by the shell inside
-// new mount and UTS namespaces, and becomes the command: $0 is the network name, $1 the user whose /run it is.
-const virtualServer = `mount -t tmpfs -o mode=1777 tmpfs /tmp && mount -t tmpfs -o "mode=0755,uid=$1" tmpfs /run && ` +
-	`printf %s "$0" > /proc/sys/kernel/hostname && shift && exec "$@"`
+// new mount and UTS namespaces, and becomes the command: $0 is the network name, $1 the user whose /run it is. $2 is the directory
+// of a cluster-aware application's socket, or empty. It is opened before /run is covered, and mounted at the same path afterwards.
+const virtualServer = `exec 9<"${2:-/}" && mount -t tmpfs -o mode=1777 tmpfs /tmp && mount -t tmpfs -o "mode=0755,uid=$1" tmpfs /run && ` +
+	`{ [ -z "$2" ] || { (umask 022 && mkdir -p "$2") && mount --no-canonicalize --bind /proc/self/fd/9 "$2"; }; } && ` +
+	`printf %s "$0" > /proc/sys/kernel/hostname && shift 2 && exec "$@" 9<&-`
 
 // newVirtualServer goes in front of a command that is to run in one.
 func newVirtualServer(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account) []string {
 	if !p.UseNetworkName || inst.NetworkName == "" {
 		return nil
 	}
+	socketDir, _ := filepath.Split(inst.SocketPath())
 	return []string{
 		"/usr/bin/unshare", "--mount", "--uts", "--propagation", "slave", "--", "/bin/sh", "-c", virtualServer, inst.NetworkName, strconv.Itoa(who.uid),
+		socketDir,
 	}
 }
 

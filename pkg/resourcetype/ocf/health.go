@@ -5,16 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"os"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/ocf"
-	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/scripted"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 
@@ -25,13 +20,8 @@ func (s *subject) run(ctx context.Context, c ocf.Call) error {
 		return err
 	}
 	c.LogPath = outlog.Path(s.inst)
-	var out *os.File
-	if len(c.Secrets) > 0 {
-		defer s.publishOutput()
-		out, err = outlog.PrivateOf(s.inst).Open()
-	} else {
-		out, err = outlog.Open(c.LogPath)
-	}
+	defer s.publishOutput()
+	out, err := s.files().OpenOutput(len(c.Secrets) > 0)
 	if err != nil {
 		return err
 	}
@@ -107,86 +97,7 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 	if err != nil {
 		return nil, err
 	}
-	failed := make(chan error, 1)
-	watch, stop := context.WithCancel(ctx)
-	// They are found before this returns: of a process that ends right afterwards only its children would be found.
-	ends, err := s.mains(watch)
-	go func() {
-		defer close(failed)
-		defer func() { stop() }()
-		for err == nil { // else there is nothing to watch: the polls see the rest
-			var ended int
-			select {
-			case ended = <-ends:
-			case <-ctx.Done():
-				return
-			}
-			stop()
-			reaped(ctx, ended)
-			if err := s.monitor(ctx); err != nil && ctx.Err() == nil {
-				failed <- fmt.Errorf("process %d exited: %w", ended, err)
-				return
-			}
-			watch, stop = context.WithCancel(ctx)
-			ends, err = s.mains(watch)
-		}
-	}()
-	return failed, nil
-}
-
-// reapTime is how long the host's init may take to put an ended process away.
-const reapTime = 2 * time.Second
-
-// reaped waits until an ended process is no longer in the process table: agents look there with signal 0, for which it is still running.
-func reaped(ctx context.Context, pid int) {
-	ctx, cancel := context.WithTimeout(ctx, reapTime)
-	defer cancel()
-	for unix.Kill(pid, 0) == nil {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
-}
-
-var errNothing = errors.New("the OCF agent started no long-running process")
-
-// mains tells the end of each of the main processes, those whose parent is not in the cgroup itself, until ctx ends.
-func (s *subject) mains(ctx context.Context) (<-chan int, error) {
-	pids, err := s.cgroup.Processes()
-	if err != nil {
-		return nil, err
-	}
-	in := make(map[int]bool, len(pids))
-	for _, pid := range pids {
-		in[pid] = true
-	}
-	ends, watched := make(chan int, len(pids)), 0
-	for _, pid := range pids {
-		parent, err := pidfd.Parent(pid)
-		if err != nil || in[parent] {
-			continue
-		}
-		p, err := pidfd.Open(pid)
-		if err != nil {
-			continue // it has just ended; if it mattered, the agent says so at the next poll
-		}
-		err = p.Follow(ctx, func(ended bool) {
-			if ended {
-				ends <- p.PID
-			}
-		})
-		if err != nil {
-			p.Close()
-			return nil, err
-		}
-		watched++
-	}
-	if watched == 0 {
-		return nil, errNothing
-	}
-	return ends, nil
+	return scripted.Watch(ctx, s.cgroup, s.monitor), nil
 }
 
 // Check implements resourcetype.Checker: the agent must be installed on this host, and take the parameters.

@@ -78,7 +78,7 @@ func TestSecretsAreRestoredForTheGuardian(t *testing.T) {
 	t.Parallel()
 	typ, inst, script := startedWithPassword(t)
 	emptyRunDir(t, inst)
-	waitUntil(t, "the secret is restored", func() bool { return exists(filepath.Join(inst.RunDir, "ocf", inst.Resource.UID, secretsDir, "state")) })
+	waitUntil(t, "the secret is restored", func() bool { return exists(filepath.Join(inst.RunDir, "ocf", inst.Resource.UID, "secrets", "state")) })
 	must(t, (&Type{root: typ.root}).Terminate(t.Context(), inst))
 	if exists(script + ".running") {
 		t.Error("the service still runs")

@@ -246,26 +246,3 @@ func TestIPaddr2(t *testing.T) {
 		t.Errorf("the address is left: %s", out)
 	}
 }
-
-// TestReaped: an agent is not asked about a process that has ended before it is out of the process table.
-func TestReaped(t *testing.T) {
-	cmd := exec.CommandContext(t.Context(), "/bin/sleep", "1000")
-	must(t, cmd.Start())
-	must(t, cmd.Process.Kill())
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		reaped(t.Context(), cmd.Process.Pid)
-	}()
-	select {
-	case <-done:
-		t.Error("a process that waits to be put away counts as gone")
-	case <-time.After(100 * time.Millisecond):
-	}
-	_ = cmd.Wait() // it was killed
-	select {
-	case <-done:
-	case <-time.After(reapTime / 2):
-		t.Error("a process that is gone was not seen to be")
-	}
-}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/ocf"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/scripted"
 )
 
 // Name is the type's name in Resource.spec.type.
@@ -20,7 +21,7 @@ const Name = string(v1alpha1.TypeOCF)
 type Type struct {
 	root  string
 	known known
-	vault vault
+	vault scripted.Vault
 }
 
 // New returns the type, for the agents of this host below ocf.DefaultRoot.
@@ -49,7 +50,7 @@ type subject struct {
 	record record
 	cgroup *cgroup.Cgroup
 	known  *known
-	vault  *vault
+	vault  *scripted.Vault
 }
 
 func (t *Type) subject(inst *resourcetype.Instance) (*subject, error) {

@@ -140,13 +140,19 @@ func envOf(spec *v1alpha1.ResourceSpec) []v1alpha1.EnvVar {
 	case spec.GenericApplication != nil:
 		return spec.GenericApplication.Env
 	case spec.OCF != nil:
-		var env []v1alpha1.EnvVar
-		for _, p := range spec.OCF.SecretParameters {
-			env = append(env, v1alpha1.EnvVar{Name: p.Name, ValueFrom: &v1alpha1.EnvVarSource{SecretKeyRef: p.SecretKeyRef}})
-		}
-		return env
+		return parameterEnv(spec.OCF.SecretParameters)
+	case spec.Custom != nil:
+		return parameterEnv(spec.Custom.SecretParameters)
 	}
 	return nil
+}
+
+func parameterEnv(parameters []v1alpha1.SecretParameter) []v1alpha1.EnvVar {
+	var env []v1alpha1.EnvVar
+	for _, p := range parameters {
+		env = append(env, v1alpha1.EnvVar{Name: p.Name, ValueFrom: &v1alpha1.EnvVarSource{SecretKeyRef: p.SecretKeyRef}})
+	}
+	return env
 }
 
 // usable says whether a Secret has what a variable can have the value of.

@@ -62,14 +62,18 @@ func (h LocalHost) CheckUnused(device string) error {
 	return nil
 }
 
-// devicesOf returns the disk of a disk resource, or the devices that an OCF agent's parameters name.
+// devicesOf returns the disk of a disk resource, or the devices that the parameters of an OCF agent or a driver name.
 func devicesOf(r *v1alpha1.Resource) []string {
 	devices := []string{snapshot.Disk(r)}
+	var parameters []v1alpha1.NameValue
 	if r.Spec.OCF != nil {
-		for _, parameter := range r.Spec.OCF.Parameters {
-			if strings.HasPrefix(parameter.Value, "/dev/") {
-				devices = append(devices, parameter.Value)
-			}
+		parameters = r.Spec.OCF.Parameters
+	} else if r.Spec.Custom != nil {
+		parameters = r.Spec.Custom.Parameters
+	}
+	for _, parameter := range parameters {
+		if strings.HasPrefix(parameter.Value, "/dev/") {
+			devices = append(devices, parameter.Value)
 		}
 	}
 	return devices

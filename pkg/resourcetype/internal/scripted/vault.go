@@ -1,4 +1,4 @@
-package ocf
+package scripted
 
 import (
 	"errors"
@@ -15,8 +15,8 @@ import (
 // restoreInterval is how often deleted files of secret parameters are rewritten, as the lease and the records are.
 const restoreInterval = time.Second
 
-// vault keeps the secret parameters of running resources in memory, in case another program deletes their files.
-type vault struct {
+// Vault keeps the secret parameters of running resources in memory, in case another program deletes their files.
+type Vault struct {
 	mu    sync.Mutex
 	byDir map[string]*keptSecrets
 }
@@ -32,7 +32,7 @@ type keptSecrets struct {
 	maintained bool
 }
 
-func (v *vault) at(dir string) *keptSecrets {
+func (v *Vault) at(dir string) *keptSecrets {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.byDir == nil {
@@ -45,7 +45,7 @@ func (v *vault) at(dir string) *keptSecrets {
 }
 
 // forget drops the values, so that their files are not restored.
-func (v *vault) forget(dir string) {
+func (v *Vault) forget(dir string) {
 	v.mu.Lock()
 	k := v.byDir[dir]
 	delete(v.byDir, dir)
@@ -139,7 +139,7 @@ func (k *keptSecrets) restore(cgroup string, log logr.Logger) bool {
 		return false
 	}
 	if err := k.syncFiles(); err != nil {
-		log.Error(err, "Failed to restore the secret parameters of an OCF resource; the guardian may be unable to stop it")
+		log.Error(err, "Failed to restore the secret parameters of a resource; the guardian may be unable to stop it")
 	}
 	return true
 }

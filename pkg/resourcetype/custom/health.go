@@ -1,0 +1,68 @@
+package custom
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/quorate/quorate/internal/driver"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/scripted"
+)
+
+// LooksAlive runs the driver's quick health check.
+func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
+	s, err := t.subject(inst)
+	if err != nil {
+		return err
+	}
+	return s.check(ctx, driver.LooksAlive)
+}
+
+// IsAlive runs the driver's thorough health check.
+func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
+	s, err := t.subject(inst)
+	if err != nil {
+		return err
+	}
+	return s.check(ctx, driver.IsAlive)
+}
+
+// check skips a health check that cannot be run, for example while the driver's package is being reinstalled. Failing the resource
+// would stop a working service that could not be started again.
+func (s *subject) check(ctx context.Context, action driver.Action) error {
+	if !s.record.Begun {
+		return errors.New("the resource was not started on this host")
+	}
+	if s.record.Contained && s.empty() {
+		s.files().PublishOutput(s.record.Secrets)
+		return fmt.Errorf("all processes of driver %s have exited%s", s.record.Driver, s.lastOutput())
+	}
+	err := s.succeed(ctx, action, s.checkTimeout())
+	if s.record.Started && errors.Is(err, driver.ErrNotRun) {
+		s.inst.Log.Info("Failed to run a driver's health check; the resource stays online", "reason", err.Error())
+		return nil
+	}
+	return err
+}
+
+// Adopt kills the actions that the previous agent was running, and takes the resource over if it is healthy.
+func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
+	s, err := t.subject(inst)
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, killTimeout)
+	defer cancel()
+	_ = s.actions().Kill(limited) // an action that waits for a paused disk must not fail the resource
+	return s.check(ctx, driver.IsAlive)
+}
+
+// Watch runs the thorough health check as soon as a main process exits.
+func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan error, error) {
+	s, err := t.subject(inst)
+	if err != nil {
+		return nil, err
+	}
+	return scripted.Watch(ctx, s.service(), func(ctx context.Context) error { return s.check(ctx, driver.IsAlive) }), nil
+}
