@@ -83,7 +83,7 @@ func (st *state) running() error {
 }
 
 // spawn starts a process in the server's control group and in a session of its own, so that it outlives the agent.
-func (s *share) spawn(argv, env []string) (process, error) {
+func (s *share) spawn(argv, env []string, files []*os.File) (process, error) {
 	out, err := outlog.Open(s.logPath)
 	if err != nil {
 		return process{}, err
@@ -95,7 +95,7 @@ func (s *share) spawn(argv, env []string) (process, error) {
 	}
 	defer func() { _ = dir.Close() }()
 	cmd := &exec.Cmd{
-		Path: argv[0], Args: argv, Env: append([]string{defaultPath}, env...), Dir: "/", Stdout: out, Stderr: out,
+		Path: argv[0], Args: argv, Env: append([]string{defaultPath}, env...), Dir: "/", Stdout: out, Stderr: out, ExtraFiles: files,
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true, UseCgroupFD: true, CgroupFD: int(dir.Fd())},
 	}
 	if err := s.inst.MayStart(); err != nil {

@@ -73,14 +73,19 @@ func (s *share) drive(ctx context.Context, st *state, c configuration, f func(co
 		p.follow(ctx, cancel)
 	}
 	srv := s.server(st, c)
-	srv.Spawn = func(argv, env []string) (int, error) {
-		p, err := s.spawn(argv, env)
+	spawn := func(argv, env []string, files []*os.File) (int, error) {
+		p, err := s.spawn(argv, env, files)
 		if err != nil {
 			return 0, err
 		}
 		p.follow(ctx, cancel)
 		st.Processes, srv.PIDs = append(st.Processes, p), append(srv.PIDs, p.PID)
-		return p.PID, nil
+		return p.PID, s.save(st)
+	}
+	srv.Spawn = func(argv, env []string) (int, error) { return spawn(argv, env, nil) }
+	srv.Hold = func(files ...*os.File) error {
+		_, err := spawn([]string{"/bin/sleep", "infinity"}, nil, files)
+		return err
 	}
 	err := f(ctx, srv)
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errExited) {

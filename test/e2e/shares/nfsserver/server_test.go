@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -184,7 +185,10 @@ func TestSubdirectories(t *testing.T) {
 	finish := g.read(4, "home", noReconnect)
 
 	mustRun(t, "sh", "-ec", `cd "$0"; ln -s / link; mkdir 'a;b' home; rmdir user1 user2; mkdir user2 new; touch user2/again`, g.mount+"/home")
-	eventually(t, func() error { _, err := run("nfs-cat", g.url(4, "user2/again")); return errors.Join(err, g.list(4, "new")) })
+	eventually(t, func() error {
+		_, err := run("nfs-cat", g.url(4, "user2/again"))
+		return errors.Join(err, g.list(4, "new"))
+	})
 	wantError(t, shares.Maintain(t.Context(), home), "not shared (2)")
 	wantError(t, g.list(4, "user1"), "NOENT")
 	wantError(t, g.list(4, "link"), "NOENT")
@@ -271,4 +275,34 @@ func TestHostServerHoldsThePort(t *testing.T) {
 		t.Errorf("got problems %v", problems)
 	}
 	wantError(t, shares.Online(t.Context(), share), "systemctl disable")
+}
+
+func TestSeveralAddresses(t *testing.T) {
+	g, ctx := newGroup(t, first), t.Context()
+	share := g.share("data", clientsOf(v1alpha1.ShareClient{Client: first}, v1alpha1.ShareClient{Client: second}))
+	g.together(shares.Online, share)
+	finish := g.read(4, "data", noReconnect)
+	reaches := func(address string) bool {
+		conn, err := net.Dial("tcp", net.JoinHostPort(address, "2049"))
+		return err == nil && conn.Close() == nil
+	}
+	if reaches(second) {
+		t.Fatal("the server listens on a foreign address")
+	}
+	share.Addresses = append(share.Addresses, netip.MustParseAddr(second), netip.MustParseAddr(sixth), netip.MustParseAddr("10.77.9.99"))
+	must(t, shares.Maintain(ctx, share))
+	other := &group{t: t, address: second}
+	must(t, errors.Join(other.put(3, "data/a"), other.put(4, "data/b")))
+	mustRun(t, "rpcinfo", "-T", "tcp6", "-a", sixth+".8.1", "100003", "4")
+
+	share.Addresses = slices.Delete(share.Addresses, 1, 2)
+	must(t, shares.Maintain(ctx, share))
+	if reaches(second) || !reaches(sixth) {
+		t.Error("the wrong address was removed")
+	}
+	finish()
+	must(t, errors.Join(shares.Offline(ctx, share), shares.Online(ctx, share)))
+	if !reaches(sixth) || shares.Offline(ctx, share) != nil || reaches(sixth) {
+		t.Error("the second address does not start and stop with the server")
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"os"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -82,6 +83,8 @@ type Server struct {
 	// Spawn starts a foreground process in the control group, with PATH and env as its environment. The server has failed when
 	// any such process exits. It is set in Start and Apply only.
 	Spawn func(argv, env []string) (pid int, err error)
+	// Hold starts a process that keeps files open, from descriptor 3 on, for as long as the server runs. It counts as one of Spawn's.
+	Hold func(files ...*os.File) error
 	// Secret reads a Secret. It is nil in a separate monitor process, where Prepare has inst.Variables, and never nil in Maintain.
 	Secret func(ctx context.Context, namespace, name string) (map[string][]byte, error)
 	Log    logr.Logger

@@ -111,8 +111,8 @@ func (*Backend) Maintain(ctx context.Context, srv *backend.Server, share *backen
 	if optionsOf(&share.Spec).Version3 && !run.Version3 {
 		notes = append(notes, fmt.Errorf("NFSv3 is off until the server next starts, because it found no rpcbind, or port %d in use", mountPort))
 	}
-	if len(srv.Addresses) > 1 {
-		notes = append(notes, fmt.Errorf("NFS is served on %s only, because Ganesha listens on one address", run.Address))
+	if run.SteerError != "" {
+		notes = append(notes, fmt.Errorf("NFS is served on %s only: %s", run.Address, run.SteerError))
 	}
 	if lease := leaseOf(srv.Shares); lease != run.Lease {
 		notes = append(notes, fmt.Errorf("the lease changes from %d s to %d s when the server next starts", run.Lease, lease))
@@ -137,6 +137,7 @@ func (*Backend) Apply(ctx context.Context, srv *backend.Server, _ []backend.Shar
 	if err != nil {
 		return err
 	}
+	run.serveAddresses(srv)
 	// A reload adds exports before it removes any, so a name that passes to another directory is freed by a reload of its own.
 	kept := slices.DeleteFunc(slices.Clone(exports), func(e export) bool { id, known := run.IDs[e.Name]; return known && id != e.id })
 	if len(kept) < len(exports) {

@@ -36,6 +36,9 @@ type run struct {
 	// Lease and Grace are in seconds.
 	Lease int32 `json:"lease"`
 	Grace int32 `json:"grace"`
+	// Steered are the other addresses of the server. SteerError says why they may not work.
+	Steered    []netip.Addr `json:"steered,omitempty"`
+	SteerError string       `json:"steerError,omitempty"`
 	// IDs are the export ids by share name.
 	IDs map[string]uint16 `json:"ids,omitempty"`
 }
@@ -78,7 +81,7 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 	if r.Version3 = rpcbindAnswers(ctx) && portIsFree(ctx, r.Address, mountPort); r.Version3 {
 		defer lockRpcbind(ctx, srv)()
 	}
-	err = errors.Join(prepareRecovery(srv.StateDir), writeFile(configPath(srv), configuration(srv.StateDir, r, exports)), r.loaded(srv, exports))
+	err = errors.Join(prepareRecovery(srv.StateDir), writeFile(configPath(srv), configuration(srv.StateDir, r, exports)))
 	if err != nil {
 		return err
 	}
@@ -94,7 +97,8 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 	for {
 		err := answers(ctx, r.Address)
 		if err == nil {
-			return nil
+			r.serveAddresses(srv)
+			return r.loaded(srv, exports)
 		}
 		if pause(ctx) != nil {
 			return fmt.Errorf("the server does not answer: %w", err)

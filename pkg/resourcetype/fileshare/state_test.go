@@ -1,0 +1,40 @@
+package fileshare
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+)
+
+func TestFrozenState(t *testing.T) {
+	s := &share{dir: t.TempDir()}
+	frozen.File(t, "run/share-state.json", s.statePath(), s.save, s.load)
+}
+
+// TestNamesDoNotDependOnTheOrderOfStarts: otherwise a name could lead to another directory after a failover.
+func TestNamesDoNotDependOnTheOrderOfStarts(t *testing.T) {
+	with := func(name string, subdirectories ...directory) member {
+		return member{
+			Resource: resourcetype.Identity{UID: name, Name: name}, Spec: v1alpha1.FileShare{ShareName: name, Path: "/" + name}, Subdirectories: subdirectories,
+		}
+	}
+	members := []member{with("a", directory{Name: "x", Born: 2}, directory{Name: "B", Born: 1}), with("b", directory{Name: "X", Born: 1})}
+	for range 2 {
+		shares, skipped := resolve(members, backend.Traits{Key: strings.ToLower})
+		var paths []string
+		for _, s := range shares {
+			for _, e := range s.Exports {
+				paths = append(paths, e.Path)
+			}
+		}
+		if slices.Sort(paths); !slices.Equal(paths, []string{"/a", "/b", "/b/X"}) || len(skipped["a"]) != 2 {
+			t.Errorf("got %v, and skipped %v", paths, skipped)
+		}
+		slices.Reverse(members)
+	}
+}
