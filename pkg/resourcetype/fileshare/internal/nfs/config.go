@@ -47,6 +47,7 @@ var quoted = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "
 
 // Without NLM, the server ends the grace period as soon as all NFSv4 clients have reclaimed their state. Owners are numbers, so
 // that they do not depend on the host's accounts. Attributes expire quickly, because local programs may change files too.
+// The unusable keytab and UseGetpwnam keep the start from querying DNS, which may be down.
 const header = `# Written by Quorate. Changes are overwritten.
 NFS_CORE_PARAM {
 	Bind_Addr = %s;
@@ -59,7 +60,7 @@ NFS_CORE_PARAM {
 	Clustered = false;
 	mount_path_pseudo = true;
 }
-NFS_KRB5 { Active_krb5 = false; }
+NFS_KRB5 { Active_krb5 = false; KeytabPath = "NONE:"; }
 NFSv4 {
 	Minor_Versions = 0, 1, 2;
 	Server_Owner = %[5]s;
@@ -69,6 +70,7 @@ NFSv4 {
 	RecoveryBackend = fs;
 	RecoveryRoot = %s;
 	Only_Numeric_Owners = true;
+	UseGetpwnam = true;
 }
 EXPORT_DEFAULTS { Transports = TCP; SecType = sys; Attr_Expiration_Time = 1; }
 EXPORT { Export_Id = 0; Path = "/"; Pseudo = "/"; Protocols = 4; Access_Type = MDONLY_RO; FSAL { Name = PSEUDO; } }

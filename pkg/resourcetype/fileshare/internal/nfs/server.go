@@ -46,6 +46,14 @@ type run struct {
 func runPath(srv *backend.Server) string    { return filepath.Join(srv.RunDir, "nfs.json") }
 func configPath(srv *backend.Server) string { return filepath.Join(srv.RunDir, "ganesha.conf") }
 
+func blkidCache(srv *backend.Server) string { return filepath.Join(srv.RunDir, "blkid.tab") }
+
+// configure writes what the server reads at a start or a reload. File handles contain the UUID of the file system, which the server
+// looks up for each export. It gets a fresh cache for that, because a device may hold another file system by now.
+func configure(srv *backend.Server, r *run, exports []export) error {
+	return errors.Join(os.RemoveAll(blkidCache(srv)), writeFile(configPath(srv), configuration(srv.StateDir, r, exports)))
+}
+
 func loadRun(srv *backend.Server) (*run, error) {
 	r := &run{}
 	raw, err := os.ReadFile(runPath(srv))
@@ -81,16 +89,15 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 	if r.Version3 = rpcbindAnswers(ctx) && portIsFree(ctx, r.Address, mountPort); r.Version3 {
 		defer lockRpcbind(ctx, srv)()
 	}
-	err = errors.Join(prepareRecovery(srv.StateDir), writeFile(configPath(srv), configuration(srv.StateDir, r, exports)))
+	err = errors.Join(prepareRecovery(srv.StateDir), configure(srv, r, exports))
 	if err != nil {
 		return err
 	}
 	// Clients detect a restart by the epoch. The default is the time in seconds, which two hosts may share.
 	epoch := strconv.Itoa(1 + rand.IntN(math.MaxInt32-1))
 	argv := []string{server, "-F", "-f", configPath(srv), "-L", "STDERR", "-N", "NIV_EVENT", "-p", filepath.Join(srv.RunDir, "ganesha.pid"), "-E", epoch}
-	// The server stays off the system bus, where its name can have only one owner. File handles contain the file system's UUID, which
-	// must not come from blkid's cache, because devices are numbered anew on every host.
-	env := []string{"DBUS_SYSTEM_BUS_ADDRESS=unix:path=/dev/null", "BLKID_FILE=/dev/null"}
+	// The server stays off the system bus, where its name can have only one owner.
+	env := []string{"DBUS_SYSTEM_BUS_ADDRESS=unix:path=/dev/null", "BLKID_FILE=" + blkidCache(srv)}
 	if _, err := srv.Spawn(argv, env); err != nil {
 		return err
 	}
@@ -143,7 +150,7 @@ func pause(ctx context.Context) error {
 
 // reload gives the running server another set of exports.
 func reload(ctx context.Context, srv *backend.Server, r *run, exports []export) error {
-	if err := writeFile(configPath(srv), configuration(srv.StateDir, r, exports)); err != nil {
+	if err := configure(srv, r, exports); err != nil {
 		return err
 	}
 	log, err := os.Open(srv.LogPath)
