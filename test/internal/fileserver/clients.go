@@ -54,6 +54,9 @@ func (c SMB) command(commands string, flags ...string) []string {
 	}, flags...)
 }
 
+// MaxNFS4Put is the largest file that NFS.Put writes over NFSv4: libnfs 4.0 cannot encode a request of more than 4 KiB.
+const MaxNFS4Put = 3500
+
 // NFS is libnfs on the lab's client host. It speaks NFSv4.0 unless Version is 3.
 type NFS struct {
 	Lab            *lab.Lab
@@ -78,7 +81,7 @@ func (c NFS) Put(ctx context.Context, name string, content []byte) error {
 	script := `file=$(mktemp); trap 'rm -f "$file"' EXIT; trap 'kill $!; exit 143' TERM; cat >"$file"; nfs-cp "$file" "$0" & wait $!`
 	err := c.Lab.ExecStreams(ctx, lab.Streams{In: bytes.NewReader(content), Out: &out, Err: &out}, lab.Client, "sh", "-ec", script, c.URL(name))
 	if err != nil {
-		return fmt.Errorf("nfs-cp to %s: %s: %w", c.URL(name), strings.TrimSpace(out.String()), err)
+		return fmt.Errorf("%s: %w", strings.TrimSpace(out.String()), err)
 	}
 	return nil
 }

@@ -18,6 +18,10 @@ type Attempt struct {
 	Err          error
 }
 
+func (a Attempt) String() string {
+	return fmt.Sprintf("attempt %d, from %s to %s, error: %v", a.N, a.Began.Format(time.StampMilli), a.Ended.Format(time.StampMilli), a.Err)
+}
+
 // Loop repeats one operation of a client, and records the outcomes.
 type Loop struct {
 	Name string
@@ -59,19 +63,30 @@ func (l *Loop) Attempts() []Attempt {
 }
 
 // SuccessAfter waits for the first successful attempt that began after a moment.
-func (l *Loop) SuccessAfter(ctx context.Context, moment time.Time) (success Attempt, err error) {
+func (l *Loop) SuccessAfter(ctx context.Context, moment time.Time) (Attempt, error) {
+	return l.first(ctx, func(a Attempt) bool { return a.Err == nil && a.Began.After(moment) })
+}
+
+// FlawlessUntil is SuccessAfter for a loop that must never fail. It returns the error of the first attempt that did.
+func (l *Loop) FlawlessUntil(ctx context.Context, moment time.Time) (Attempt, error) {
+	a, err := l.first(ctx, func(a Attempt) bool { return a.Err != nil || a.Began.After(moment) })
+	if a.Err != nil {
+		err = fmt.Errorf("%s: %s", l.Name, a)
+	}
+	return a, err
+}
+
+func (l *Loop) first(ctx context.Context, wanted func(Attempt) bool) (found Attempt, err error) {
 	err = observe.Wait(ctx, Timeout, l.Name+" succeeds", func(context.Context) (bool, string, error) {
-		state := "no attempt has finished"
-		for _, a := range l.Attempts() {
-			if a.Err == nil && a.Began.After(moment) {
-				success = a
-				return true, "", nil
-			}
-			if a.Err != nil && a.Ended.After(moment) {
-				state = fmt.Sprintf("attempt %d: %v", a.N, a.Err)
-			}
+		attempts := l.Attempts()
+		if len(attempts) == 0 {
+			return false, "no attempt has finished", nil
 		}
-		return false, state, nil
+		i := slices.IndexFunc(attempts, wanted)
+		if i >= 0 {
+			found = attempts[i]
+		}
+		return i >= 0, attempts[len(attempts)-1].String(), nil
 	})
-	return success, err
+	return found, err
 }
