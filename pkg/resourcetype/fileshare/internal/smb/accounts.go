@@ -1,11 +1,14 @@
 package smb
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -158,6 +161,23 @@ func writeAccounts(srv *backend.Server, id *identity, run *runState) error {
 		writeVolatile(filepath.Join(srv.RunDir, passwdFile), passwd.String()),
 		writeVolatile(filepath.Join(srv.RunDir, passwordsFile), passwords.String()),
 	)
+}
+
+// mapUsersGroup gives the accounts' primary group the SID that Samba puts into the ACLs of their files. Without the mapping, those
+// entries have no counterpart in the POSIX ACL, and grant nothing.
+func mapUsersGroup(ctx context.Context, srv *backend.Server, id *identity) error {
+	sid := id.SID + "-513"
+	// The SID is the entry's key. Looking for it spares a failover the start of a program.
+	if database, err := os.ReadFile(filepath.Join(srv.StateDir, "group_mapping.tdb")); err == nil && bytes.Contains(database, []byte(sid+"\x00")) {
+		return nil
+	}
+	cmd := exec.CommandContext(ctx, findProgram("net"), "--configfile="+filepath.Join(srv.RunDir, controlFile),
+		"groupmap", "add", "sid="+sid, "unixgroup="+smbconf.UsersGroup, "ntgroup="+smbconf.UsersGroup, "type=domain")
+	cmd.Env = environment(srv)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("net groupmap: %w: %s", err, bytes.TrimSpace(out))
+	}
+	return nil
 }
 
 // accountProblems reports users of a share who cannot use it.

@@ -68,7 +68,13 @@ func (samba) Start(ctx context.Context, srv *backend.Server) error {
 		if err := createRunDir(srv, id); err != nil {
 			return err
 		}
-		return configure(srv, id, run)
+		if err := configure(srv, id, run); err != nil {
+			return err
+		}
+		if err := mapUsersGroup(ctx, srv, id); err != nil {
+			srv.Log.Error(err, "Failed to map the group of the SMB users; they cannot edit each other's new files")
+		}
+		return nil
 	})
 	if err != nil {
 		return err

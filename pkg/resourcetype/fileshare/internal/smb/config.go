@@ -106,7 +106,8 @@ func shareSections(shares []backend.Share, id *identity, run *runState) (string,
 			if err := smbconf.CheckValue(export.Path); err != nil {
 				return "", err
 			}
-			own := []setting{{"path", export.Path}, {"msdfs root", yesNo(spec.DFSRoot && n == 0)}}
+			hidden := smbconf.Options(spec).Hidden || strings.HasSuffix(export.Name, "$")
+			own := []setting{{"path", export.Path}, {"browseable", yesNo(!hidden)}, {"msdfs root", yesNo(spec.DFSRoot && n == 0)}}
 			text.WriteString(section(export.Name, append(own, common...)))
 		}
 	}
@@ -131,7 +132,6 @@ func shareSettings(spec *v1alpha1.FileShare, id *identity) ([]setting, error) {
 	return []setting{
 		{"available", "yes"},
 		{"comment", options.Comment},
-		{"browseable", yesNo(!options.Hidden)},
 		{"max connections", strconv.Itoa(limit)},
 		{"server smb encrypt", choose(options.RequireEncryption, "required", "default")},
 		{"sync always", yesNo(options.Sync != v1alpha1.SyncOnFlush)},

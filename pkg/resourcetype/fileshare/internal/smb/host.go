@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -25,6 +26,7 @@ func missingParts() []resourcetype.Problem {
 	for _, part := range []struct{ name, path, debianPackage string }{
 		{"smbd", findProgram("smbd"), "samba"},
 		{"smbcontrol", findProgram("smbcontrol"), "samba-common-bin"},
+		{"net", findProgram("net"), "samba-common-bin"},
 		{"acl_xattr.so", findLibrary("samba/vfs/acl_xattr.so"), "samba-vfs-modules"},
 		{nssWrapper, findLibrary(nssWrapper), "libnss-wrapper"},
 	} {
@@ -64,6 +66,9 @@ func environment(srv *backend.Server) []string {
 		"LD_PRELOAD=" + findLibrary(nssWrapper),
 		"NSS_WRAPPER_PASSWD=" + filepath.Join(srv.RunDir, passwdFile),
 		"NSS_WRAPPER_GROUP=" + filepath.Join(srv.RunDir, groupFile),
+		// smbd resolves its host name for each connection, which must not wait for a DNS server.
+		"NSS_WRAPPER_HOSTNAME=" + strings.ToLower(netbiosName(srv)),
+		"NSS_WRAPPER_HOSTS=" + filepath.Join(srv.RunDir, ownNameFile),
 		// Samba honours this variable under nss_wrapper. Without it, smbd would ask the host's winbindd about accounts.
 		"SELFTEST_WINBINDD_SOCKET_DIR=" + filepath.Join(srv.RunDir, "winbindd"),
 	}

@@ -24,6 +24,7 @@ const (
 	passwdFile    = "passwd"
 	groupFile     = "group"
 	passwordsFile = "smbpasswd"
+	ownNameFile   = "own-name.hosts"
 	runFile       = "run.json"
 )
 
@@ -92,6 +93,9 @@ func createRunDir(srv *backend.Server, id *identity) error {
 		if err := os.Symlink(filepath.Join(srv.StateDir, name), link); err != nil {
 			return fmt.Errorf("linking Samba's database to the group's disk: %w", err)
 		}
+	}
+	if err := writeVolatile(filepath.Join(srv.RunDir, ownNameFile), "127.0.0.1 "+strings.ToLower(netbiosName(srv))+"\n"); err != nil {
+		return err
 	}
 	// Samba stores a SID for each NetBIOS name. It reads this file when it has none, so the SID survives a change of name.
 	return writeVolatile(filepath.Join(srv.RunDir, "MACHINE.SID"), id.SID+"\n")
