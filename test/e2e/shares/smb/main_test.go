@@ -1,0 +1,206 @@
+package smb
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/fileserver"
+	"github.com/quorate/quorate/test/lab"
+	"github.com/quorate/quorate/test/observe"
+)
+
+const (
+	diskSize = 128 << 20
+	// Logins in smbclient's notation. The users of the Secret "users" are alice, bob and carol.
+	alice, bob, carol = "alice%pä ss:1", "bob%two", "carol%three"
+	anonymous         = "%"
+	denied            = "NT_STATUS_ACCESS_DENIED"
+	noSuchShare       = "NT_STATUS_BAD_NETWORK_NAME"
+	logonFailure      = "NT_STATUS_LOGON_FAILURE"
+)
+
+var (
+	files = fileserver.Group{Name: "files", Address: "10.77.2.141", Disk: 3, Owners: []string{"node-b", "node-c"}}
+	// archive has a name that is longer than a NetBIOS name.
+	archive = fileserver.Group{Name: "archive-of-the-office", Address: "10.77.2.142", Disk: 4, Owners: files.Owners}
+
+	bed     *beside.Bed
+	servers fileserver.Lab
+	must    = beside.Must
+)
+
+func TestMain(m *testing.M) {
+	o := lab.Options{Name: "smb", Hosts: 3, Disks: 4, DiskSize: diskSize}
+	os.Exit(beside.Main(m, o, "../../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
+		bed, servers = b, fileserver.Lab{Lab: b.Lab, Cluster: b.Cluster}
+		if err := b.Cluster.WaitNodes(ctx, fileserver.Timeout, v1alpha1.NodeUp, b.Hosts...); err != nil {
+			return err
+		}
+		if err := servers.CreateSecret(ctx, "users", map[string]string{"alice": "pä ss:1", "bob": "two", "Carol": "three"}); err != nil {
+			return err
+		}
+		for _, g := range []fileserver.Group{files, archive} {
+			if err := servers.Start(ctx, g, diskSize); err != nil {
+				return err
+			}
+		}
+		return servers.Add(ctx, newShare(files, "docs", nil))
+	}))
+}
+
+type spec = v1alpha1.FileShare
+
+// newShare returns a share for the users of the Secret "users". Its directory does not exist yet.
+func newShare(g fileserver.Group, name string, edit func(*spec)) *v1alpha1.Resource {
+	r := g.Share(name, v1alpha1.ShareSMB)
+	r.Spec.FileShare.SMB = &v1alpha1.SMBOptions{UsersSecretRef: &v1alpha1.LocalSecretReference{Name: "users"}}
+	if edit != nil {
+		edit(r.Spec.FileShare)
+	}
+	return r
+}
+
+func begin(t *testing.T) context.Context {
+	t.Helper()
+	return bed.Begin(t, beside.Site{Group: files.Name}, beside.Site{Group: archive.Name})
+}
+
+func patch(t *testing.T, ctx context.Context, name, specJSON string) {
+	t.Helper()
+	r, err := bed.Cluster.Resource(ctx, name)
+	must(t, err)
+	must(t, bed.Cluster.Patch(ctx, r, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":%s}`, specJSON))))
+}
+
+// shell runs a script on the group's owner, in the root directory of its disk.
+func shell(t *testing.T, ctx context.Context, g fileserver.Group, script string) string {
+	t.Helper()
+	out, err := servers.OnOwner(ctx, g, "sh", "-ec", `cd "$0"; `+script, g.Path(""))
+	must(t, err)
+	return strings.TrimSpace(out)
+}
+
+func unc(g fileserver.Group, share string) string { return "//" + g.Address + "/" + share }
+
+func clientCommand(program, login string, args ...string) []string {
+	return append([]string{program, "-s", "/dev/null", "--option=lock directory=/tmp", "--option=cache directory=/tmp", "-U", login}, args...)
+}
+
+// samba runs one of Samba's clients, and returns its output with any error.
+func samba(ctx context.Context, program, login string, args ...string) string {
+	var out bytes.Buffer
+	if err := bed.ExecStreams(ctx, lab.Streams{Out: &out, Err: &out}, lab.Client, clientCommand(program, login, args...)...); err != nil {
+		fmt.Fprintf(&out, "\nfailed: %v", err)
+	}
+	return out.String()
+}
+
+// ok is what expect and eventually take for success.
+const ok = ""
+
+func matches(out, want string) bool {
+	if want == ok {
+		return !strings.Contains(out, "NT_STATUS_") && !strings.Contains(out, "failed")
+	}
+	return strings.Contains(out, want)
+}
+
+// expect runs smbclient's commands, whose output must contain want.
+func expect(t *testing.T, ctx context.Context, want, login, share, commands string, flags ...string) {
+	t.Helper()
+	if out := samba(ctx, "smbclient", login, append([]string{share, "-c", commands}, flags...)...); !matches(out, want) {
+		t.Errorf("%s on %s, %q: want %q, got:\n%s", login, share, commands, want, out)
+	}
+}
+
+// eventually is expect for a change that takes effect in the background.
+func eventually(t *testing.T, ctx context.Context, want, login, share, commands string) {
+	t.Helper()
+	what := fmt.Sprintf("%s gets %q for %q on %s", login, want, commands, share)
+	must(t, observe.Wait(ctx, fileserver.Timeout, what, func(ctx context.Context) (bool, string, error) {
+		out := samba(ctx, "smbclient", login, share, "-c", commands)
+		return matches(out, want), out, nil
+	}))
+}
+
+// session is an smbclient that stays connected. smbclient never reconnects, so each success proves an unbroken connection.
+type session struct {
+	group  fileserver.Group
+	dir    string
+	input  *io.PipeWriter
+	output chan string
+}
+
+// connect opens a session to a share whose directory is dir, and waits until it works.
+func connect(t *testing.T, ctx context.Context, login string, g fileserver.Group, share, dir string) *session {
+	t.Helper()
+	reader, writer := io.Pipe()
+	s := &session{group: g, dir: dir, input: writer, output: make(chan string, 1)}
+	go func() {
+		var out bytes.Buffer
+		err := bed.ExecStreams(ctx, lab.Streams{In: reader, Out: &out, Err: &out}, lab.Client, clientCommand("smbclient", login, unc(g, share))...)
+		reader.Close()
+		s.output <- fmt.Sprint(out.String(), err)
+	}()
+	t.Cleanup(func() { writer.Close() })
+	s.works(t, ctx)
+	return s
+}
+
+// works creates a directory through the session.
+func (s *session) works(t *testing.T, ctx context.Context) {
+	t.Helper()
+	_, err := fmt.Fprintln(s.input, "mkdir alive")
+	must(t, err)
+	err = observe.Wait(ctx, beside.Recovery, "the session to "+s.dir+" works", func(ctx context.Context) (bool, string, error) {
+		out, err := servers.OnOwner(ctx, s.group, "rmdir", s.group.Path(s.dir+"/alive"))
+		return err == nil, out, nil
+	})
+	if err != nil {
+		t.Fatalf("%v\n%s", err, s.end("ls"))
+	}
+}
+
+// end runs a last command, and returns all output of the session.
+func (s *session) end(command string) string {
+	fmt.Fprintln(s.input, command)
+	s.input.Close()
+	return <-s.output
+}
+
+// onServer runs a script with $conf set to the smb.conf of the group's server, and $pid to its main process.
+func onServer(t *testing.T, ctx context.Context, g fileserver.Group, script string) string {
+	t.Helper()
+	return shell(t, ctx, g, `conf=$(grep -rlx --include=smb.conf '.interfaces = `+g.Address+`' /run/quorate); pid=$(cat "${conf%/*}/smbd.pid"); `+script)
+}
+
+// awaitClosed waits until no client is connected to the share.
+func awaitClosed(t *testing.T, ctx context.Context, g fileserver.Group, share string) {
+	t.Helper()
+	must(t, observe.Wait(ctx, beside.Recovery, "connections to "+share+" are closed", func(ctx context.Context) (bool, string, error) {
+		out := onServer(t, ctx, g, `smbstatus -s "$conf" --shares`)
+		return !strings.Contains(out, "\n"+share+" "), out, nil
+	}))
+}
+
+func awaitStatus(t *testing.T, ctx context.Context, name, want string) {
+	t.Helper()
+	must(t, observe.Wait(ctx, beside.Recovery, name+" reports "+want, func(ctx context.Context) (bool, string, error) {
+		r, err := bed.Cluster.Resource(ctx, name)
+		if err != nil {
+			return false, "", err
+		}
+		status := fmt.Sprintf("%+v", r.Status)
+		return strings.Contains(status, want), status, nil
+	}))
+}
