@@ -35,6 +35,12 @@ type Unit struct {
 	StartTimeout, StopTimeout time.Duration
 	// StartedBy are the units that want this one to run when they do, and those that trigger it (sockets, timers, paths).
 	StartedBy []string
+	// Commands are the command lines of a service. SearchPath is its ExecSearchPath=.
+	Commands   []Command
+	SearchPath []string
+	// SyslogIdentifier and ProtectHostname are the settings of the same names.
+	SyslogIdentifier string
+	ProtectHostname  bool
 }
 
 // State is the part of a unit that changes as it runs.
@@ -58,6 +64,8 @@ func unitOf(p map[string]any) *Unit {
 		Environment: read[[]string](p, "Environment"), Slice: read[string](p, "Slice"), ControlGroup: read[string](p, "ControlGroup"),
 		DropIns: read[[]string](p, "DropInPaths"), Stale: read[bool](p, "NeedDaemonReload"),
 		StartTimeout: timeout(p, "TimeoutStartUSec"), StopTimeout: timeout(p, "TimeoutStopUSec"),
+		Commands: commandsOf(p), SearchPath: read[[]string](p, "ExecSearchPath"),
+		SyslogIdentifier: read[string](p, "SyslogIdentifier"), ProtectHostname: read[bool](p, "ProtectHostname"),
 	}
 	if loadError := read[[]any](p, "LoadError"); len(loadError) > 1 {
 		u.LoadError, _ = loadError[1].(string)

@@ -89,7 +89,11 @@ func (s *subject) takeCharge(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("genericService.startParameters of %s: %w", s.inst.Resource, err)
 	}
-	if err := s.writeDropIn(content); err != nil {
+	named, err := s.prepareNetworkName(ctx)
+	if err != nil {
+		return fmt.Errorf("genericService.useNetworkName of %s: %w", s.inst.Resource, err)
+	}
+	if err := s.writeDropIn(content + named); err != nil {
 		return err
 	}
 	for reloaded := false; ; reloaded = true {
@@ -97,7 +101,7 @@ func (s *subject) takeCharge(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		inForce := u.Restart == "no" && slices.Contains(u.DropIns, s.record.DropIn)
+		inForce := u.Restart == "no" && slices.Contains(u.DropIns, s.record.DropIn) && (named == "" || s.usesNetworkName(u))
 		for _, e := range s.environment() {
 			inForce = inForce && slices.Contains(u.Environment, e)
 		}
@@ -131,7 +135,7 @@ func (s *subject) remove() error {
 		return fmt.Errorf("removing the drop-in: %w", err)
 	}
 	_ = os.Remove(filepath.Dir(s.record.DropIn)) // others may have theirs there
-	return nil
+	return s.removeHelper()
 }
 
 // release takes the drop-in away, and has systemd forget it: a unit that nothing refers to is forgotten by itself.

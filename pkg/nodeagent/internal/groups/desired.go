@@ -145,6 +145,9 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		}
 		out.DependsOn = append(out.DependsOn, lifecycle.Dependency{AnyOf: slices.Clone(d.AnyOf)})
 	}
+	if service := r.Spec.GenericService; service != nil && service.UseNetworkName {
+		out.Addresses = snapshot.AddressesOf(r, s.resources)
+	}
 	return out, nil
 }
 
