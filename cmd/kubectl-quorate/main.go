@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/quorum"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/recovery"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/regroup"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/remove"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/support"
 )
 
@@ -39,6 +40,7 @@ func command(name string, env *cli.Env) *cobra.Command {
 	root.AddCommand(slices.Concat(
 		inspect.Commands(env), check.Commands(env), support.Commands(env),
 		change.Commands(env), quorum.Commands(env), regroup.Commands(env), pacemaker.Commands(env), recovery.Commands(env),
+		remove.Commands(env),
 	)...)
 	root.AddCommand(balancerCommand(env))
 	return root
