@@ -2,6 +2,7 @@ package api
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,10 @@ func TestSamplesAreAccepted(t *testing.T) {
 		"3+1":        {"samples/three-plus-one", "demo"},
 		"licences":   {"samples/licence-server.yaml", "demo"},
 		"custom":     {"samples/custom.yaml", "demo"},
+		"print":      {"samples/print-server.yaml", "demo"},
+		"management": {"samples/management-server/common", "demo"},
+		"mgmt disk":  {"samples/management-server/quorum-disk", ""},
+		"mgmt share": {"samples/management-server/file-share-witness", "demo"},
 		"dhcp":       {"samples/dhcp.yaml", "demo"},
 		"file sync":  {"samples/file-sync.yaml", "demo"},
 		"pg process": {"samples/postgresql-process.yaml", "demo"},
@@ -41,7 +46,8 @@ func TestSamplesAreAccepted(t *testing.T) {
 	}
 	named := map[string]bool{"samples/README.md": true}
 	for _, tc := range cases {
-		named[tc.path] = true
+		entry, _, _ := strings.Cut(strings.TrimPrefix(tc.path, "samples/"), "/")
+		named["samples/"+entry] = true
 	}
 	entries, err := os.ReadDir(config + "/samples")
 	if err != nil {
