@@ -48,18 +48,29 @@ func begin(t *testing.T) (context.Context, func() string) {
 	t.Helper()
 	ctx := bed.Begin(t)
 	must(t, bed.Home(ctx))
-	must(t, observe.Wait(ctx, beside.Recovery, "the cluster is healthy", func(ctx context.Context) (bool, string, error) {
+	// After a power cut of all hosts, the groups return to Pending once, when the manager records what the hosts have decided.
+	var printed func() string
+	must(t, observe.Wait(ctx, beside.Recovery, "a watch begins with a healthy cluster", func(ctx context.Context) (bool, string, error) {
 		err := bed.Cluster.Forgive(ctx, beside.Recovery, bed.Hosts...)
-		out, code := plugin(t, "status")
-		return code == 0, out, err
+		if out, code := plugin(t, "status"); code != 0 || err != nil {
+			return false, out, err
+		}
+		printed = startWatch(t)
+		return strings.Contains(printed(), "demo: Healthy"), printed(), nil
 	}))
+	return ctx, printed
+}
+
+// startWatch runs status --watch until the test ends, and waits for its first report.
+func startWatch(t *testing.T) (printed func() string) {
+	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "watch"))
 	must(t, err)
 	defer log.Close()
 	watch := command(t, "status --watch")
 	watch.Stdout, watch.Stderr = log, log
 	must(t, watch.Start())
-	printed := func() string {
+	printed = func() string {
 		text, err := os.ReadFile(log.Name())
 		must(t, err)
 		return string(text)
@@ -68,8 +79,8 @@ func begin(t *testing.T) (context.Context, func() string) {
 		_ = watch.Wait() // the test's context has killed it
 		t.Logf("status --watch:\n%s", printed())
 	})
-	await(t, printed, "demo: Healthy")
-	return ctx, printed
+	await(t, printed, "demo: ")
+	return printed
 }
 
 func await(t *testing.T, printed func() string, want string) {
