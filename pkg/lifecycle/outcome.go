@@ -215,10 +215,11 @@ type failure struct {
 	reason           Reason
 	message, network string
 	unmet            model.Precondition
+	confined         bool
 }
 
 func (in Result) failure(reason Reason) failure {
-	return failure{reason: reason, message: in.Err, network: in.Network, unmet: in.Unmet}
+	return failure{reason: reason, message: in.Err, network: in.Network, unmet: in.Unmet, confined: in.Confined}
 }
 
 // fail counts a failure of the resource and decides what comes of it (A09 to A12). What stops anyway has not failed. A network that the
@@ -245,7 +246,7 @@ func (m *Machine) fail(r *resource, f failure) {
 		return
 	}
 	r.Failed, r.FailedAt = true, m.now
-	if policy.Policy == RestartAlways {
+	if policy.Policy == RestartAlways && !f.confined {
 		m.requestFailover(FailoverWanted{
 			Resource: r.spec.Name, Epoch: m.epoch(), At: m.now, Network: f.network,
 			Message: fmt.Sprintf("%s: %s (%d restarts within %s)", f.reason, f.message, len(r.Restarts), policy.Period),

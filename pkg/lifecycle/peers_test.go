@@ -34,3 +34,14 @@ func TestPeers(t *testing.T) {
 	m.saved.Desired.Run = false
 	want(OpOffline, "later", "stranded", "off") // peer stops only after later
 }
+
+func TestConfinedFailureAsksForNoFailover(t *testing.T) {
+	for _, confined := range []bool{false, true} {
+		r := &resource{inSpec: true, spec: Resource{Name: "share", Kind: KindProcess, Online: true, Timing: Timing{Restart: Restart{Policy: RestartAlways}}}}
+		m := &Machine{saved: SavedGroup{Desired: Desired{Run: true}}, resources: []*resource{r}}
+		m.fail(r, Result{Err: "bad path", Confined: confined}.failure(ReasonStartFailed))
+		if asked := m.saved.Failover != nil; !r.Failed || asked == confined {
+			t.Errorf("confined %t: failed %t, failover %t", confined, r.Failed, asked)
+		}
+	}
+}

@@ -158,6 +158,8 @@ type Result struct {
 	Network string
 	// Unmet is the missing precondition that caused the failure, if any.
 	Unmet model.Precondition
+	// Confined says that it would fail on every host, so that a failover is of no use (O36).
+	Confined bool
 	// Paused says that it failed because the disk did not respond, and may be repeated (O27).
 	Paused bool
 	// Reservation is the result of a successful OpReserve.

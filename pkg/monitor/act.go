@@ -106,7 +106,7 @@ func (g *group) finish(a lifecycle.Action, began time.Duration, result lifecycle
 		result.Stale, result.Floor, result.Err = true, stale.Epoch, err.Error()
 	default:
 		result.Err, result.Network, result.Unmet = err.Error(), lostNetwork(err), resourcetype.PreconditionOf(err)
-		result.Paused = unresponsive(err)
+		result.Paused, result.Confined = unresponsive(err), resourcetype.IsConfined(err)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -227,6 +227,8 @@ func (p *process) outcome(done *frame, c *calling) error {
 		return &resourcetype.NetworkLostError{Network: done.Network, Message: done.Text}
 	case done.Unmet != "":
 		return resourcetype.Unmet(done.Unmet, errors.New(done.Text))
+	case done.Confined:
+		return resourcetype.Confine(errors.New(done.Text))
 	}
 	return errors.New(done.Text)
 }

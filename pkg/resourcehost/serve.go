@@ -93,7 +93,7 @@ func (s *server) begin(ctx context.Context, f *frame) {
 		if err != nil {
 			var denied *deniedError
 			done.Failed, done.Text, done.Denied = true, err.Error(), errors.As(err, &denied)
-			done.Unmet = resourcetype.PreconditionOf(err)
+			done.Unmet, done.Confined = resourcetype.PreconditionOf(err), resourcetype.IsConfined(err)
 			if lost := (&resourcetype.NetworkLostError{}); errors.As(err, &lost) {
 				done.Network = lost.Network
 			}

@@ -44,6 +44,8 @@ type frame struct {
 	Network string `json:"network,omitempty"`
 	// Unmet is the missing precondition that caused the error, if any.
 	Unmet model.Precondition `json:"unmet,omitempty"`
+	// Confined says that the error is no reason for a failover.
+	Confined bool `json:"confined,omitempty"`
 }
 
 // wire reads and writes frames. Only one goroutine may read.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/sharedisk"
+	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -18,10 +19,20 @@ import (
 func (s *share) online(ctx context.Context) error {
 	_ = os.Remove(s.refusalPath(s.inst.Resource.UID))
 	err := s.join(ctx)
-	if err != nil && os.MkdirAll(s.dir, 0o755) == nil {
+	if err == nil {
+		return nil
+	}
+	if os.MkdirAll(s.dir, 0o755) == nil {
 		_ = os.WriteFile(s.refusalPath(s.inst.Resource.UID), nil, 0o600) // without it, the peers only wait longer
 	}
+	if st, loadErr := s.load(); loadErr == nil && st.running() == nil && s.servesOthers(st) {
+		return resourcetype.Confine(err) // a failover would interrupt their clients
+	}
 	return err
+}
+
+func (s *share) servesOthers(st *state) bool {
+	return slices.ContainsFunc(st.Served.Shares, func(other backend.Share) bool { return other.Resource.UID != s.inst.Resource.UID })
 }
 
 // refusalPath is the file that tells a share's peers not to wait for it, because its last start failed.
@@ -35,7 +46,7 @@ func (s *share) join(ctx context.Context) error {
 	s.inst.GoesOn(ctx, "waiting for the group's %s server", s.spec.Protocol)
 	m, created, err := s.candidate()
 	if err != nil {
-		return err
+		return resourcetype.Confine(err) // the disk reports its own failures
 	}
 	deadline := time.Now().Add(s.backend.Traits().Gather)
 	for admitted, done := false, false; ; admitted = true {
@@ -115,6 +126,9 @@ func (s *share) admit(ctx context.Context, st *state, m *member, created bool) e
 	}
 	st.Members = append(st.Members, *m)
 	if err := s.prepare(ctx, st, created); err != nil {
+		if len(s.backend.Check(ctx, s.spec)) == 0 { // the host is not at fault
+			return resourcetype.Confine(err)
+		}
 		return err
 	}
 	return s.save(st)

@@ -9,7 +9,7 @@ import (
 
 const (
 	// withdrawTimeout is how long Terminate lets the server remove one share before it kills the server.
-	withdrawTimeout = 10 * time.Second
+	withdrawTimeout = 8 * time.Second
 	// tidyTimeout is how long Terminate waits for the lock in order to delete the state of a server that it has killed.
 	tidyTimeout = 100 * time.Millisecond
 )

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/cgroup"
+	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare"
 )
 
@@ -160,7 +161,10 @@ func TestBadInput(t *testing.T) {
 		"is not an address":   clientsOf(v1alpha1.ShareClient{Client: "*; } EXPORT {"}),
 	} {
 		bad := g.share("bad", edit)
-		wantError(t, shares.Online(t.Context(), bad), want)
+		err := shares.Online(t.Context(), bad)
+		if wantError(t, err, want); !resourcetype.IsConfined(err) {
+			t.Errorf("the group would fail over for: %v", err)
+		}
 		must(t, shares.Terminate(t.Context(), bad))
 	}
 	const name, directory = "l'été 100% #1 {x}", `say "a\"; } %include b`
