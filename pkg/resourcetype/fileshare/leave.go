@@ -20,12 +20,16 @@ func (s *share) offline(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*changeTimeout)
 	defer cancel()
 	s.inst.GoesOn(ctx, "waiting for the group's %s server", s.spec.Protocol)
-	deadline := time.Now().Add(s.backend.Traits().Gather)
+	began := time.Now()
 	for {
 		waiting := false
 		err := s.locked(ctx, func(st *state) error {
 			own := st.member(s.inst.Resource.UID)
-			waiting = own != nil && st.running() == nil && time.Now().Before(deadline) &&
+			limit := s.backend.Traits().Gather
+			if !s.othersStay(st) {
+				limit = changeTimeout // the group is stopping, and has to wait for the other shares anyway
+			}
+			waiting = own != nil && st.running() == nil && time.Since(began) < limit &&
 				slices.ContainsFunc(st.Members, func(m member) bool { return !m.Leaving && slices.Contains(s.inst.Peers, m.Resource.UID) })
 			switch {
 			case !waiting:

@@ -98,7 +98,7 @@ type group struct {
 }
 
 func newGroup(t *testing.T, address string) *group {
-	g := &group{t: t, address: address, mount: newDisk(t), runDir: "/run/quorate"}
+	g := &group{t: t, address: address, mount: newDisk(t, "ext4", "64M", "defaults"), runDir: "/run/quorate"}
 	g.cgroups = cgrouptest.Root(t)
 	t.Cleanup(func() {
 		if log, _ := os.ReadFile(g.runDir + "/shares/test." + g.name() + ".nfs.log"); t.Failed() {
@@ -108,9 +108,9 @@ func newGroup(t *testing.T, address string) *group {
 	return g
 }
 
-func newDisk(t *testing.T) (mount string) {
+func newDisk(t *testing.T, fsType, size, options string) (mount string) {
 	mount = filepath.Join(t.TempDir(), "disk")
-	mustRun(t, "sh", "-ec", `mkdir "$0"; mkfs.ext4 -q "$0.img" 64M; mount -o loop "$0.img" "$0"`, mount)
+	mustRun(t, "sh", "-ec", `mkdir "$0"; truncate -s $2 "$0.img"; mkfs.$1 -q "$0.img"; mount -o loop,$3 "$0.img" "$0"`, mount, fsType, size, options)
 	t.Cleanup(func() { _ = syscall.Unmount(mount, syscall.MNT_DETACH) })
 	return mount
 }

@@ -54,14 +54,26 @@ func TestOtherSharesAreUndisturbed(t *testing.T) {
 
 // TestHandlesSurviveAMove: the shares start in another order, on another device, while clients keep asking.
 func TestHandlesSurviveAMove(t *testing.T) {
+	for _, fsType := range []string{"ext4", "xfs"} {
+		t.Run(fsType, func(t *testing.T) { handlesSurviveAMove(t, fsType) })
+	}
+}
+
+func handlesSurviveAMove(t *testing.T, fsType string) {
 	g := newGroup(t, first)
+	g.mount = newDisk(t, fsType, "320M", "defaults")
 	a, b := g.share("a"), g.share("b")
 	g.together(shares.Online, a, b)
 	clients := []func(){g.read(3, "a", ""), g.read(3, "b", "")}
+	if err := shares.Maintain(t.Context(), a); fsType == "xfs" {
+		wantError(t, err, "add dirsync")
+	} else {
+		must(t, err)
+	}
 	device := mustRun(t, "stat", "-c", "%d", g.mount)
 	g.together(shares.Offline, a, b)
-	spare := mustRun(t, "sh", "-ec", `cp "$0.img" "$0.spare"; losetup -f --show "$0.spare"`, g.mount)
-	mustRun(t, "sh", "-ec", `umount "$0"; cp "$0.img" "$1"; mount "$1" "$0"; losetup -d "$1"`, g.mount, spare)
+	mustRun(t, "sh", "-ec", `other=$(losetup -f --show "$0.img"); trap "losetup -d $other" EXIT
+		umount "$0"; blockdev --flushbufs $other; mount -o dirsync $other "$0"`, g.mount)
 	if mustRun(t, "stat", "-c", "%d", g.mount) == device {
 		t.Fatal("the disk has the same device number")
 	}
@@ -77,7 +89,7 @@ func TestHandlesSurviveAMove(t *testing.T) {
 		}
 	}()
 	g.together(shares.Online, b, a)
-	must(t, <-missing)
+	must(t, errors.Join(<-missing, shares.Maintain(t.Context(), a)))
 	for _, finish := range clients {
 		finish()
 	}
@@ -215,7 +227,7 @@ func TestTwoGroupsOnOneHost(t *testing.T) {
 }
 
 func TestSecondDiskGoesOffline(t *testing.T) {
-	g, extra := newGroup(t, first), newDisk(t)
+	g, extra := newGroup(t, first), newDisk(t, "ext4", "64M", "defaults")
 	far := g.share("far", func(s *v1alpha1.FileShare) { s.Path = extra + "/far" })
 	far.Disks["extra"], far.Disks["/state"] = extra, g.mount
 	g.together(shares.Online, far, g.share("near"))
