@@ -134,13 +134,14 @@ func TestAccess(t *testing.T) {
 		must(t, shares.Online(t.Context(), g.share(name, tc.edit)))
 		for _, version := range []int{3, 4} {
 			file, got := fmt.Sprint(name, "/", version), denied
-			if g.put(version, file) == nil {
+			err := g.put(version, file)
+			if err == nil {
 				got = mustRun(t, "stat", "-c", "%u:%g", g.mount+"/"+file)
 			} else if g.list(version, name) == nil {
 				got = readOnly
 			}
 			if got != tc.want {
-				t.Errorf("%s over NFSv%d: got %s, want %s", name, version, got, tc.want)
+				t.Errorf("%s over NFSv%d: got %s, want %s; writing: %v", name, version, got, tc.want, err)
 			}
 		}
 	}
