@@ -53,6 +53,10 @@ deb: build ## Build the agent's Debian package into dist/, for hosts that are no
 setup: ## Install the Debian packages that the lab and the tests use.
 	@hack/setup.sh
 
+.PHONY: servers
+servers: ## Install Samba, NFS-Ganesha, CUPS and their clients, for the share and workload suites.
+	@hack/setup.sh servers
+
 .PHONY: controlplane
 controlplane: setup ## Build etcd, kube-apiserver and kubectl once (cached between checkouts).
 	@hack/controlplane.sh
@@ -124,6 +128,14 @@ test-resilience: build controlplane vm ## Restored and lost etcd, storage pauses
 	@hack/controlplane.sh etcdutl
 	@VERBOSE=1 $(LONG) resilience
 
+.PHONY: test-shares
+test-shares: build controlplane servers vm ## SMB and NFS shares with real clients, through power cuts (CUTS=20, RUN=name picks some).
+	@VERBOSE=1 QUORATE_POWER_CUTS=$(or $(CUTS),20) $(LONG) shares
+
+.PHONY: test-workloads
+test-workloads: build controlplane servers vm stock-host ## Checkpoints, network names, custom types, clusters of containers and the samples (RUN=name picks some).
+	@VERBOSE=1 $(LONG) workloads
+
 .PHONY: test-vm
 test-vm: build vm ## Only the tests that need real disks, NFS or watchdogs, in an emulated guest (RUN=regexp, PACKAGES=...).
 	@hack/test.sh guest
@@ -141,8 +153,8 @@ LAB_SUITES := $(addprefix test-lab-,1 2)
 LAB_PACKAGE_SUITES := $(addprefix test-lab-packages-,1 2 3)
 SIM_SUITES := $(addprefix test-sim-cluster-,1 2)
 RACE_SUITES := $(addprefix test-race-,1 2 3)
-SUITES := test test-long $(LAB_SUITES) $(LAB_PACKAGE_SUITES) test-autonomy test-postgres-failover test-mishaps test-resilience test-installed test-upgrade test-dist \
-	test-vm-long test-sim $(SIM_SUITES) $(RACE_SUITES) test-fuzz
+SUITES := test test-long $(LAB_SUITES) $(LAB_PACKAGE_SUITES) test-autonomy test-postgres-failover test-mishaps test-resilience test-shares test-workloads \
+	test-installed test-upgrade test-dist test-vm-long test-sim $(SIM_SUITES) $(RACE_SUITES) test-fuzz
 
 .PHONY: test-full test-long test-vm-long test-sim test-fuzz $(LAB_SUITES) $(LAB_PACKAGE_SUITES) $(SIM_SUITES) $(RACE_SUITES)
 test-full: ## Every suite, one after the other; takes hours. docs/development/testing.md lists them.
@@ -181,7 +193,7 @@ fuzz: ## Fuzz every parser of outside data for a while each (FUZZTIME=30s).
 	@hack/fuzz.sh
 
 .PHONY: bench
-bench: bench-policy bench-quorum bench-failover bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb ## Run every benchmark, with figures of other products for comparison.
+bench: bench-policy bench-quorum bench-failover bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares ## Run every benchmark, with figures of other products for comparison.
 
 .PHONY: bench-failover
 bench-failover: build controlplane ## Time failovers, moves and restarts in the lab, by phase (N=5 repetitions).
@@ -207,6 +219,10 @@ bench-manager: build controlplane ## Measure the time and memory of a manager, a
 bench-nlb: build controlplane ## Measure an address that three hosts share: shares, a host's death, throughput, compared with HAProxy (N=5).
 	@hack/setup.sh haproxy:/usr/sbin/haproxy
 	@$(SUDO) QUORATE_BIN=$(BIN) KUBEBUILDER_ASSETS=$(KUBEBUILDER_ASSETS) $(BIN)/quorate-lab bench --balancer --repetitions $(N)
+
+.PHONY: bench-shares
+bench-shares: build controlplane servers vm ## Measure the file server's failover and throughput, 1,000 shares, and checkpoints (N=5).
+	@$(SUDO) QUORATE_BIN=$(BIN) KUBEBUILDER_ASSETS=$(KUBEBUILDER_ASSETS) $(BIN)/quorate-lab bench --shares --repetitions $(N)
 
 .PHONY: bench-quorum
 bench-quorum: build controlplane ## Time view agreement, heartbeats of 3, 16 and 64 nodes, and two hosts with a disk witness (N=5).

@@ -54,7 +54,7 @@ stage_mutants() {
 # ---- The long suites. Each make target has to finish within 25 minutes.
 
 # Packages below test/e2e that have a make target of their own. Stage lab-packages runs all the others.
-OWN_TARGET='^\./test/e2e/(hyper|installed|mishaps|postgres|resilience/.*|upgrade)$'
+OWN_TARGET='^\./test/e2e/(hyper|installed|mishaps|postgres|resilience/.*|shares/.*|upgrade|workloads/.*)$'
 
 # e2e:NAME runs the package test/e2e/NAME.
 stage_e2e() { go_test "./test/e2e/${1:-}"; }
@@ -72,11 +72,20 @@ stage_lab_packages() {
   done
 }
 
-stage_resilience() {
+# each_below DIRECTORY: runs the packages below the directory, one at a time.
+each_below() {
   local package
-  for package in $(packages ./test/e2e/resilience/...); do
+  for package in $(packages "$1/..."); do
     go_test "$package"
   done
+}
+
+stage_shares() { each_below ./test/e2e/shares; }
+
+stage_workloads() { each_below ./test/e2e/workloads; }
+
+stage_resilience() {
+  each_below ./test/e2e/resilience
   go_test ./test/agents
   in_guest ./test/vm/storage ./test/vm/reservations
 }
