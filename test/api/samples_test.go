@@ -33,6 +33,7 @@ func TestSamplesAreAccepted(t *testing.T) {
 		"3+1":        {"samples/three-plus-one", "demo"},
 		"licences":   {"samples/licence-server.yaml", "demo"},
 		"custom":     {"samples/custom.yaml", "demo"},
+		"files":      {"samples/file-server.yaml", "demo"},
 		"print":      {"samples/print-server.yaml", "demo"},
 		"management": {"samples/management-server/common", "demo"},
 		"mgmt disk":  {"samples/management-server/quorum-disk", ""},
