@@ -148,7 +148,8 @@ func connect(t *testing.T, ctx context.Context, login string, g fileserver.Group
 	s := &session{group: g, dir: dir, input: writer, output: make(chan string, 1)}
 	go func() {
 		var out bytes.Buffer
-		err := bed.ExecStreams(ctx, lab.Streams{In: reader, Out: &out, Err: &out}, lab.Client, clientCommand("smbclient", login, unc(g, share))...)
+		command := clientCommand("smbclient", login, unc(g, share), "--timeout=120")
+		err := bed.ExecStreams(ctx, lab.Streams{In: reader, Out: &out, Err: &out}, lab.Client, command...)
 		reader.Close()
 		s.output <- fmt.Sprint(out.String(), err)
 	}()

@@ -76,5 +76,10 @@ func reload(ctx context.Context, srv *backend.Server, c changes) error {
 			return err
 		}
 	}
+	// The messages have no reply. A server that hangs must not appear to have obeyed, or its shares could fail and restart in turn
+	// without the server ever being killed.
+	if addr, err := probeAddress(srv); err == nil {
+		return probeServer(ctx, addr)
+	}
 	return nil
 }
