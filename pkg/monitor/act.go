@@ -150,8 +150,10 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 		return g.online(ctx, t, inst)
 	case lifecycle.OpOffline:
 		g.awaitApplications(ctx, inst)
+		defer g.monitor.opts.Checkpointer.Stopped(ctx, a.UID, true)
 		return t.Offline(ctx, inst)
 	case lifecycle.OpTerminate:
+		defer g.monitor.opts.Checkpointer.Stopped(ctx, a.UID, false)
 		return t.Terminate(ctx, inst)
 	case lifecycle.OpAdopt:
 		if err := g.monitor.leftFrozen(inst); err != nil {
@@ -159,10 +161,10 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 		}
 		if err := t.Adopt(ctx, inst); err != nil || !unfinished {
 			g.checkProviders(ctx, inst.Resource.UID, err)
-			return err
+			return g.adopted(inst, err)
 		}
 		// The agent died while it was starting: it counts as online only if it serves.
-		return t.IsAlive(ctx, inst)
+		return g.adopted(inst, t.IsAlive(ctx, inst))
 	case lifecycle.OpCancel, lifecycle.OpWatch, lifecycle.OpUnwatch:
 	}
 	return nil
@@ -173,6 +175,9 @@ func (g *group) online(ctx context.Context, t resourcetype.Type, inst *resourcet
 		if inst.Variables, err = variables(ctx, inst.Resource.Namespace, inst.Spec); err != nil {
 			return err
 		}
+	}
+	if err := g.monitor.opts.Checkpointer.Restore(ctx, inst); err != nil {
+		return err
 	}
 	if err := inst.MayStart(); err != nil {
 		return err

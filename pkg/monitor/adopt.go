@@ -84,6 +84,7 @@ func (m *Monitor) restore(record *runstate.Group, records map[string]*runstate.R
 		return nil, fmt.Errorf("group %s was applied before it was adopted", record.Group)
 	}
 	g := newGroup(m, record.Group, lifecycle.Restore(group, saved))
+	g.configureCheckpoints(desired)
 	g.desired, g.raw = desired, record.Desired
 	for uid, r := range records {
 		g.resources[uid] = &resource{record: *r, written: true}

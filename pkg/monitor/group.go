@@ -95,6 +95,9 @@ func (g *group) apply(d GroupDesired) error {
 	if err != nil {
 		return fmt.Errorf("group %s: encoding its assignment: %w", g.id, err)
 	}
+	if d.Run {
+		g.configureCheckpoints(d)
+	}
 	g.desired, g.raw, g.applied = d, raw, true
 	g.step(g.monitor.currentFacts(), lifecycle.Apply{Desired: machineWants})
 	g.simulate()

@@ -35,6 +35,8 @@ type Options struct {
 	// Variables are the values of the variables of a spec (a v1alpha1.ResourceSpec as JSON) that come from Secrets of the namespace, for
 	// Online. Nil means that there are none.
 	Variables func(ctx context.Context, namespace string, spec json.RawMessage) (map[string]string, error)
+	// Checkpointer saves and restores the resources' checkpoints. Nil means that they are ignored.
+	Checkpointer Checkpointer
 	// OnChange is called with each changed report, in order for each group. It must not block and not call the Monitor.
 	OnChange func(GroupReport)
 	// Identity of this node in this life.
@@ -100,6 +102,8 @@ type ResourceDesired struct {
 	Disks map[string]string `json:"disks,omitempty"`
 	// Containers that the Spec of a balancer names; see resourcetype.Instance.
 	Containers map[string]netip.Addr `json:"containers,omitempty"`
+	// Checkpoints is nil if the Spec has none.
+	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
 }
 
 // GroupReport is what the agent tells of a group; times are durations since boot, see lifecycle.Report.

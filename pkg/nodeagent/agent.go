@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
@@ -65,6 +66,8 @@ type agent struct {
 	metrics    *publish.Metrics
 	publisher  *publish.Publisher
 	fencer     *fencing.Fencer
+
+	checkpoints *checkpoint.Service
 
 	// Set in the second phase, before any other loop starts.
 	scheduling *v1alpha1.AgentScheduling

@@ -53,6 +53,7 @@ func (a *agent) Describe(ch chan<- *prometheus.Desc) {
 		ch <- d
 	}
 	a.metrics.Describe(ch)
+	a.checkpoints.Describe(ch)
 	heartbeat.Describe(ch)
 }
 
@@ -98,6 +99,7 @@ func (a *agent) Collect(ch chan<- prometheus.Metric) {
 	gauge(descGroups, float64(running))
 	a.collectBlackouts(ch)
 	a.metrics.Collect(ch)
+	a.checkpoints.Collect(ch)
 	name := func(model.NodeID) string { return "" }
 	if s.Settings != nil {
 		name = func(id model.NodeID) string { return state.NodeName(s.Settings, id) }

@@ -15,6 +15,7 @@ func (a *agent) membershipChanged() {
 	a.freezer.WakeUp()
 	a.journal.WakeUp()
 	a.balancers.MembershipChanged()
+	a.checkpoints.MembershipChanged()
 	a.groups.WakeUp()
 	a.publisher.MembershipChanged()
 	a.fencer.WakeUp()

@@ -47,7 +47,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 	})
 	a.publisher = publish.New(publish.Config{
 		Log: a.log.WithName("publisher"), NodeName: node, Boot: a.boot, API: &a.api, Writer: &a.client, Source: statusSource{a},
-		Throttle: publish.NewThrottle(cluster, a.member.Snapshot), Metrics: a.metrics,
+		Throttle: publish.NewThrottle(cluster, a.member.Snapshot), Metrics: a.metrics, Checkpoint: a.checkpointStatus,
 	})
 	a.links = peerlink.New(peerlink.Config{
 		Log: a.log.WithName("mesh"), Snapshot: a.member.Snapshot, Source: a.gate.Current, Problems: a.problems,
@@ -87,6 +87,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 		Objects: a.cachedObjects, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: resetHost,
 	})
 	a.initBlackout(now)
+	a.initCheckpoints(now)
 }
 
 func (a *agent) initBlackout(now func() time.Duration) {
@@ -175,7 +176,7 @@ func (a *agent) initMonitor(now func() time.Duration) error {
 		Types: a.types, Hosts: monitorHosts(&a.opts, log), Store: a.store.Store, Now: now, MayAct: a.groups.MayAct,
 		Variables: a.secrets.Variables, Isolated: a.reach.Isolated, OnChange: a.groupReported, NodeName: a.opts.Node,
 		Cluster: a.opts.Cluster, BootID: a.bootID, CgroupRoot: a.opts.CgroupRoot, RunDir: a.opts.RunDir, Log: log,
-		GuardsAddresses: a.guards.Get().Addresses,
+		GuardsAddresses: a.guards.Get().Addresses, Checkpointer: a.checkpoints,
 	}
 	if s := a.enroller.Settings(); s != nil {
 		options.Node, options.ClusterID = s.Self, s.ClusterID
@@ -209,6 +210,6 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 		health.Run, a.witness.Run, a.journal.Run, a.links.Run, a.balancers.Run, a.balancers.Hub().Run, clients.Run,
 		a.groups.Run, a.publisher.Run, reporter.Run, a.scanner.Run, a.unused.Run, a.reach.Run, a.api.Run, a.writeLocalStatus,
 		heartbeats.Run, a.serveSocket, a.groups.RunSelfFence, a.fencer.Run, a.clearer.Run, a.forcer.Run, a.secrets.Run,
-		a.repairer.Run, a.diskTest.Run, guardian.Run, a.freezer.Run, a.blackouts.Run,
+		a.repairer.Run, a.diskTest.Run, guardian.Run, a.freezer.Run, a.blackouts.Run, a.checkpoints.Run,
 	}
 }

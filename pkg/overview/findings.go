@@ -72,6 +72,7 @@ func findings(o *snapshot.Objects) []Finding {
 			if f := cmp.Or(groupFinding(o, g, resources), storageFinding(g, resources)); f != nil {
 				list = append(list, *f)
 			}
+			list = append(list, checkpointFindings(g, resources)...)
 		}
 	}
 	rank := []Severity{Error, Warning, Notice}

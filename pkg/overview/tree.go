@@ -156,7 +156,7 @@ func messageOf(r *v1alpha1.Resource) string {
 	if r.Spec.DesiredState == v1alpha1.DesiredOffline && r.Status.State != v1alpha1.ResourceOnline {
 		return cmp.Or(r.Status.Message, "offline, as desiredState requests")
 	}
-	return r.Status.Message
+	return ownersMessage(r)
 }
 
 // WriteTrees writes the trees for people.

@@ -54,7 +54,7 @@ var rules = []func(*scope) []Finding{
 	unknownTimeZones,    // a failback window nobody can compute
 	withoutEffect,       // settings that the mode has no use for: a warning
 	residentAddresses,   // separateMonitor on an address: a warning
-	checkpoints,         // files that do not follow their resource: a warning
+	checkpoints,         // paths that may not, or cannot, follow their resource
 	neverFits,           // more than any node has: a warning
 	idleBalancers,       // settings of a balancer that do nothing, clients that nobody answers: a warning
 	unknownNames,        // names of nodes and groups that are not there: a warning

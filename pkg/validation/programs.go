@@ -45,14 +45,3 @@ func tooTight(r *v1alpha1.Resource, field string, l *v1alpha1.Limits) (Finding, 
 	}
 	return Finding{}, false
 }
-
-// checkpoints warns whoever relies on them.
-func checkpoints(s *scope) []Finding {
-	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		if len(r.Spec.Checkpoints) == 0 {
-			return Finding{}, false
-		}
-		return warn(aboutResource(r, "spec.checkpoints", v1alpha1.ResourceReasonTypeNotSupported,
-			"this version does not copy files between hosts: keep them on a disk of the group")), true
-	})
-}

@@ -29,9 +29,6 @@ func TestPrograms(t *testing.T) {
 		"a container": {func(o *snapshot.Objects) {
 			contained(o, func(c *v1alpha1.Container) { c.Limits = limits("1", "512") })
 		}, "spec.container.limits.memory: a limit of 512 is too low"},
-		"checkpoints": {func(o *snapshot.Objects) {
-			o.Resources[2].Spec.Checkpoints = []v1alpha1.Checkpoint{{Path: "/etc/shop"}}
-		}, "spec.checkpoints: this version does not copy files"},
 		"a unit with the name": {func(o *snapshot.Objects) {
 			o.Cluster.Spec.AllowedResourceTypes[0].Types = []string{"*"}
 			spec := &o.Resources[2].Spec

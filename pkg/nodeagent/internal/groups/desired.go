@@ -58,6 +58,8 @@ type groupContext struct {
 	// left are those that were moved to other groups and whose status still is this one's.
 	left     []*v1alpha1.Resource
 	networks map[string]resourcetype.NetworkInfo
+	// checkpoints are those of the resources, by identity.
+	checkpoints map[string]*monitor.Checkpoints
 }
 
 // frozen says that an operator wants nothing started or stopped.
@@ -134,6 +136,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		Online: r.Spec.DesiredState != v1alpha1.DesiredOffline && r.DeletionTimestamp == nil && mayRunOn(r, s.node.Name),
 		Timing: snapshot.Timing(r, s.cluster), NetworkName: snapshot.NetworkNameOf(r, s.resources),
 		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources),
+		Checkpoints: s.checkpoints[r.Identity()],
 	}
 	if r.Spec.NetworkName != nil || r.Spec.FileShare != nil {
 		out.Addresses = snapshot.AddressesOf(r, s.resources)

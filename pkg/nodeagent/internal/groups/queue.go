@@ -29,6 +29,11 @@ func (rec *Reconciler) Touch(obj kube.Object) {
 		name := specKey{reflect.TypeOf(o), o.GetName()}
 		rec.shared.all = rec.shared.all || rec.shared.specs[name] != o.GetGeneration()
 		rec.shared.specs[name] = o.GetGeneration()
+		if c, isCluster := o.(*v1alpha1.Cluster); isCluster { // checkpoints become active when the functional level rises
+			level := specKey{reflect.TypeOf(c.Status), c.Name}
+			rec.shared.all = rec.shared.all || rec.shared.specs[level] != int64(c.Status.FunctionalLevel)
+			rec.shared.specs[level] = int64(c.Status.FunctionalLevel)
+		}
 	case nil:
 		rec.shared.all = true
 	}

@@ -23,6 +23,8 @@ type Config struct {
 	API    API
 	Writer Writer
 	Source Source
+	// Checkpoint returns the status of a resource's checkpoints, or nil to keep the published one. It is optional.
+	Checkpoint func(uid string) *v1alpha1.CheckpointStatus
 	// Throttle and Metrics are optional.
 	Throttle *Throttle
 	Metrics  *Metrics

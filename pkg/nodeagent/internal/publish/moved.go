@@ -30,6 +30,7 @@ func (p *Publisher) letGo(r *v1alpha1.Resource) *v1alpha1.ResourceStatus {
 		ObservedGeneration: r.Status.ObservedGeneration, State: v1alpha1.ResourceOffline, Node: p.cfg.NodeName,
 		GroupName: r.Status.GroupName, Epoch: int64(old.Running), Reason: v1alpha1.ResourceReasonLeftGroup,
 		Message:            snapshot.Farewell(r),
+		Checkpoint:         r.Status.Checkpoint,
 		LastTransitionTime: &metav1.MicroTime{Time: p.now().Truncate(time.Microsecond)},
 	}
 }

@@ -1,0 +1,59 @@
+package monitor
+
+import (
+	"context"
+	"reflect"
+	"slices"
+
+	"github.com/quorate/quorate/pkg/resourcetype"
+)
+
+// Checkpoints are the host files that follow a resource.
+type Checkpoints struct {
+	Paths []string `json:"paths"`
+	// Inactive says why the files must be neither saved nor restored; empty if they may.
+	Inactive string `json:"inactive,omitempty"`
+	// EverSaved is false only if the resource's status shows that it has never had a save.
+	EverSaved bool `json:"everSaved,omitempty"`
+	// Accept is the value of v1alpha1.AcceptCheckpointAnnotation.
+	Accept string `json:"accept,omitempty"`
+}
+
+// Checkpointer saves and restores checkpoints. It is told about every resource, because a running one may get checkpoints later.
+type Checkpointer interface {
+	// Configure takes the checkpoints of an assigned resource, nil for none. It must not block.
+	Configure(id resourcetype.Identity, c *Checkpoints)
+	// Restore is called before Online, which is skipped if it fails.
+	Restore(ctx context.Context, inst *resourcetype.Instance) error
+	// Adopted is called for a resource that was running before the agent started.
+	Adopted(inst *resourcetype.Instance)
+	// Stopped is called after Offline and Terminate. It may block briefly if wait is set.
+	Stopped(ctx context.Context, uid string, wait bool)
+}
+
+// noCheckpoints is the Checkpointer of a monitor that has none.
+type noCheckpoints struct{}
+
+func (noCheckpoints) Configure(resourcetype.Identity, *Checkpoints)         {}
+func (noCheckpoints) Restore(context.Context, *resourcetype.Instance) error { return nil }
+func (noCheckpoints) Adopted(*resourcetype.Instance)                        {}
+func (noCheckpoints) Stopped(context.Context, string, bool)                 {}
+
+// configureCheckpoints passes on the checkpoints of an assignment that is about to replace the current one. The group is locked.
+func (g *group) configureCheckpoints(d GroupDesired) {
+	for _, r := range d.Resources {
+		g.monitor.opts.Checkpointer.Configure(r.Resource, r.Checkpoints)
+	}
+	same := func(a, b ResourceDesired) bool { return reflect.DeepEqual(a.Checkpoints, b.Checkpoints) }
+	if !slices.EqualFunc(d.Resources, g.desired.Resources, same) {
+		g.saved = nil // the next agent may have to continue from the record alone
+	}
+}
+
+// adopted tells the Checkpointer of a successful adoption, and returns err.
+func (g *group) adopted(inst *resourcetype.Instance, err error) error {
+	if err == nil {
+		g.monitor.opts.Checkpointer.Adopted(inst)
+	}
+	return err
+}

@@ -1,0 +1,56 @@
+package archive
+
+import (
+	"os/user"
+	"strconv"
+)
+
+// Owner is the owner of a file. User and Group are empty if the ids have no local names, or if the names are not to be used.
+type Owner struct {
+	UID, GID    int
+	User, Group string
+}
+
+// NameOwners adds the names of the owners, so that another host can restore them under its own ids.
+func (a *Archive) NameOwners() {
+	a.mapOwners(func(o Owner) Owner {
+		if u, err := user.LookupId(strconv.Itoa(o.UID)); err == nil {
+			o.User = u.Username
+		}
+		if g, err := user.LookupGroupId(strconv.Itoa(o.GID)); err == nil {
+			o.Group = g.Name
+		}
+		return o
+	})
+}
+
+// ResolveOwners replaces the ids with those that the names have on this host. Unknown names keep their ids.
+func (a *Archive) ResolveOwners() {
+	a.mapOwners(func(o Owner) Owner {
+		if u, err := user.Lookup(o.User); err == nil {
+			o.UID = number(u.Uid, o.UID)
+		}
+		if g, err := user.LookupGroup(o.Group); err == nil {
+			o.GID = number(g.Gid, o.GID)
+		}
+		return o
+	})
+}
+
+func (a *Archive) mapOwners(change func(Owner) Owner) {
+	changed := map[Owner]Owner{}
+	for i := range a.Entries {
+		o := &a.Entries[i].Owner
+		if _, found := changed[*o]; !found {
+			changed[*o] = change(*o)
+		}
+		*o = changed[*o]
+	}
+}
+
+func number(text string, otherwise int) int {
+	if n, err := strconv.Atoi(text); err == nil {
+		return n
+	}
+	return otherwise
+}

@@ -1,0 +1,153 @@
+package archive
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"path"
+
+	"golang.org/x/sys/unix"
+)
+
+// tempPrefix begins the name under which an entry is written before it is renamed into place.
+const tempPrefix = ".quorate-restore-"
+
+// restorer makes the host's files equal to an archive.
+type restorer struct {
+	entries  map[string]*Entry
+	children map[string][]string
+}
+
+// Restore makes the paths equal to the archive, durably. Each file is replaced atomically, and a restore that was interrupted
+// can be repeated. It deletes what the archive lacks, except for sockets, pipes and devices in directories that remain.
+func (a *Archive) Restore(roots []string) error {
+	r := restorer{entries: map[string]*Entry{}, children: map[string][]string{}}
+	for i := range a.Entries {
+		p := a.Entries[i].Path
+		r.entries[p], r.children[path.Dir(p)] = &a.Entries[i], append(r.children[path.Dir(p)], path.Base(p))
+	}
+	for _, root := range roots {
+		wanted := r.entries[root] != nil
+		parent, err := openParent(root, wanted)
+		if errors.Is(err, fs.ErrNotExist) && !wanted {
+			continue
+		} else if err != nil {
+			return err
+		}
+		if err := errors.Join(r.restore(parent, path.Base(root)), flush(parent.File), parent.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *restorer) restore(parent dir, name string) error {
+	e := r.entries[parent.path(name)]
+	st, err := parent.stat(name)
+	exists, mode := err == nil, modeOf(&st)
+	switch {
+	case !exists && !errors.Is(err, fs.ErrNotExist):
+		return err
+	case e == nil && (!exists || !supported(mode)):
+		return nil
+	case e == nil:
+		return remove(parent, name)
+	case exists && mode.IsDir() != e.Mode.IsDir():
+		if err := remove(parent, name); err != nil {
+			return err
+		}
+	}
+	if e.Mode.IsDir() {
+		return r.restoreDir(parent, name, e)
+	}
+	if exists && unchanged(parent, name, &st, e) {
+		return nil
+	}
+	return replace(parent, name, e)
+}
+
+func (r *restorer) restoreDir(parent dir, name string, e *Entry) error {
+	if err := unix.Mkdirat(parent.fd(), name, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return parent.failed("creating", name, err)
+	}
+	d, err := parent.sub(name)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	present, err := d.names()
+	// The owner and mode come first, because they may be all that protects the files inside.
+	if err := errors.Join(err, d.Chown(e.UID, e.GID), d.Chmod(e.Mode&modeBits)); err != nil {
+		return err
+	}
+	names := r.children[e.Path]
+	for _, child := range present {
+		if r.entries[d.path(child)] == nil {
+			names = append(names, child)
+		}
+	}
+	for _, child := range names {
+		if err := r.restore(d, child); err != nil {
+			return err
+		}
+	}
+	return flush(d.File)
+}
+
+func unchanged(parent dir, name string, st *unix.Stat_t, e *Entry) bool {
+	if !e.Mode.IsRegular() || modeOf(st) != e.Mode || int(st.Uid) != e.UID || int(st.Gid) != e.GID || st.Size != int64(len(e.Data)) {
+		return false
+	}
+	data, err := readFile(parent, name, st)
+	return err == nil && bytes.Equal(data, e.Data)
+}
+
+// replace writes a file or link under a temporary name, and renames it.
+func replace(parent dir, name string, e *Entry) error {
+	temp := tempPrefix + Digest([]byte(name))[:16]
+	_ = unix.Unlinkat(parent.fd(), temp, 0) // left by a crash; if it stays, the creation fails
+	var err error
+	if e.Mode.IsRegular() {
+		err = writeFile(parent, temp, e)
+	} else if err = unix.Symlinkat(string(e.Data), parent.fd(), temp); err == nil {
+		err = unix.Fchownat(parent.fd(), temp, e.UID, e.GID, unix.AT_SYMLINK_NOFOLLOW)
+	}
+	if err == nil {
+		err = unix.Renameat(parent.fd(), temp, parent.fd(), name)
+	}
+	if err != nil {
+		_ = unix.Unlinkat(parent.fd(), temp, 0)
+	}
+	return parent.failed("writing", name, err)
+}
+
+func writeFile(parent dir, name string, e *Entry) error {
+	f, err := parent.open(name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(e.Data)
+	// Chown clears the set-user-ID bit, so it goes before Chmod.
+	return errors.Join(err, f.Chown(e.UID, e.GID), f.Chmod(e.Mode&modeBits), flush(f), f.Close())
+}
+
+// remove deletes an entry with everything below it.
+func remove(parent dir, name string) error {
+	err := unix.Unlinkat(parent.fd(), name, 0)
+	if !errors.Is(err, unix.EISDIR) {
+		return parent.failed("deleting", name, err)
+	}
+	d, err := parent.sub(name)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	names, err := d.names()
+	for i := 0; err == nil && i < len(names); i++ {
+		err = remove(d, names[i])
+	}
+	if err != nil {
+		return err
+	}
+	return parent.failed("deleting", name, unix.Unlinkat(parent.fd(), name, unix.AT_REMOVEDIR))
+}

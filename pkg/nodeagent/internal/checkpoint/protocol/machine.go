@@ -1,0 +1,147 @@
+package protocol
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/pkg/model"
+)
+
+// repeatAfter is how long a query or an offer waits for its answer.
+const repeatAfter = 200 * time.Millisecond
+
+// ErrDisk marks the errors of Disk.Store.
+var ErrDisk = errors.New("the save cannot be stored")
+
+// Machine is one node's part in the replication of one checkpoint.
+type Machine struct {
+	disk    Disk
+	replica Replica
+	cluster Cluster
+	// claim exists while the node looks for the newest save. session exists from then until it learns of a newer owner.
+	claim   *claim
+	session *session
+	outbox  []Envelope
+}
+
+// New returns a machine for the replica that disk holds.
+func New(disk Disk, stored Replica) *Machine { return &Machine{disk: disk, replica: stored} }
+
+// Replica returns the node's replica.
+func (m *Machine) Replica() Replica { return m.replica }
+
+// Outbox returns the messages to send, and forgets them.
+func (m *Machine) Outbox() []Envelope {
+	out := m.outbox
+	m.outbox = nil
+	return out
+}
+
+// Observe takes the node's membership state.
+func (m *Machine) Observe(c Cluster) {
+	if c.Self != m.cluster.Self {
+		m.claim, m.session = nil, nil
+	}
+	if c.View != m.cluster.View {
+		if m.claim != nil {
+			m.claim.replies, m.claim.nextQuery = map[model.NodeID]Message{}, 0
+		}
+		if m.session != nil {
+			m.session.resend()
+		}
+	}
+	m.cluster = c
+	if m.replica.Synced == c.Self {
+		m.markSynced()
+	}
+}
+
+// Busy reports whether the machine waits for answers, and so needs Tick.
+func (m *Machine) Busy() bool { return m.claim != nil || len(m.Behind()) > 0 }
+
+// Tick sends what is due.
+func (m *Machine) Tick(now time.Duration) {
+	if m.cluster.acting() {
+		m.query(now)
+		m.offer(now)
+	}
+}
+
+// Receive takes a message. An error means that the node could not read or write its replica.
+func (m *Machine) Receive(now time.Duration, from model.NodeID, msg Message) error {
+	if !m.cluster.acting() || msg.View != m.cluster.View && enforced(ruleSameView) {
+		return nil
+	}
+	switch msg.Kind {
+	case Offer, Push:
+		err := m.accept(msg)
+		if err == nil && m.replica.Head == msg.Head {
+			m.markSynced()
+		}
+		m.send(from, Message{Kind: Ack})
+		return err
+	case Ack:
+		return m.acknowledged(now, from, msg.Head)
+	case Query:
+		return m.answer(from, msg)
+	case Reply:
+		return m.replied(from, msg)
+	}
+	return nil
+}
+
+func (m *Machine) send(to model.NodeID, msg Message) {
+	msg.View, msg.Head = m.cluster.View, m.replica.Head
+	m.outbox = append(m.outbox, Envelope{To: to, Message: msg})
+}
+
+// accept stores another node's save if it is newer (O34) and its content is at hand.
+func (m *Machine) accept(msg Message) error {
+	have := m.replica.Head
+	switch {
+	case msg.Head == have, msg.Head.Version.Compare(have.Version) <= 0 && enforced(ruleOrder):
+		return nil
+	case m.session != nil && msg.Head.Version.Compare(m.session.next) <= 0 && enforced(ruleFence):
+		return nil // this node is the newer owner, although it has not saved yet
+	case msg.Data == nil && msg.Head.Digest != have.Digest:
+		return nil
+	}
+	r := m.replica
+	if r.Local {
+		r.HandedOver = ""
+		if msg.Head.Origin == have.Digest {
+			r.HandedOver = have.Digest
+		}
+	}
+	r.Head, r.Local = msg.Head, false
+	if err := m.store(r, msg.Data); err != nil {
+		return err
+	}
+	m.session = nil
+	return nil
+}
+
+func (m *Machine) store(r Replica, data []byte) error {
+	if err := m.disk.Store(r, data); err != nil {
+		return fmt.Errorf("%w: %w", ErrDisk, err)
+	}
+	m.replica = r
+	return nil
+}
+
+// stamped returns r marked as holding every safe save. The node must be acting.
+func (m *Machine) stamped(r Replica) Replica {
+	r.Synced, r.Record = m.cluster.Self, m.cluster.Record.Number
+	return r
+}
+
+func (m *Machine) markSynced() {
+	if !m.cluster.acting() {
+		return
+	}
+	if r := m.stamped(m.replica); r != m.replica {
+		m.replica = r
+		_ = m.disk.Store(r, nil) // a lost mark only makes the node vouch for less after a restart
+	}
+}

@@ -1,0 +1,41 @@
+//go:build mutation
+
+package protocol
+
+import "testing"
+
+func TestMutation(t *testing.T) {
+	for name, c := range map[string]struct {
+		rule     rule
+		scenario func() *world
+	}{"fence": {ruleFence, lateSaveMeetsFullDisk}, "stopped": {ruleStopped, lateSaveWithoutSuccessor}} {
+		t.Run(name, func(t *testing.T) {
+			defer func() { disabled = "" }()
+			if disabled = c.rule; c.scenario().violation == "" {
+				t.Errorf("the scenario does not detect the absence of %s", c.rule)
+			}
+		})
+	}
+	for name, r := range map[string]rule{
+		"members": ruleMembers, "voters": ruleVoters, "evidence": ruleEvidence, "rejoin": ruleRejoin, "view": ruleSameView,
+		"order": ruleOrder, "local": ruleLocal,
+	} {
+		t.Run(name, func(t *testing.T) {
+			defer func() { disabled = "" }()
+			for seed := range uint64(2000) {
+				disabled = r
+				violation := storm(seed).violation
+				if violation == "" {
+					continue
+				}
+				t.Logf("seed %d: %s", seed, violation)
+				disabled = ""
+				if violation := storm(seed).violation; violation != "" {
+					t.Errorf("the seed also fails with all rules: %s", violation)
+				}
+				return
+			}
+			t.Errorf("no storm detects the absence of %s", r)
+		})
+	}
+}

@@ -1,0 +1,16 @@
+package protocol
+
+// rule is a part of a design rule that the mutation check can switch off.
+type rule string
+
+const (
+	ruleMembers  rule = "O32-members"  // a safe save is on every member of the view
+	ruleVoters   rule = "O32-voters"   // and, with dynamic votes, on every voter
+	ruleStopped  rule = "O32-stopped"  // a final save becomes safe only in the view in which the resource stopped
+	ruleEvidence rule = "O33-evidence" // a new owner waits until the nodes that it has heard hold every safe save
+	ruleRejoin   rule = "O33-rejoin"   // a node that was away vouches only as a dynamic voter, or with a majority of the nodes
+	ruleSameView rule = "O34-view"     // messages of another view are ignored
+	ruleOrder    rule = "O34-order"    // an older save never replaces a newer one
+	ruleFence    rule = "O34-fence"    // a new owner refuses older owners' saves before its own first save
+	ruleLocal    rule = "O35"          // files that descend from the newest save are not restored
+)

@@ -1,0 +1,128 @@
+package checkpoint
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
+)
+
+// start advances the start that the monitor waits for, if there is one.
+func (w *worker) start() {
+	request := w.want.start
+	if w.claimed != nil && w.claimed != request { // cancelled
+		w.machine.Release()
+		w.claimed, w.progress.waiting = nil, nil
+	}
+	if request == nil || request == w.answered {
+		return
+	}
+	if w.claimed == nil {
+		w.claimed, w.claimedAt, w.progress.failure = request, w.now(), ""
+		w.machine.Claim(w.now(), w.want.epoch)
+	}
+	if err := request.mayStart(); err != nil || len(w.want.roots) == 0 {
+		w.finishStart(err)
+		w.machine.Release()
+		return
+	}
+	hints := w.want.hints
+	if accepted, err := os.ReadFile(w.acceptFile()); err == nil {
+		hints.Accept = strings.TrimSpace(string(accepted))
+	}
+	decision := w.machine.Decide(w.now(), hints)
+	if !decision.Ready {
+		w.progress.waiting = decision.Missing
+		return
+	}
+	_ = os.Remove(w.acceptFile()) // it applies once, and usually does not exist
+	if decision.Accepted {
+		w.log().Info("Starting from a checkpoint that may be outdated, as an operator has accepted", "version", hints.Accept)
+	}
+	restored, err := w.restore(decision.Restore)
+	if err == nil {
+		w.beginSaving(!restored)
+		w.finishStart(nil)
+		return
+	}
+	w.failStart(err)
+}
+
+func (w *worker) acceptFile() string { return filepath.Join(w.service.dir, w.uid+acceptSuffix) }
+
+func (w *worker) failStart(err error) {
+	w.machine.Release()
+	w.progress.failure = "the files cannot be restored: " + describe(err)
+	w.finishStart(err)
+}
+
+func (w *worker) finishStart(err error) {
+	w.claimed.done <- err
+	w.claimed, w.answered, w.progress.waiting = nil, w.claimed, nil
+}
+
+// restore writes the replica's files to the host: all of them, or only the paths that are missing altogether (O35).
+func (w *worker) restore(all bool) (restored bool, err error) {
+	replica := w.machine.Replica()
+	if replica.Head.Version.IsZero() {
+		return false, nil
+	}
+	data, err := w.file.Data()
+	if err != nil {
+		return false, errorIf(all, err)
+	}
+	saved, err := archive.Decode(data)
+	if err != nil {
+		return false, errorIf(all, err)
+	}
+	roots := slices.DeleteFunc(saved.Covered(w.want.roots), func(root string) bool {
+		_, err := os.Lstat(root)
+		return !all && (!errors.Is(err, fs.ErrNotExist) || !saved.Has(root))
+	})
+	if len(roots) == 0 {
+		return false, nil
+	}
+	if all {
+		if err := w.backUpLocalFiles(); err != nil {
+			return false, fmt.Errorf("backing up this host's own files first: %w", err)
+		}
+	}
+	if err := w.machine.BeginRestore(); err != nil {
+		return false, err
+	}
+	saved.ResolveOwners()
+	if err := saved.Restore(roots); err != nil {
+		return false, err
+	}
+	w.log().Info("Restored a checkpoint", "version", replica.Head.Version.String(), "paths", roots)
+	return true, nil
+}
+
+func errorIf(matters bool, err error) error {
+	if !matters {
+		return nil
+	}
+	return err
+}
+
+// backUpLocalFiles keeps the host's files, unless they are what the cluster has or has started from.
+func (w *worker) backUpLocalFiles() error {
+	local, data, err := w.read()
+	if err != nil {
+		return err
+	}
+	replica := w.machine.Replica()
+	if digest := archive.Digest(data); len(local.Entries) == 0 || digest == replica.Head.Digest || digest == replica.HandedOver {
+		return nil
+	}
+	file, err := backUp(w.service.dir, w.want.id, backupLocal, data)
+	if err == nil {
+		w.log().Info("The host's files differ from the checkpoint; keeping a backup of them", "backup", file)
+	}
+	return err
+}
