@@ -6,6 +6,7 @@
 //   - enrol: joining the cluster, settings and heartbeat keys
 //   - groups: group reconciliation and self-fencing
 //   - journal, peerlink: decisions without the API server, and the connections between agents
+//   - checkpoint: host files that follow a resource
 //   - publish: status writes
 //   - fencing, override: power fencing; forced quorum and foreign reservations
 //   - storageprobe: the steps of validate --storage

@@ -53,7 +53,6 @@ func (a *agent) Describe(ch chan<- *prometheus.Desc) {
 		ch <- d
 	}
 	a.metrics.Describe(ch)
-	a.checkpoints.Describe(ch)
 	heartbeat.Describe(ch)
 }
 
@@ -99,7 +98,6 @@ func (a *agent) Collect(ch chan<- prometheus.Metric) {
 	gauge(descGroups, float64(running))
 	a.collectBlackouts(ch)
 	a.metrics.Collect(ch)
-	a.checkpoints.Collect(ch)
 	name := func(model.NodeID) string { return "" }
 	if s.Settings != nil {
 		name = func(id model.NodeID) string { return state.NodeName(s.Settings, id) }
@@ -130,7 +128,7 @@ const metricsPatience = 5 * time.Second
 func (a *agent) serveMetrics(ctx context.Context, address string) {
 	registry := prometheus.NewRegistry()
 	prometheus.WrapRegistererWith(prometheus.Labels{"cluster": a.opts.Cluster, "node": a.opts.Node}, registry).MustRegister(
-		a, collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), collectors.NewGoCollector(),
+		a, a.checkpoints, collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), collectors.NewGoCollector(),
 	)
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))

@@ -86,6 +86,10 @@ func (w *worker) publish() {
 		}
 	}
 	s.mu.Unlock()
+	if changed && status.State == v1alpha1.CheckpointWaiting {
+		_ = makeDir(s.dir) // for the file that the message names
+		w.log().Info("Not starting the resource without its newest checkpoint", "reason", status.Message)
+	}
 	if changed {
 		s.cfg.OnStatusChange(kube.Key{Namespace: r.id.Namespace, Name: r.id.Name})
 	}

@@ -1,0 +1,36 @@
+package checkpoint
+
+import (
+	"bytes"
+	"io/fs"
+	"testing"
+
+	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
+)
+
+func frozenHeader[T any](t *testing.T, name string, adjust ...func(*T)) {
+	frozen.Format(t, name, func(v *T) ([]byte, error) { return pack(*v, nil) }, func(raw []byte) (*T, error) {
+		v, _, err := unpack[T](raw)
+		return &v, err
+	}, adjust...)
+}
+
+func TestFrozenCheckpoints(t *testing.T) {
+	frozenHeader[protocol.Replica](t, "state/checkpoint-header.json")
+	frozenHeader(t, "wire/checkpoint-header.json", func(m *protocol.Message) { m.Kind = protocol.Reply })
+	frozen.Format(t, "state/checkpoint-content.tar", (*archive.Archive).Encode, archive.Decode, func(a *archive.Archive) {
+		a.Roots = []string{"/etc/app", "/etc/absent"}
+		a.Entries[0].Path, a.Entries[0].Mode = "/etc/app", 0o750|fs.ModeSetgid
+	})
+}
+
+func FuzzUnpack(f *testing.F) {
+	f.Add([]byte(`{"format":1,"kind":"push"}` + "\ncontent"))
+	f.Fuzz(func(t *testing.T, raw []byte) {
+		if _, data, err := unpack[protocol.Message](raw); err == nil && !bytes.HasSuffix(raw, data) {
+			t.Errorf("the content %q is not the end of %q", data, raw)
+		}
+	})
+}

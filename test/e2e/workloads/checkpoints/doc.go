@@ -1,0 +1,2 @@
+// Package checkpoints tests that host files follow their resource, on two hosts with a disk witness.
+package checkpoints
