@@ -150,10 +150,9 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 		return g.online(ctx, t, inst)
 	case lifecycle.OpOffline:
 		g.awaitApplications(ctx, inst)
-		defer g.monitor.opts.Checkpointer.Stopped(ctx, a.UID, true)
-		return t.Offline(ctx, inst)
+		return g.wentOffline(ctx, a.UID, t.Offline(ctx, inst))
 	case lifecycle.OpTerminate:
-		defer g.monitor.opts.Checkpointer.Stopped(ctx, a.UID, false)
+		defer g.checkpointer().Stopped(ctx, a.UID, false)
 		return t.Terminate(ctx, inst)
 	case lifecycle.OpAdopt:
 		if err := g.monitor.leftFrozen(inst); err != nil {
@@ -161,10 +160,10 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 		}
 		if err := t.Adopt(ctx, inst); err != nil || !unfinished {
 			g.checkProviders(ctx, inst.Resource.UID, err)
-			return g.adopted(inst, err)
+			return g.adopted(inst, unfinished, err)
 		}
 		// The agent died while it was starting: it counts as online only if it serves.
-		return g.adopted(inst, t.IsAlive(ctx, inst))
+		return g.adopted(inst, unfinished, t.IsAlive(ctx, inst))
 	case lifecycle.OpCancel, lifecycle.OpWatch, lifecycle.OpUnwatch:
 	}
 	return nil
@@ -176,7 +175,7 @@ func (g *group) online(ctx context.Context, t resourcetype.Type, inst *resourcet
 			return err
 		}
 	}
-	if err := g.monitor.opts.Checkpointer.Restore(ctx, inst); err != nil {
+	if err := g.checkpointer().Restore(ctx, inst); err != nil {
 		return err
 	}
 	if err := inst.MayStart(); err != nil {

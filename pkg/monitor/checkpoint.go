@@ -25,8 +25,9 @@ type Checkpointer interface {
 	Configure(id resourcetype.Identity, c *Checkpoints)
 	// Restore is called before Online, which is skipped if it fails.
 	Restore(ctx context.Context, inst *resourcetype.Instance) error
-	// Adopted is called for a resource that was running before the agent started.
-	Adopted(inst *resourcetype.Instance)
+	// Adopted is called for a resource that was running before the agent started, or that was starting if unfinished is
+	// set. An error fails the adoption.
+	Adopted(inst *resourcetype.Instance, unfinished bool) error
 	// Stopped is called after Offline and Terminate. It may block briefly if wait is set.
 	Stopped(ctx context.Context, uid string, wait bool)
 }
@@ -36,13 +37,13 @@ type noCheckpoints struct{}
 
 func (noCheckpoints) Configure(resourcetype.Identity, *Checkpoints)         {}
 func (noCheckpoints) Restore(context.Context, *resourcetype.Instance) error { return nil }
-func (noCheckpoints) Adopted(*resourcetype.Instance)                        {}
+func (noCheckpoints) Adopted(*resourcetype.Instance, bool) error            { return nil }
 func (noCheckpoints) Stopped(context.Context, string, bool)                 {}
 
 // configureCheckpoints passes on the checkpoints of an assignment that is about to replace the current one. The group is locked.
 func (g *group) configureCheckpoints(d GroupDesired) {
 	for _, r := range d.Resources {
-		g.monitor.opts.Checkpointer.Configure(r.Resource, r.Checkpoints)
+		g.checkpointer().Configure(r.Resource, r.Checkpoints)
 	}
 	same := func(a, b ResourceDesired) bool { return reflect.DeepEqual(a.Checkpoints, b.Checkpoints) }
 	if !slices.EqualFunc(d.Resources, g.desired.Resources, same) {
@@ -50,10 +51,25 @@ func (g *group) configureCheckpoints(d GroupDesired) {
 	}
 }
 
-// adopted tells the Checkpointer of a successful adoption, and returns err.
-func (g *group) adopted(inst *resourcetype.Instance, err error) error {
+// adopted completes an adoption that has ended with err.
+func (g *group) adopted(inst *resourcetype.Instance, unfinished bool, err error) error {
+	if err != nil {
+		return err
+	}
+	return g.checkpointer().Adopted(inst, unfinished)
+}
+
+// wentOffline completes an Offline that has ended with err. After a failure, Terminate follows and makes the final save.
+func (g *group) wentOffline(ctx context.Context, uid string, err error) error {
 	if err == nil {
-		g.monitor.opts.Checkpointer.Adopted(inst)
+		g.checkpointer().Stopped(ctx, uid, true)
 	}
 	return err
+}
+
+func (g *group) checkpointer() Checkpointer {
+	if c := g.monitor.opts.Checkpointer; c != nil {
+		return c
+	}
+	return noCheckpoints{}
 }

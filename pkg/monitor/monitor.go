@@ -41,9 +41,6 @@ func New(opts Options) (*Monitor, error) {
 	if opts.Now == nil {
 		opts.Now = runstate.BootTime
 	}
-	if opts.Checkpointer == nil {
-		opts.Checkpointer = noCheckpoints{}
-	}
 	if opts.MayAct == nil {
 		return nil, errors.New("monitor: MayAct is required")
 	}

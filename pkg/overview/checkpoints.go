@@ -16,15 +16,16 @@ func checkpointFindings(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resourc
 			continue
 		}
 		f := Finding{
-			Severity: Warning, Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name, Reason: "Checkpoint" + string(c.State),
+			Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name,
 			Message: "checkpoint of " + r.Name + ": " + c.Message, Next: "kubectl describe res " + r.Name + " -n " + r.Namespace,
 		}
 		switch c.State {
 		case v1alpha1.CheckpointWaiting:
-			f.Severity = Error
+			f.Severity, f.Reason = Error, "CheckpointWaiting"
 		case v1alpha1.CheckpointInactive:
-			f.Severity = Notice // an upgrade from a release that ignored the field must leave the cluster healthy
+			f.Severity, f.Reason = Notice, "CheckpointInactive" // an upgrade from a release that ignored the field must leave the cluster healthy
 		default:
+			f.Severity, f.Reason = Warning, "CheckpointNotSaved"
 		}
 		list = append(list, f)
 	}

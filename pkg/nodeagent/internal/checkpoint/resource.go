@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -96,14 +97,20 @@ func (s *Service) begin(inst *resourcetype.Instance) *resource {
 	return r
 }
 
-// Adopted takes a resource that was running before this agent started.
-func (s *Service) Adopted(inst *resourcetype.Instance) {
+// Adopted takes a resource that was running before this agent started. It refuses one that was still starting, because its files
+// may not have been restored yet and must not become the next save.
+func (s *Service) Adopted(inst *resourcetype.Instance, unfinished bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.begin(inst).running = true
+	r := s.begin(inst)
+	if unfinished && len(r.roots) > 0 {
+		return errors.New("the agent restarted during the start, so the checkpoint may not be restored yet")
+	}
+	r.running = true
 	if w := s.workers[inst.Resource.UID]; w != nil {
 		w.wakeUp()
 	}
+	return nil
 }
 
 // Restore returns when the host's files are ready for the resource to start. It waits for as long as the newest save may be out

@@ -103,7 +103,7 @@ func (w *worker) stop(request *stopRequest) {
 }
 
 func (w *worker) read() (*archive.Archive, []byte, error) {
-	files, err := archive.Read(w.want.roots)
+	files, err := w.reader.Read(w.want.roots)
 	if err != nil {
 		return nil, nil, err
 	}

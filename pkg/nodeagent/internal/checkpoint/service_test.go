@@ -216,6 +216,16 @@ func TestActivationKeepsRunningFiles(t *testing.T) {
 	p.want("in use on a")
 }
 
+func TestOnlyAFinishedStartIsAdopted(t *testing.T) {
+	p, a, b := newPair(t)
+	a.Configure(app, &monitor.Checkpoints{Paths: []string{p.dir}})
+	if a.Adopted(p.instance(), true) == nil {
+		t.Error("a resource is adopted although its restore may not have happened")
+	}
+	must(t, a.Adopted(p.instance(), false))
+	p.awaitStored(b, "first")
+}
+
 func TestSavesDoNotChangeTheStatus(t *testing.T) {
 	p, a, b := newPair(t)
 	must(t, p.start(a))

@@ -124,8 +124,8 @@ func (w *worker) status(now time.Duration) *v1alpha1.CheckpointStatus {
 
 func (w *worker) waitingMessage(reachable protocol.Version) string {
 	return fmt.Sprintf("a newer save than %[1]s may be on %[2]s. Either bring those nodes up and allow TCP on the Cluster's heartbeat.port, "+
-		"or give up the newer changes: kubectl annotate --overwrite -n %[3]s resource/%[4]s %[5]s=%[1]s (without the API server, on the "+
-		"owner: echo %[1]s >%[6]s)",
+		"or give up the newer changes: kubectl annotate --overwrite -n %[3]s resources.quorate.io/%[4]s %[5]s=%[1]s "+
+		"(without the API server, on the owner: echo %[1]s >%[6]s)",
 		reachable, w.names(w.progress.waiting), w.want.id.Namespace, w.want.id.Name, v1alpha1.AcceptCheckpointAnnotation, w.acceptFile())
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
 )
 
@@ -40,6 +41,7 @@ type worker struct {
 	claimed, answered *startRequest
 	claimedAt         time.Duration
 	stopping          *stopRequest
+	reader            archive.Reader
 	watch             watch
 	progress          progress
 	lastError         string

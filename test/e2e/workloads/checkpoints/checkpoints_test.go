@@ -46,6 +46,21 @@ func TestFilesFollowTheResource(t *testing.T) {
 	p.want(a, "ls", "last-stop\nsetting\nsub")
 }
 
+// An upgrade from the release that ignored checkpoints finds the same state: an accepted path without a permission.
+func TestWithoutPermission(t *testing.T) {
+	p := begin(t, "denied", v1alpha1.AutonomyDisabled)
+	must(t, allow(p.ctx, "/var/lib/other"))
+	defer func() { must(t, allow(p.ctx, root)) }()
+	p.awaitState(v1alpha1.CheckpointInactive)
+	must(t, bed.Cluster.Move(p.ctx, beside.Recovery, p.name, b))
+	p.awaitStart(b, "original of b")
+
+	t.Log("with the permission, the files in use become the checkpoint")
+	must(t, allow(p.ctx, root))
+	p.await(a, "grep -qa 'original of b' /var/lib/quorate/checkpoints/"+p.awaitState(v1alpha1.CheckpointSaved).Identity()+".save")
+	p.want(b, "cat setting; test -e /run/denied.started || echo not restarted", "original of b\nnot restarted")
+}
+
 func TestWithoutTheAPIServer(t *testing.T) {
 	p := begin(t, "no-api", v1alpha1.AutonomyEnabled)
 	for _, host := range bed.Hosts {

@@ -2,6 +2,7 @@ package checkpoints
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -17,7 +18,10 @@ import (
 	"github.com/quorate/quorate/test/observe"
 )
 
-const a, b = "node-a", "node-b"
+const (
+	a, b = "node-a", "node-b"
+	root = "/var/lib/settings"
+)
 
 var (
 	bed  *beside.Bed
@@ -29,13 +33,15 @@ func TestMain(m *testing.M) {
 	os.Exit(beside.Main(m, lab.Options{Name: "checkpoints", Hosts: 2}, "../../../../config/samples/two-node", func(ctx context.Context, b *beside.Bed) error {
 		bed = b
 		// The tests cut the power more often than quarantine allows.
-		patch := `[{"op": "add", "path": "/spec/allowedResourceTypes/0/checkpointRoots", "value": ["/var/lib/settings"]},
-			{"op": "add", "path": "/spec/quarantine/threshold", "value": 0}]`
-		if err := b.Cluster.Patch(ctx, &v1alpha1.Cluster{ObjectMeta: demo}, client.RawPatch(types.JSONPatchType, []byte(patch))); err != nil {
-			return err
-		}
-		return b.Home(ctx, beside.Shop, beside.News)
+		patch := client.RawPatch(types.MergePatchType, []byte(`{"spec": {"quarantine": {"threshold": 0}}}`))
+		return errors.Join(b.Cluster.Patch(ctx, &v1alpha1.Cluster{ObjectMeta: demo}, patch), allow(ctx, root), b.Home(ctx, beside.Shop, beside.News))
 	}))
+}
+
+// allow sets the Cluster's one checkpoint root.
+func allow(ctx context.Context, path string) error {
+	patch := fmt.Appendf(nil, `[{"op": "add", "path": "/spec/allowedResourceTypes/0/checkpointRoots", "value": [%q]}]`, path)
+	return bed.Cluster.Patch(ctx, &v1alpha1.Cluster{ObjectMeta: demo}, client.RawPatch(types.JSONPatchType, patch))
 }
 
 // The application copies its setting to /run when it starts, and writes one more file when it stops.
@@ -88,7 +94,7 @@ func begin(t *testing.T, name string, autonomy v1alpha1.AutonomyPolicy) *app {
 // run executes a script in the checkpointed directory of a host.
 func (p *app) run(host, script string) string {
 	p.t.Helper()
-	out, err := bed.Exec(p.ctx, host, "sh", "-ec", `mkdir -p "$0"; cd "$0"; `+script, "/var/lib/settings/"+p.name)
+	out, err := bed.Exec(p.ctx, host, "sh", "-ec", `mkdir -p "$0"; cd "$0"; `+script, root+"/"+p.name)
 	if err != nil {
 		p.t.Fatalf("%s on %s: %v: %s", script, host, err, out)
 	}

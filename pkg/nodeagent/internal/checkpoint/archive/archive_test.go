@@ -29,7 +29,7 @@ func write(t testing.TB, file, content string) {
 
 func encoded(t testing.TB, roots ...string) []byte {
 	t.Helper()
-	a, err := Read(roots)
+	a, err := new(Reader).Read(roots)
 	must(t, err)
 	raw, err := a.Encode()
 	must(t, err)
@@ -85,7 +85,7 @@ func TestLinksInThePathAreRefused(t *testing.T) {
 	write(t, top+"/real/file", "x")
 	must(t, os.Symlink("real", top+"/link"))
 	for _, root := range []string{top + "/link", top + "/link/file"} {
-		_, readErr := Read([]string{root})
+		_, readErr := new(Reader).Read([]string{root})
 		for _, err := range []error{readErr, (&Archive{}).Restore([]string{root})} {
 			if err == nil || !strings.Contains(err.Error(), "is a symbolic link") {
 				t.Errorf("%s: %v", root, err)

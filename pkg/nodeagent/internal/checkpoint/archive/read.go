@@ -3,9 +3,11 @@ package archive
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"hash/fnv"
 	"io"
 	"io/fs"
+	"os"
 	"path"
 
 	"golang.org/x/sys/unix"
@@ -20,8 +22,8 @@ var ErrTooLarge = fmt.Errorf("a resource's checkpoints may hold at most %d MiB i
 // walker visits the supported entries below some paths, within the limits.
 type walker struct {
 	visit func(parent dir, name string, st *unix.Stat_t) error
-	// durable flushes each directory.
-	durable bool
+	// flush is called for each directory, if it is set.
+	flush   func(*os.File) error
 	entries int
 	bytes   int64
 }
@@ -34,8 +36,8 @@ func (w *walker) walkRoots(roots []string) error {
 		} else if err != nil {
 			return err
 		}
-		if err = w.walk(parent, path.Base(root)); err == nil && w.durable {
-			err = flush(parent.File)
+		if err = w.walk(parent, path.Base(root)); err == nil && w.flush != nil {
+			err = w.flush(parent.File)
 		}
 		parent.Close()
 		if err != nil {
@@ -80,8 +82,8 @@ func (w *walker) walkDir(parent dir, name string) error {
 	for i := 0; err == nil && i < len(names); i++ {
 		err = w.walk(d, names[i])
 	}
-	if err == nil && w.durable {
-		err = flush(d.File)
+	if err == nil && w.flush != nil {
+		err = w.flush(d.File)
 	}
 	return err
 }
@@ -97,14 +99,37 @@ func Signature(roots []string) (uint64, error) {
 	return sum.Sum64(), err
 }
 
+// Reader reads the same paths repeatedly. The zero value is ready to use.
+type Reader struct {
+	// flushed are the files that the last read has left durable. Flushing a clean file can still cost a flush of the disk's cache.
+	flushed map[fileState]bool
+}
+
+// fileState changes when a file or directory does. The checksum covers writes that leave the times alone.
+type fileState struct {
+	path     string
+	inode    uint64
+	changed  unix.Timespec
+	checksum uint32
+}
+
 // Read returns the current state of the paths, which must come from Roots. It also flushes the files, so that a power cut cannot
 // leave them older than a save of them.
-func Read(roots []string) (*Archive, error) {
-	a := &Archive{Roots: roots}
-	w := walker{durable: true, visit: func(parent dir, name string, st *unix.Stat_t) (err error) {
+func (r *Reader) Read(roots []string) (*Archive, error) {
+	a, flushed := &Archive{Roots: roots}, map[fileState]bool{}
+	flushChanged := func(f *os.File, data []byte) error {
+		var st unix.Stat_t
+		err := unix.Fstat(int(f.Fd()), &st)
+		state := fileState{f.Name(), st.Ino, st.Ctim, crc32.ChecksumIEEE(data)}
+		if flushed[state] = true; err != nil || r.flushed[state] {
+			return err
+		}
+		return flush(f)
+	}
+	w := walker{flush: func(dir *os.File) error { return flushChanged(dir, nil) }, visit: func(parent dir, name string, st *unix.Stat_t) (err error) {
 		e := Entry{Path: parent.path(name), Mode: modeOf(st), Owner: Owner{UID: int(st.Uid), GID: int(st.Gid)}}
 		if e.Mode.IsRegular() {
-			e.Data, err = readFile(parent, name, st)
+			e.Data, err = readFile(parent, name, st, flushChanged)
 		} else if !e.Mode.IsDir() {
 			e.Data, err = parent.readlink(name)
 		}
@@ -114,11 +139,12 @@ func Read(roots []string) (*Archive, error) {
 	if err := w.walkRoots(roots); err != nil {
 		return nil, err
 	}
+	r.flushed = flushed
 	return a, nil
 }
 
-// readFile reads the file that st describes, and fails if it has changed since.
-func readFile(parent dir, name string, st *unix.Stat_t) ([]byte, error) {
+// readFile reads the file that st describes, and fails if it has changed since. It calls flush before it closes the file.
+func readFile(parent dir, name string, st *unix.Stat_t, flush func(*os.File, []byte) error) ([]byte, error) {
 	f, err := parent.open(name, unix.O_RDONLY)
 	if err != nil {
 		return nil, err
@@ -133,5 +159,5 @@ func readFile(parent dir, name string, st *unix.Stat_t) ([]byte, error) {
 	if now.Ino != st.Ino || now.Size != st.Size || now.Mtim != st.Mtim {
 		return nil, parent.failed("reading", name, ErrChanging)
 	}
-	return data, parent.failed("reading", name, errors.Join(readErr, flush(f)))
+	return data, parent.failed("reading", name, errors.Join(readErr, flush(f, data)))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
+	"os"
 	"path"
 
 	"golang.org/x/sys/unix"
@@ -98,7 +99,7 @@ func unchanged(parent dir, name string, st *unix.Stat_t, e *Entry) bool {
 	if !e.Mode.IsRegular() || modeOf(st) != e.Mode || int(st.Uid) != e.UID || int(st.Gid) != e.GID || st.Size != int64(len(e.Data)) {
 		return false
 	}
-	data, err := readFile(parent, name, st)
+	data, err := readFile(parent, name, st, func(f *os.File, _ []byte) error { return flush(f) })
 	return err == nil && bytes.Equal(data, e.Data)
 }
 
