@@ -94,6 +94,7 @@ spec:
     path: /srv/quorate/sales/data
     shareName: data
     clients: [{client: 10.77.2.0/24}]
+    nfs: {leaseSeconds: 15} # after a failover, clients wait at most this long for others to reclaim their locks
 ---
 apiVersion: quorate.io/v1alpha1
 kind: ResourceGroup
@@ -155,3 +156,4 @@ spec:
     path: /srv/quorate/design/data
     shareName: data
     clients: [{client: 10.77.2.0/24}]
+    nfs: {leaseSeconds: 15} # after a failover, clients wait at most this long for others to reclaim their locks

@@ -7,9 +7,11 @@
 # inherits that environment.
 
 if [[ $1 == await-main ]]; then
-	while [[ $MAINPID ]] && mapfile -d '' words 2>/dev/null <"/proc/$MAINPID/cmdline" && [[ ${words[*]} == *"$0 start "* ]]; do
+	# systemd calls the main process "(bash)" until it has executed this script.
+	while [[ $MAINPID ]] && read -r comm <"/proc/$MAINPID/comm" && mapfile -d '' words <"/proc/$MAINPID/cmdline" &&
+		[[ $comm == "(bash)" || ${words[*]} == *"$0 start "* ]]; do
 		command -p sleep 0.01
-	done
+	done 2>/dev/null
 	exit 0
 fi
 
