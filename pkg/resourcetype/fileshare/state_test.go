@@ -38,3 +38,11 @@ func TestNamesDoNotDependOnTheOrderOfStarts(t *testing.T) {
 		slices.Reverse(members)
 	}
 }
+
+func TestNewestSubdirectoriesExceedTheLimit(t *testing.T) {
+	m := member{Subdirectories: []directory{{Name: "new", Born: 2}, {Name: "old", Born: 1}}}
+	shares, skipped := resolve([]member{m}, backend.Traits{MaxSubdirectories: 1})
+	if exports := shares[0].Exports; len(exports) != 2 || exports[1].Name != "old" || len(skipped[""]) != 1 {
+		t.Errorf("got %v, and skipped %v", exports, skipped)
+	}
+}

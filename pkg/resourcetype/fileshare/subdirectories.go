@@ -125,6 +125,7 @@ func resolve(members []member, traits backend.Traits) (shares []backend.Share, s
 		member int
 	}
 	var claims []claim
+	limit := cmp.Or(traits.MaxSubdirectories, maxSubdirectories)
 	taken, skipped := map[string]string{}, map[string][]string{}
 	for i, m := range members {
 		shares = append(shares, backend.Share{
@@ -149,8 +150,8 @@ func resolve(members []member, traits backend.Traits) (shares []backend.Share, s
 		case why != "":
 		case taken[key] != "":
 			why = "the name is in use for " + taken[key]
-		case len(share.Exports) > maxSubdirectories:
-			why = fmt.Sprintf("at most %d are shared", maxSubdirectories)
+		case len(share.Exports) > limit:
+			why = fmt.Sprintf("at most %d are shared", limit)
 		default:
 			taken[key] = share.Spec.Path + "/" + c.Name
 			share.Exports = append(share.Exports, backend.Export{Name: c.Name, Path: taken[key], Handle: c.Handle})

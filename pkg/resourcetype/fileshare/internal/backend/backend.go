@@ -52,6 +52,8 @@ type Traits struct {
 	Key func(name string) string
 	// CheckName says why a subdirectory cannot be shared under its name. It may be nil.
 	CheckName func(name string) error
+	// MaxSubdirectories lowers the limit on the subdirectories of one share, unless it is 0.
+	MaxSubdirectories int
 	// HostService is the systemd unit of the distribution's own server, which may hold the port.
 	HostService string
 	// Gather is how long a share waits for others that start or stop with it, so that clients never reach a server that has only

@@ -22,6 +22,8 @@ const (
 	nfsPort, mountPort = 2049, 20048
 	// gather allows for a second disk that replays its journal. A client that finds its share missing gets stale file handles.
 	gather = 15 * time.Second
+	// maxSubdirectories keeps starts and reloads short: Ganesha searches lists of all exports for each export.
+	maxSubdirectories = 2000
 )
 
 // Backend is the backend.Backend for NFS.
@@ -32,7 +34,7 @@ func New() *Backend { return &Backend{} }
 
 // Traits implements backend.Backend.
 func (*Backend) Traits() backend.Traits {
-	return backend.Traits{Port: nfsPort, HostService: "nfs-ganesha nfs-server", Gather: gather}
+	return backend.Traits{Port: nfsPort, HostService: "nfs-ganesha nfs-server", Gather: gather, MaxSubdirectories: maxSubdirectories}
 }
 
 // Check implements backend.Backend.
