@@ -86,7 +86,7 @@ func peerOf(conn *net.UnixConn) (peer *unix.Ucred, err error) {
 
 // refuse replies without waiting for the request. The reply fits into the empty socket buffer, so the write does not block.
 func refuse(conn net.Conn, code int, message string) {
-	fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s\n", code, http.StatusText(code), len(message)+1, message)
+	_, _ = fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s\n", code, http.StatusText(code), len(message)+1, message)
 	_ = conn.Close()
 }
 

@@ -121,7 +121,7 @@ func (p *parser) parse(r io.Reader) (Reply, error) {
 		if bad := p.line(strings.TrimSpace(string(line))); bad != nil {
 			return Reply{}, fmt.Errorf("line %d of its reply: %w", n, bad)
 		}
-		if err != nil {
+		if errors.Is(err, io.EOF) {
 			return p.reply, nil
 		}
 	}

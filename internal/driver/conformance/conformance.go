@@ -76,10 +76,10 @@ func Run(ctx context.Context, o Options) (err error) {
 		{"offline stops it again", t.offline},
 	} {
 		if err := s.run(ctx); err != nil {
-			fmt.Fprintf(o.Report, "FAIL  %s\n", s.name)
+			_, _ = fmt.Fprintf(o.Report, "FAIL  %s\n", s.name)
 			return fmt.Errorf("%w%s", err, t.output.last())
 		}
-		fmt.Fprintf(o.Report, "ok    %s\n", s.name)
+		_, _ = fmt.Fprintf(o.Report, "ok    %s\n", s.name)
 	}
 	return nil
 }
