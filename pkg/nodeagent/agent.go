@@ -63,6 +63,7 @@ type agent struct {
 	journal    *journal.Journal
 	links      *peerlink.Links
 	balancers  *nlb.Adapter
+	tickles    tickles
 	metrics    *publish.Metrics
 	publisher  *publish.Publisher
 	fencer     *fencing.Fencer

@@ -39,6 +39,7 @@ var (
 	descFrozen    = prometheus.NewDesc("quorate_groups_frozen", "Groups that are frozen on this host until quorum returns.", nil, nil)
 	descBlackouts = prometheus.NewDesc("quorate_blackouts_total",
 		"Waits for quorum during which groups were frozen or stopped, by outcome: resumed, lost.", []string{"outcome"}, nil)
+	descTickle = prometheus.NewDesc("quorate_tickle_connections", "TCP connections that this agent knows for tickle ACKs.", nil, nil)
 	descGroups = prometheus.NewDesc("quorate_groups_running", "Groups with at least one resource running on this host.", nil, nil)
 	descGroup  = prometheus.NewDesc("quorate_agent_group_online",
 		"1 while the whole group is online on this host; 0 while it is here but not online.", []string{"namespace", "group"}, nil)
@@ -48,7 +49,7 @@ var (
 func (a *agent) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descInfo, descKeeping, descActing, descView, descMembers, descLease, descWitness, descAPI, descPending, descGuard, descGroups, descGroup,
-		descFrozen, descBlackouts,
+		descFrozen, descBlackouts, descTickle,
 	} {
 		ch <- d
 	}
@@ -62,6 +63,7 @@ func (a *agent) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
+	gauge(descTickle, float64(a.tickles.known()))
 	truth := func(d *prometheus.Desc, v bool, labels ...string) {
 		if v {
 			gauge(d, 1, labels...)

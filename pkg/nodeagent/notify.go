@@ -71,6 +71,7 @@ func (o apiObserver) ObjectChanged(obj kube.Object) {
 	a.diskTest.ObjectChanged(obj)
 	a.scanner.ObjectChanged(obj)
 	a.balancers.ObjectChanged(obj)
+	a.tickles.ObjectChanged(obj)
 	if obj == nil {
 		a.publisher.Resync()
 		return

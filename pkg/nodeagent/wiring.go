@@ -107,6 +107,9 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 	a.types = Types(a.guard, a.opts.ContainerdSocket, networkloadbalancer.New(a.guard, a.balancers.Hub(), a.balancers.Offer))
 	containDriverChecks(ctx, a.types, a.opts.CgroupRoot)
 	a.repairer.Attach(UseRegistryConfig(a.types, a.opts.RegistryConfigDir))
+	if err := a.initTickles(); err != nil {
+		return err
+	}
 	if err := a.startNames(ctx); err != nil {
 		return err
 	}
@@ -207,7 +210,7 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 	})
 	return []func(context.Context){
 		func(ctx context.Context) { process.KeepPriority(ctx, a.scheduling.Priority, a.log) },
-		health.Run, a.witness.Run, a.journal.Run, a.links.Run, a.balancers.Run, a.balancers.Hub().Run, clients.Run,
+		health.Run, a.witness.Run, a.journal.Run, a.links.Run, a.balancers.Run, a.balancers.Hub().Run, a.tickles.Run, clients.Run,
 		a.groups.Run, a.publisher.Run, reporter.Run, a.scanner.Run, a.unused.Run, a.reach.Run, a.api.Run, a.writeLocalStatus,
 		heartbeats.Run, a.serveSocket, a.groups.RunSelfFence, a.fencer.Run, a.clearer.Run, a.forcer.Run, a.secrets.Run,
 		a.repairer.Run, a.diskTest.Run, guardian.Run, a.freezer.Run, a.blackouts.Run, a.checkpoints.Run,

@@ -64,6 +64,9 @@ func (t *Type) release(inst *resourcetype.Instance) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.released = true
+		if t.tickler != nil {
+			t.tickler.Release(h.record.Address.Addr())
+		}
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/addressguard"
+	"github.com/quorate/quorate/pkg/internal/tickle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -33,6 +34,8 @@ type Type struct {
 	ears   ears
 
 	onRepair func(what string)
+	// tickler is nil in processes that only stop addresses.
+	tickler *tickle.Tickler
 
 	mu sync.Mutex
 	// announcers stop the repeated announcements, by the resource's UID.
