@@ -66,7 +66,8 @@ Server(("::", ` + port + `), Echo).serve_forever()
 `
 
 func TestMain(m *testing.M) {
-	os.Exit(beside.Main(m, lab.Options{Name: "tickle", Hosts: 3}, "../../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
+	options := lab.Options{Name: "tickle", Hosts: 3, AgentArgs: []string{"--metrics-bind-address=127.0.0.1:9345"}}
+	os.Exit(beside.Main(m, options, "../../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
 		bed = b
 		return b.Home(ctx, beside.Shop, beside.News)
 	}))
