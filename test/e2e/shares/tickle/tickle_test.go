@@ -115,11 +115,11 @@ func ping(conn net.Conn) error {
 
 func awaitKnown(t *testing.T, ctx context.Context, count int, hosts ...string) {
 	t.Helper()
-	want := fmt.Sprintf("quorate_tickle_connections %d", count)
+	want := fmt.Sprintf(" %d", count)
 	for _, host := range hosts {
-		must(t, observe.Wait(ctx, beside.Recovery, host+": "+want, func(ctx context.Context) (bool, string, error) {
+		must(t, observe.Wait(ctx, beside.Recovery, host+" knows"+want+" connections", func(ctx context.Context) (bool, string, error) {
 			out, _ := bed.Exec(ctx, host, "sh", "-c", "curl -s http://127.0.0.1:9345/metrics | grep ^quorate_tickle_connections")
-			return strings.TrimSpace(out) == want, out, nil
+			return strings.HasSuffix(strings.TrimSpace(out), want), out, nil
 		}))
 	}
 }
