@@ -26,7 +26,7 @@ func shares(s *scope) []Finding {
 		field, message := s.unusableShare(r)
 		return aboutResource(r, field, v1alpha1.ReasonInvalid, message), message != ""
 	}))
-	return slices.Concat(found, s.note(s.shareNamesTwice()), s.sharesWithoutCommonDisk(), s.eachResource(s.nfsWithoutDirsync))
+	return slices.Concat(found, s.note(s.shareNamesTwice()), s.note(s.shareDomains()), s.sharesWithoutCommonDisk(), s.eachResource(s.nfsWithoutDirsync))
 }
 
 // unusableShare returns what is wrong with a share by itself.

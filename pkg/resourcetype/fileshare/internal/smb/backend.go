@@ -58,12 +58,15 @@ func (samba) Prepare(ctx context.Context, srv *backend.Server, share *backend.Sh
 		if err := prepareAccounts(srv, id, &share.Spec, users, usersErr); err != nil {
 			return err
 		}
+		if err := prepareDomain(ctx, srv, id, share, inst); err != nil {
+			return err
+		}
 		return prepareLinks(srv, share)
 	})
 }
 
 func (samba) Start(ctx context.Context, srv *backend.Server) error {
-	run := &runState{Name: netbiosName(srv), Addresses: srv.Addresses}
+	run := &runState{Name: netbiosName(srv), Addresses: srv.Addresses, Member: wantedMember(srv)}
 	err := withIdentity(ctx, srv, func(id *identity) error {
 		if err := createRunDir(srv, id); err != nil {
 			return err
@@ -79,8 +82,11 @@ func (samba) Start(ctx context.Context, srv *backend.Server) error {
 	if err != nil {
 		return err
 	}
+	if err := run.Member.start(ctx, srv); err != nil {
+		return err
+	}
 	argv := []string{findProgram("smbd"), "--foreground", "--no-process-group", "--configfile=" + configPath(srv)}
-	if _, err := srv.Spawn(argv, environment(srv)); err != nil {
+	if _, err := srv.Spawn(argv, append(environment(srv), run.Member.environment(srv.RunDir)...)); err != nil {
 		return fmt.Errorf("starting smbd: %w", err)
 	}
 	return await(ctx, func() error { return probeAll(ctx, srv.Addresses) })
@@ -96,6 +102,9 @@ func (samba) Apply(ctx context.Context, srv *backend.Server, before []backend.Sh
 	err := withIdentity(ctx, srv, func(id *identity) error {
 		run, err := loadRunState(srv)
 		if err != nil {
+			return err
+		}
+		if err := restartFor(srv, run.Member); err != nil {
 			return err
 		}
 		run.retire(changes.removed, srv.Shares, time.Now())
@@ -124,7 +133,8 @@ func (samba) Probe(ctx context.Context, srv *backend.Server, share *backend.Shar
 	if err != nil {
 		return err
 	}
-	if share == nil {
+	// A logon to a domain member needs winbindd, which blocks while it searches for a domain controller.
+	if run, err := loadRunState(srv); share == nil || err == nil && run.Member != nil {
 		return probeServer(ctx, addr)
 	}
 	if options := smbconf.Options(&share.Spec); options.GuestAccess != "" && options.UserLimit != nil {
@@ -133,8 +143,12 @@ func (samba) Probe(ctx context.Context, srv *backend.Server, share *backend.Shar
 	return probeShare(ctx, addr, share.Spec.ShareName)
 }
 
-// Maintain applies changes of the users' Secret. smbd reads the account files at each logon, so it needs no reload.
 func (samba) Maintain(ctx context.Context, srv *backend.Server, share *backend.Share, _ *resourcetype.Instance) error {
+	return errors.Join(maintainUsers(ctx, srv, share), maintainDomain(ctx, srv, &share.Spec))
+}
+
+// maintainUsers applies changes of the users' Secret. smbd reads the account files at each logon, so it needs no reload.
+func maintainUsers(ctx context.Context, srv *backend.Server, share *backend.Share) error {
 	secret := secretOf(&share.Spec)
 	if secret == "" {
 		return nil

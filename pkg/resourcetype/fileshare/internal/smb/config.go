@@ -157,7 +157,7 @@ func (a *access) admit(accounts []string, level v1alpha1.ShareAccess) {
 }
 
 func accessOf(spec *v1alpha1.FileShare, id *identity) (*access, error) {
-	a, options, readOnly := &access{}, smbconf.Options(spec), false
+	a, options, readOnly, named := &access{}, smbconf.Options(spec), false, false
 	for _, entry := range spec.Clients {
 		client, err := smbconf.ParseClient(entry.Client)
 		if err != nil {
@@ -168,9 +168,10 @@ func accessOf(spec *v1alpha1.FileShare, id *identity) (*access, error) {
 			readOnly = readOnly || entry.Access == v1alpha1.ShareReadOnly
 		} else {
 			a.admit(accountEntries(client, id), entry.Access)
+			named = true
 		}
 	}
-	if len(a.users) == 0 {
+	if !named {
 		a.admit(allUsers(&options, id), v1alpha1.ShareReadWrite)
 	}
 	if options.GuestAccess != "" {
@@ -202,7 +203,7 @@ func allUsers(options *v1alpha1.SMBOptions, id *identity) []string {
 		all = append(all, groupSID(id.IDs[secretKey(ref.Name)]))
 	}
 	if options.Domain != nil {
-		all = append(all, `"+`+options.Domain.Workgroup+`\Domain Users"`)
+		all = append(all, id.domainUsers(options.Domain)...)
 	}
 	return all
 }
@@ -212,7 +213,7 @@ func accountEntries(client smbconf.Client, id *identity) []string {
 	case smbconf.Group:
 		return []string{groupSID(id.IDs[groupKey(client.Name)])}
 	case smbconf.DomainAccount:
-		return []string{`"` + client.Name + `"`, `"+` + client.Name + `"`} // as a user and as a group
+		return id.domainAccount(client.Name)
 	default:
 		return []string{client.Name}
 	}

@@ -17,8 +17,8 @@ import (
 
 const nssWrapper = "libnss_wrapper.so"
 
-func (samba) Check(context.Context, *v1alpha1.FileShare) []resourcetype.Problem {
-	return missingParts()
+func (samba) Check(_ context.Context, spec *v1alpha1.FileShare) []resourcetype.Problem {
+	return append(missingParts(), missingForDomain(spec)...)
 }
 
 func missingParts() []resourcetype.Problem {

@@ -39,6 +39,10 @@ type identity struct {
 	IDs map[string]uint32 `json:"ids,omitempty"`
 	// Secrets are in the order of their first use.
 	Secrets []storedSecret `json:"secrets,omitempty"`
+	// Workgroups are the short names of the domains that the server has joined, by realm.
+	Workgroups map[string]string `json:"workgroups,omitempty"`
+	// DomainSIDs are the SIDs of the domain accounts that shares name, by DOMAIN\name in lower case.
+	DomainSIDs map[string]string `json:"domainSIDs,omitempty"`
 }
 
 // storedSecret holds the users of a Secret as they were last read.
@@ -93,6 +97,7 @@ func newSID() string {
 // update applies a change and saves it. After an error, id is as it was.
 func (id *identity) update(srv *backend.Server, change func(*identity) error) error {
 	next := &identity{SID: id.SID, IDs: map[string]uint32{}, Secrets: slices.Clone(id.Secrets)}
+	next.Workgroups, next.DomainSIDs = id.Workgroups, id.DomainSIDs // a change replaces these maps
 	maps.Copy(next.IDs, id.IDs)
 	if err := change(next); err != nil {
 		return err

@@ -37,7 +37,7 @@ const (
 
 // durableDatabases are those of Samba's databases that are on the group's disk: the machine account, share permissions that
 // clients have set, and the ids of built-in groups.
-var durableDatabases = []string{"secrets.tdb", "share_info.tdb", "group_mapping.tdb", "winbindd_idmap.tdb"}
+var durableDatabases = []string{"secrets.tdb", "share_info.tdb", "group_mapping.tdb"}
 
 // runState is what the running server has been configured with.
 type runState struct {
@@ -50,6 +50,8 @@ type runState struct {
 	Groups map[string][]string `json:"groups,omitempty"`
 	// Retired are the times at which shares were removed, by name.
 	Retired map[string]time.Time `json:"retired,omitempty"`
+	// Member is nil for a standalone server.
+	Member *member `json:"member,omitempty"`
 }
 
 func configPath(srv *backend.Server) string { return filepath.Join(srv.RunDir, configFile) }
@@ -131,7 +133,7 @@ func configure(srv *backend.Server, id *identity, run *runState) error {
 	if err := writeAccounts(srv, id, run); err != nil {
 		return err
 	}
-	global := section("global", globalSettings(srv, run))
+	global := section("global", append(globalSettings(srv, run), run.Member.settings(srv.RunDir)...))
 	for name, content := range map[string]string{runFile: string(raw), controlFile: global, configFile: global + shares} {
 		if err := writeVolatile(filepath.Join(srv.RunDir, name), content); err != nil {
 			return err

@@ -1,0 +1,130 @@
+package smb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/quorate/quorate/internal/smbconf"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+)
+
+const joinTimeout = 50 * time.Second
+
+// prepareDomain joins the share's domain, unless the group's disk already holds the machine account. In that case it needs
+// neither the Secret nor a domain controller.
+func prepareDomain(ctx context.Context, srv *backend.Server, id *identity, share *backend.Share, inst *resourcetype.Instance) error {
+	m := memberFor(srv, &share.Spec)
+	if m == nil {
+		return nil
+	}
+	if missing := missingForDomain(&share.Spec); len(missing) > 0 {
+		return errors.New(missing[0].Message)
+	}
+	if err := smbconf.CheckMemberName(srv.NetworkName); err != nil {
+		return fmt.Errorf("spec.fileShare.smb.domain: %w", err)
+	}
+	switch _, err := os.Stat(m.secretsPath(srv)); {
+	case errors.Is(err, fs.ErrNotExist):
+	case err != nil:
+		return fmt.Errorf("looking for the machine account: %w", err)
+	case id.Workgroups[m.Realm] != m.Workgroup:
+		return fmt.Errorf("spec.fileShare.smb.domain.workgroup: the short name of %s is %s: correct the field", m.Realm, id.Workgroups[m.Realm])
+	default:
+		return nil
+	}
+	if err := m.join(ctx, srv, id, share, inst); err != nil {
+		return fmt.Errorf("joining the domain %s as %s: %w", m.Realm, m.Name, err)
+	}
+	srv.Log.Info("Joined an Active Directory domain", "realm", m.Realm, "name", m.Name)
+	return nil
+}
+
+// join creates the machine account in a directory on this host, and then moves its secrets to the group's disk in one step. A join
+// that is interrupted leaves no secrets there, so the next start repeats it.
+func (m *member) join(ctx context.Context, srv *backend.Server, id *identity, share *backend.Share, inst *resourcetype.Instance) error {
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	credentials, err := joinCredentials(ctx, srv, share)
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(srv.RunDir, "join")
+	defer func() { _ = os.RemoveAll(dir) }()
+	if err := m.writeClientDir(dir); err != nil {
+		return err
+	}
+	// Without the server's own SID in the database, Samba would import MACHINE.SID, and overwrite the domain's SID with it.
+	if _, err := m.net(ctx, dir, nil, "setlocalsid", id.SID); err != nil {
+		return err
+	}
+	args := []string{"ads", "join", "--no-dns-updates", "dnshostname=" + m.hostName()}
+	if unit := smbconf.Options(&share.Spec).Domain.OrganizationalUnit; unit != "" {
+		args = append(args, "createcomputer="+unit)
+	}
+	if err := inst.MayStart(); err != nil {
+		return err
+	}
+	if _, err := m.net(ctx, dir, credentials, args...); err != nil {
+		return fmt.Errorf("%w%s", err, joinAdvice(err.Error()))
+	}
+	secrets, err := os.ReadFile(filepath.Join(dir, secretsFile))
+	if err != nil {
+		return fmt.Errorf("reading the new machine account: %w", err)
+	}
+	if err := id.update(srv, func(next *identity) error { next.Workgroups = with(next.Workgroups, m.Realm, m.Workgroup); return nil }); err != nil {
+		return err
+	}
+	if err := renameio.WriteFile(m.secretsPath(srv), secrets, 0o600, renameio.WithTempDir(srv.StateDir)); err != nil {
+		return fmt.Errorf("saving the machine account: %w", err)
+	}
+	return syncDir(srv.StateDir)
+}
+
+// joinCredentials returns the environment that gives net its user and password. It reads the Secret only now, so that no host
+// stores it.
+func joinCredentials(ctx context.Context, srv *backend.Server, share *backend.Share) ([]string, error) {
+	ref := smbconf.Options(&share.Spec).Domain.JoinSecretRef
+	if ref == nil {
+		return nil, errors.New("the group's disk has no machine account: set smb.domain.joinSecretRef")
+	}
+	if srv.Secret == nil {
+		return nil, errors.New("a separate monitor cannot read the Secret: turn separateMonitor off until the server has joined")
+	}
+	data, err := srv.Secret(ctx, share.Resource.Namespace, ref.Name)
+	if err != nil {
+		return nil, err
+	}
+	user, password := strings.TrimSpace(string(data["username"])), strings.TrimRight(string(data["password"]), "\r\n")
+	if user == "" || password == "" || strings.ContainsAny(user, "%\x00") || strings.Contains(password, "\x00") {
+		return nil, fmt.Errorf("the Secret %s/%s needs the keys username (without %%) and password", share.Resource.Namespace, ref.Name)
+	}
+	return []string{"USER=" + user, "PASSWD=" + password}, nil
+}
+
+// joinAdvice says what to do about a message of net.
+func joinAdvice(message string) string {
+	for _, known := range []struct{ text, advice string }{
+		{"logon is invalid", "check username and password in the Secret of joinSecretRef"},
+		{"clock skew", "synchronise this host's clock with the domain controller's"},
+		{"time difference", "synchronise this host's clock with the domain controller's"},
+		{"failed to find dc", "check smb.domain.realm, and that this host's DNS servers know the domain"},
+		{"did not finish", "check that this host reaches its DNS servers and the domain controllers"},
+		{"invalid configuration", "correct smb.domain"},
+		{"precreate account", "check smb.domain.organizationalUnit, and that the user may create computers there"},
+		{"administrator privileges", "give the user the right to join computers to the domain"},
+	} {
+		if strings.Contains(strings.ToLower(message), known.text) {
+			return "; " + known.advice
+		}
+	}
+	return ""
+}
