@@ -4,6 +4,6 @@
 // tickle ACK: an empty segment with sequence and acknowledgement number zero. The client answers with an ACK that carries its
 // real numbers. The new owner's kernel has no such connection and replies with a reset, which the client accepts.
 //
-// This package never sends a reset. If the connection exists on this host, the kernel ignores the client's answer, so a stale
+// A Tickler never sends a reset. If the connection exists on this host, the kernel ignores the client's answer, so a stale
 // list does no harm. The lists therefore need no ordering, acknowledgement or storage.
 package tickle

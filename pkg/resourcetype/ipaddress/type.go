@@ -32,6 +32,7 @@ type Type struct {
 	hub    hub
 	recent recent
 	ears   ears
+	closed tickle.Closed
 
 	onRepair func(what string)
 	// tickler is nil in processes that only stop addresses.
@@ -138,6 +139,7 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 
 func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at place, want netip.Prefix) error {
 	ip, ifi := want.Addr(), interfaceOf(at.link)
+	scan := t.closed.Scan() // it runs during the duplicate check
 	var a *Announcer
 	if hasWire(ifi) {
 		v, err := ownVoice()
@@ -149,6 +151,7 @@ func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at plac
 			return unmetIfConflict(err)
 		}
 	}
+	leftovers := scan.Of(ip)
 	if err := t.guard.Add(ip); err != nil {
 		return err
 	}
@@ -162,8 +165,12 @@ func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at plac
 	if !at.covered {
 		t.recent.forget() // from now on the interface is on this network
 	}
-	if err := t.waitUntilServed(ctx, ip); err != nil || a == nil {
+	if err := t.waitUntilServed(ctx, ip); err != nil {
 		return err
+	}
+	leftovers.Destroy()
+	if a == nil {
+		return nil
 	}
 	if err := t.mayAnnounce(inst, ip); err != nil {
 		return err
