@@ -154,8 +154,8 @@ type SMBOptions struct {
 	// disk. OnFlush is faster, but a host failure loses the writes that the client has not flushed.
 	// +optional
 	Sync SMBSync `json:"sync,omitempty"`
-	// domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. All SMB shares
-	// of a group must have the same domain.
+	// domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. The shares of a
+	// group that have a domain must have the same one. The server restarts when it joins.
 	// +optional
 	Domain *ShareDomain `json:"domain,omitempty"`
 }
@@ -199,14 +199,6 @@ type ShareDomain struct {
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:Pattern=`^[^/\\,=\x00-\x1f]+(/[^/\\,=\x00-\x1f]+)*$`
 	OrganizationalUnit string `json:"organizationalUnit,omitempty"`
-	// nameServers are the addresses of DNS servers that know the domain, usually its controllers. Only this SMB server uses them.
-	// Defaults to the host's resolver.
-	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=3
-	// +kubebuilder:validation:items:MaxLength=45
-	// +kubebuilder:validation:items:XValidation:rule="isIP(self)",message="a name server must be an address such as 192.168.7.2"
-	NameServers []string `json:"nameServers,omitempty"`
 }
 
 // NFSSquash says which users of an NFS client act as the anonymous user.

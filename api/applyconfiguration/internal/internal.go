@@ -3064,12 +3064,6 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: joinSecretRef
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.LocalSecretReference
-    - name: nameServers
-      type:
-        list:
-          elementType:
-            scalar: string
-          elementRelationship: atomic
     - name: organizationalUnit
       type:
         scalar: string

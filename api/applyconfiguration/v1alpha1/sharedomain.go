@@ -17,9 +17,6 @@ type ShareDomainApplyConfiguration struct {
 	// organizationalUnit in which the join creates the computer account, from the top down, such as Servers/Files. Defaults to
 	// the domain's container for computers.
 	OrganizationalUnit *string `json:"organizationalUnit,omitempty"`
-	// nameServers are the addresses of DNS servers that know the domain, usually its controllers. Only this SMB server uses them.
-	// Defaults to the host's resolver.
-	NameServers []string `json:"nameServers,omitempty"`
 }
 
 // ShareDomainApplyConfiguration constructs a declarative configuration of the ShareDomain type for use with
@@ -57,15 +54,5 @@ func (b *ShareDomainApplyConfiguration) WithJoinSecretRef(value *LocalSecretRefe
 // If called multiple times, the OrganizationalUnit field is set to the value of the last call.
 func (b *ShareDomainApplyConfiguration) WithOrganizationalUnit(value string) *ShareDomainApplyConfiguration {
 	b.OrganizationalUnit = &value
-	return b
-}
-
-// WithNameServers adds the given value to the NameServers field in the declarative configuration
-// and returns the receiver, so that objects can be build by chaining "With" function invocations.
-// If called multiple times, values provided by each call will be appended to the NameServers field.
-func (b *ShareDomainApplyConfiguration) WithNameServers(values ...string) *ShareDomainApplyConfiguration {
-	for i := range values {
-		b.NameServers = append(b.NameServers, values[i])
-	}
 	return b
 }

@@ -32,8 +32,8 @@ type SMBOptionsApplyConfiguration struct {
 	// sync says when data is written to the disk. With Always, the default, the server acknowledges a write only once it is on the
 	// disk. OnFlush is faster, but a host failure loses the writes that the client has not flushed.
 	Sync *apiv1alpha1.SMBSync `json:"sync,omitempty"`
-	// domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. All SMB shares
-	// of a group must have the same domain.
+	// domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. The shares of a
+	// group that have a domain must have the same one. The server restarts when it joins.
 	Domain *ShareDomainApplyConfiguration `json:"domain,omitempty"`
 }
 

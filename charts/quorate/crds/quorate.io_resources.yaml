@@ -942,8 +942,8 @@ spec:
                         type: string
                       domain:
                         description: |-
-                          domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. All SMB shares
-                          of a group must have the same domain.
+                          domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. The shares of a
+                          group that have a domain must have the same one. The server restarts when it joins.
                         properties:
                           joinSecretRef:
                             description: |-
@@ -958,20 +958,6 @@ spec:
                             required:
                             - name
                             type: object
-                          nameServers:
-                            description: |-
-                              nameServers are the addresses of DNS servers that know the domain, usually its controllers. Only this SMB server uses them.
-                              Defaults to the host's resolver.
-                            items:
-                              maxLength: 45
-                              type: string
-                              x-kubernetes-validations:
-                              - message: a name server must be an address such as
-                                  192.168.7.2
-                                rule: isIP(self)
-                            maxItems: 3
-                            type: array
-                            x-kubernetes-list-type: atomic
                           organizationalUnit:
                             description: |-
                               organizationalUnit in which the join creates the computer account, from the top down, such as Servers/Files. Defaults to
