@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap/zapcore"
 	"k8s.io/klog/v2"
 
+	"github.com/quorate/quorate/internal/containerinit"
 	"github.com/quorate/quorate/internal/hostshutdown"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/cgroup"
@@ -73,6 +74,9 @@ func runCommand() *cobra.Command {
 			log, err := logger(host.level)
 			if err != nil {
 				return err
+			}
+			if containerinit.Wanted() {
+				return containerinit.Run(cmd.Context(), host.runDir, log.WithName("init"))
 			}
 			if err := cgroup.Provide(host.cgroupRoot); err != nil {
 				log.Error(err, "Resources with processes cannot run on this host")

@@ -7,16 +7,16 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// containers wants a container's mounts to come from mounted disks of its group, which are there before it, and refuses what is not there
-// yet.
+// containers wants a container's mounts to come from mounted disks of its group, which are there before it, and checks containers that
+// are cluster nodes.
 func containers(s *scope) []Finding {
-	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
+	found := s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
 		c := r.Spec.Container
 		if c == nil {
 			return Finding{}, false
 		}
-		if c.ClusterSupport {
-			return aboutResource(r, "spec.container.clusterSupport", v1alpha1.ResourceReasonTypeNotSupported, "not implemented in this version: remove the field"), true
+		if field, why := clusterNodeFault(r); why != "" {
+			return aboutResource(r, field, v1alpha1.ReasonInvalid, why), true
 		}
 		g := s.groups[snapshot.GroupKeyOf(r)]
 		if g != nil && snapshot.Balanced(g) && c.Address != "" && !isPrivate(r) {
@@ -35,6 +35,7 @@ func containers(s *scope) []Finding {
 		}
 		return Finding{}, false
 	})
+	return append(s.note(found), sharedDiskConflicts(s)...)
 }
 
 func (s *scope) mountOf(r *v1alpha1.Resource, field, name string) (Finding, bool) {
@@ -68,6 +69,11 @@ func hostPaths(r *v1alpha1.Resource) []hostPart {
 				parts = append(parts, hostPart{fmt.Sprintf("spec.container.mounts[%d].hostPath", i), m.HostPath})
 			}
 		}
+		for i, d := range r.Spec.Container.SharedDisks {
+			if d.Directory != "" {
+				parts = append(parts, hostPart{sharedDiskField(i, d), d.Directory})
+			}
+		}
 	}
 	return parts
 }
@@ -81,6 +87,11 @@ func hostDevices(r *v1alpha1.Resource) []hostPart {
 	if r.Spec.Container != nil {
 		for i, d := range r.Spec.Container.Devices {
 			parts = append(parts, hostPart{fmt.Sprintf("spec.container.devices[%d]", i), d})
+		}
+		for i, d := range r.Spec.Container.SharedDisks {
+			if d.Device != "" {
+				parts = append(parts, hostPart{sharedDiskField(i, d), d.Device})
+			}
 		}
 	}
 	return parts

@@ -26,6 +26,9 @@ func (s *scope) allowingNetwork(r *v1alpha1.Resource, entries []v1alpha1.Allowed
 
 func networkRestriction(r *v1alpha1.Resource, e *v1alpha1.AllowedResourceTypes) (field, why string) {
 	if c := r.Spec.Container; c != nil {
+		if c.ClusterSupport && !e.ContainerClusterSupport {
+			return "spec.container.clusterSupport", "does not set containerClusterSupport, which gives containers root access to the hosts"
+		}
 		if mode := cmp.Or(c.Network, v1alpha1.ContainerNetworkHost); len(e.ContainerNetworks) > 0 && !slices.Contains(e.ContainerNetworks, mode) {
 			return "spec.container.network", fmt.Sprintf("does not allow network %s: use one of %v", mode, e.ContainerNetworks)
 		}

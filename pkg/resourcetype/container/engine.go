@@ -81,6 +81,8 @@ type plan struct {
 	dropped []string
 	// log is the file that gets the output.
 	log string
+	// node is nil without clusterSupport.
+	node *clusterNode
 }
 
 // bind is a directory of the host that the container sees.

@@ -42,10 +42,10 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := s.clear(ctx); err != nil {
 		return err
 	}
+	defer func() { closeAll(s.mounts) }()
 	if err := s.prepare(ctx); err != nil {
 		return err
 	}
-	defer func() { closeAll(s.mounts) }()
 	// From here on there may be something to remove.
 	if err := inst.Save(s.record); err != nil {
 		return err
@@ -127,6 +127,11 @@ func (s *start) prepare(ctx context.Context) (err error) {
 	if s.p.UseNetworkName {
 		s.plan.hostName = s.inst.NetworkName
 	}
+	if s.p.ClusterSupport {
+		if err := s.planClusterNode(ctx); err != nil {
+			return fmt.Errorf("%s: %w", s.inst.Resource, err)
+		}
+	}
 	for _, m := range s.mounts {
 		s.plan.mounts = append(s.plan.mounts, m.bind)
 	}
@@ -192,6 +197,11 @@ func (s *start) place(ctx context.Context, pid int) error {
 	}
 	if err := verifyMounts(pid, s.mounts); err != nil {
 		return err
+	}
+	if s.plan.node != nil {
+		if err := s.plan.node.boot(s.inst.RunDir, s.record); err != nil {
+			return err
+		}
 	}
 	if s.cable == nil {
 		return nil

@@ -39,8 +39,8 @@ func params(spec json.RawMessage) (*v1alpha1.Container, error) {
 	switch {
 	case p == nil || p.Image == "":
 		return nil, errors.New("the spec has no container.image")
-	case p.ClusterSupport:
-		return nil, errors.New("container.clusterSupport is not supported yet: remove it")
+	case p.ClusterSupport && !hasAddress(p):
+		return nil, errors.New("container.clusterSupport needs network Bridged or Private")
 	}
 	if p.Stop != nil && p.Stop.Signal != "" && unix.SignalNum(p.Stop.Signal) == 0 {
 		return nil, fmt.Errorf("container.stop.signal: unknown signal %s", p.Stop.Signal)

@@ -22,10 +22,11 @@ const resolverFile, upstreamFile = "/etc/resolv.conf", "/run/systemd/resolve/res
 
 // specOf is the OCI specification of a plan: containerd's defaults, the image's configuration, then what the plan says.
 func specOf(p *plan, image containerd.Image) ([]oci.SpecOpts, error) {
-	opts := []oci.SpecOpts{
-		fromImage(image, p), oci.WithEnv(p.env), oci.WithCgroup(p.cgroup), oci.WithDroppedCapabilities(p.dropped),
-		resources(p.limits), seccomp.WithDefaultProfile(), oci.WithMounts(bindMounts(p.mounts)),
+	opts := []oci.SpecOpts{fromImage(image, p), oci.WithEnv(p.env), oci.WithCgroup(p.cgroup), oci.WithDroppedCapabilities(p.dropped)}
+	if p.node != nil {
+		opts = append(opts, p.node.apply)
 	}
+	opts = append(opts, resources(p.limits), seccomp.WithDefaultProfile(), oci.WithMounts(bindMounts(p.mounts)))
 	if p.hostName != "" {
 		opts = append(opts, oci.WithHostname(p.hostName))
 	}
@@ -46,6 +47,9 @@ func specOf(p *plan, image containerd.Image) ([]oci.SpecOpts, error) {
 	}
 	for _, device := range p.devices {
 		opts = append(opts, oci.WithDevices(device, device, "rwm"))
+	}
+	if p.node != nil {
+		opts = append(opts, refuseWatchdogs)
 	}
 	return opts, nil
 }

@@ -144,6 +144,7 @@ func (t *Type) end(ctx context.Context, inst *resourcetype.Instance, r record, c
 	proc, err := hold(r)
 	if err == nil {
 		defer proc.Close()
+		discardWrites(ctx, inst, r.PID)
 		// The end of a process namespace's first process is the end of all in it, of those too that a health check started.
 		if err := proc.Signal(unix.SIGKILL); err != nil && !errors.Is(err, unix.ESRCH) {
 			return fmt.Errorf("killing %s: %w", inst.Resource, err)
@@ -235,6 +236,9 @@ func (t *Type) ended(ctx context.Context, inst *resourcetype.Instance, r record)
 		status, known, err := t.engine.Exit(ctx, r.ID)
 		if known {
 			how = describe(status)
+			if p, err := params(inst.Spec); err == nil && p.ClusterSupport && status == resetStatus {
+				how = "was reset from inside, as when its agent fences itself"
+			}
 		}
 		if known || err != nil || ctx.Err() != nil {
 			break
