@@ -39,7 +39,7 @@ func missingRestrictions(e *v1alpha1.AllowedResourceTypes) []string {
 	containers := allowsAny(e, v1alpha1.TypeContainer)
 	recommend(mounts, len(e.MountOptions) > 0, "mountOptions (such as [noatime])")
 	recommend(mounts || containers && len(e.MountRoots) > 0, e.ExclusivePaths, "exclusivePaths: true")
-	if allowsAny(e, v1alpha1.TypeGenericApplication, v1alpha1.TypeGenericService, v1alpha1.TypeOCF, v1alpha1.TypeCustom) {
+	if e.ContainerClusterSupport || allowsAny(e, v1alpha1.TypeGenericApplication, v1alpha1.TypeGenericService, v1alpha1.TypeOCF, v1alpha1.TypeCustom) {
 		return missing // these types run as root on the hosts, which the remaining options cannot confine
 	}
 	recommend(mounts, slices.Contains(e.RequiredMountOptions, "nosuid") && slices.Contains(e.RequiredMountOptions, "nodev"),

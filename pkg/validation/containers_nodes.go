@@ -16,7 +16,6 @@ const agentStateDir = "/var/lib/quorate"
 // clusterNodeFault returns the field that keeps a container from being a cluster node, and why.
 func clusterNodeFault(r *v1alpha1.Resource) (field, why string) {
 	c := r.Spec.Container
-	state := stateMount(c)
 	switch {
 	case !c.ClusterSupport && len(c.SharedDisks) > 0:
 		return "spec.container.sharedDisks", "only a cluster node can have shared disks: set clusterSupport, or use devices or mounts"
@@ -28,6 +27,16 @@ func clusterNodeFault(r *v1alpha1.Resource) (field, why string) {
 		return "spec.container.user", "a container with clusterSupport runs as root: remove the field"
 	case slices.ContainsFunc(c.Devices, func(d string) bool { return strings.HasPrefix(path.Base(d), "watchdog") }):
 		return "spec.container.devices", "the container's agent would reset the host through a watchdog: remove the device"
+	case slices.Contains(c.DropCapabilities, v1alpha1.CapabilityNetRaw) || slices.Contains(c.DropCapabilities, "MKNOD"):
+		return "spec.container.dropCapabilities", "the container's agent needs NET_RAW for virtual IPs and MKNOD for loop devices: do not drop them"
+	}
+	return nodeStorageFault(r)
+}
+
+// nodeStorageFault is clusterNodeFault for the agent's state and the shared disks.
+func nodeStorageFault(r *v1alpha1.Resource) (field, why string) {
+	c := r.Spec.Container
+	switch state := stateMount(c); {
 	case state == nil || state.ReadOnly:
 		return "spec.container.mounts", "a container with clusterSupport needs a writable mount at " + agentStateDir + " for its agent's state"
 	case len(r.Spec.PossibleOwners) != 1 && len(c.SharedDisks) > 0:

@@ -31,7 +31,8 @@ func newNested() nested {
 		o.Resources = append(o.Resources, r)
 		return r
 	}
-	return nested{o, node("first", "shop", "node-a", "10.77.2.171/24", time.Hour), node("second", "news", "node-b", "10.77.2.172/24", 2*time.Hour)}
+	first := node("first", "shop", o.Nodes[0].Name, "10.77.2.171/24", time.Hour)
+	return nested{o, first, node("second", "news", o.Nodes[1].Name, "10.77.2.172/24", 2*time.Hour)}
 }
 
 func (n nested) shareDirectory() {
@@ -54,6 +55,9 @@ func TestClusterNodeFields(t *testing.T) {
 		"state is on a hostPath":           func(s *v1alpha1.ResourceSpec, c *v1alpha1.Container) { s.PossibleOwners, c.SharedDisks = nil, nil },
 		"without . or ..":                  func(_ *v1alpha1.ResourceSpec, c *v1alpha1.Container) { c.SharedDisks[0].Device = "/array/x/../y" },
 		"is not among the devices":         func(_ *v1alpha1.ResourceSpec, c *v1alpha1.Container) { c.SharedDisks[0].Device = "/dev/sda" },
+		"dropCapabilities: ": func(_ *v1alpha1.ResourceSpec, c *v1alpha1.Container) {
+			c.DropCapabilities = []v1alpha1.Capability{"NET_RAW"}
+		},
 		"is not under any of the mountRoots": func(_ *v1alpha1.ResourceSpec, c *v1alpha1.Container) {
 			c.SharedDisks[0] = v1alpha1.ContainerSharedDisk{Directory: "/etc"}
 		},

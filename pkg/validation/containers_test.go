@@ -47,8 +47,10 @@ func TestContainers(t *testing.T) {
 			o.Resources[2].CreationTimestamp.Time = made.Add(time.Hour)
 		}, want: "spec.container.address: 10.77.2.101 is the address of Resource demo/shop-ip"},
 		"device is a disk of another": {change: func(c *v1alpha1.Container) { c.Devices = []string{"/array/disk-2.img"} }, want: "spec.container.devices[0]: /array/disk-2.img is the disk of Resource demo/news-disk of group news"},
-		"cluster support":             {change: func(c *v1alpha1.Container) { c.ClusterSupport = true }, want: "spec.container.clusterSupport: Cluster demo"},
-		"no network name":             {change: func(c *v1alpha1.Container) { c.UseNetworkName = true }, want: "spec.container.useNetworkName: the container can use its group's network name only if"},
+		"cluster support": {change: func(c *v1alpha1.Container) {
+			c.ClusterSupport, c.Network, c.Address, c.Mounts[0].Path = true, v1alpha1.ContainerNetworkBridged, "10.77.2.171/24", agentStateDir
+		}, want: `spec.container.clusterSupport: Cluster demo: entry "demo" of spec.allowedResourceTypes does not set containerClusterSupport`},
+		"no network name": {change: func(c *v1alpha1.Container) { c.UseNetworkName = true }, want: "spec.container.useNetworkName: the container can use its group's network name only if"},
 		"value from": {change: func(c *v1alpha1.Container) {
 			c.Env = []v1alpha1.EnvVar{{Name: "A", ValueFrom: &v1alpha1.EnvVarSource{}}}
 		}},

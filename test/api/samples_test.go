@@ -23,6 +23,7 @@ func TestSamplesAreAccepted(t *testing.T) {
 		"two nodes":  {"samples/two-node", "demo"},
 		"disk":       {"samples/disk.yaml", "files"},
 		"container":  {"samples/container.yaml", "stores"},
+		"nested":     {"samples/container-clusters", "demo"},
 		"fencing":    {"samples/fencing.yaml", ""},
 		"lease":      {"samples/lease-witness.yaml", ""},
 		"service":    {"samples/service.yaml", "web"},

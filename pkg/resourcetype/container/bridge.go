@@ -155,7 +155,7 @@ func (c *cable) connect(ctx context.Context, runDir string, pid int) (err error)
 		return fmt.Errorf("finding the container's network: %w", err)
 	}
 	defer func() { _ = ns.Close() }()
-	handle, err := netlink.NewHandleAt(ns)
+	handle, err := netlink.NewHandleAt(ns, unix.NETLINK_ROUTE)
 	if err != nil {
 		return fmt.Errorf("entering the container's network: %w", err)
 	}

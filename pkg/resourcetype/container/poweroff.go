@@ -1,45 +1,50 @@
 package container
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/moby/sys/mountinfo"
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/blockdev"
-	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
-// discardWrites shuts down the file systems that a cluster node has mounted from its shared disks, as a power cut would. Otherwise the
-// kernel writes their cached data back when the container dies. That is safe (rule O38), but it can take long enough to delay the
-// successor and to make this host miss its self-fence deadline. So a failure is only logged.
-func discardWrites(ctx context.Context, inst *resourcetype.Instance, pid int) {
-	p, err := params(inst.Spec)
-	if err != nil || len(p.SharedDisks) == 0 {
-		return
+// The ioctl of ext4 and XFS that shuts a file system down, and its flag for writing nothing more; see ioctl_xfs_goingdown(2).
+const (
+	shutdownIoctl   = 0x8004587d
+	shutdownNoFlush = 2
+)
+
+// holdSharedMounts opens the file systems that a cluster node has mounted from its shared disks, so that they outlive its processes.
+// Otherwise the last process would write their cached data back before it exits. That is safe (rule O38), but it can take long enough
+// to make this host miss its self-fence deadline.
+//
+// The caller kills the container and then calls discard, which shuts the file systems down and releases them in the background.
+func holdSharedMounts(inst *resourcetype.Instance, pid int) (discard func()) {
+	var roots []*os.File
+	if p, err := params(inst.Spec); err == nil && len(p.SharedDisks) > 0 {
+		roots = openSharedMounts(pid, p.SharedDisks)
 	}
-	ctx, cancel := context.WithTimeout(ctx, tidyQuick)
-	defer cancel()
-	var all sync.WaitGroup
-	for _, place := range sharedMounts(pid, p.SharedDisks) {
-		all.Go(func() {
-			if err := place.TakeAway(ctx); err != nil {
-				inst.Log.Info("Failed to shut down a file system of a container; its cached data is written back when the container exits",
-					"resource", inst.Resource.String(), "reason", err.Error())
-			}
-		})
+	return func() {
+		for _, root := range roots {
+			go func() {
+				if err := unix.IoctlSetPointerInt(int(root.Fd()), shutdownIoctl, shutdownNoFlush); err != nil {
+					inst.Log.Info("Failed to shut down a file system of a killed container; the kernel writes its cached data back",
+						"resource", inst.Resource.String(), "reason", err.Error())
+				}
+				_ = root.Close()
+			}()
+		}
 	}
-	all.Wait()
 }
 
-// sharedMounts lists the file systems on shared disks that the process has mounted and the host has not.
-func sharedMounts(pid int, disks []v1alpha1.ContainerSharedDisk) []filesystem.Place {
+// openSharedMounts opens the file systems on shared disks that the process has mounted and the host has not.
+func openSharedMounts(pid int, disks []v1alpha1.ContainerSharedDisk) []*os.File {
 	file, err := os.Open(fmt.Sprintf("/proc/%d/mountinfo", pid))
 	if err != nil {
 		return nil // it has exited
@@ -50,20 +55,28 @@ func sharedMounts(pid int, disks []v1alpha1.ContainerSharedDisk) []filesystem.Pl
 	if err != nil {
 		return nil
 	}
-	var places []filesystem.Place
+	var roots []*os.File
 	for _, m := range inside {
 		if m.Major == 0 || slices.ContainsFunc(outside, func(o *mountinfo.Info) bool { return o.Major == m.Major && o.Minor == m.Minor }) {
 			continue
 		}
-		major, minor := uint32(m.Major), uint32(m.Minor) //nolint:gosec // device numbers have 32 bits
-		shared := func() bool {
-			return slices.ContainsFunc(disks, func(d v1alpha1.ContainerSharedDisk) bool { return isOnSharedDisk(major, minor, d) })
+		root, err := os.OpenFile(fmt.Sprintf("/proc/%d/root%s", pid, m.Mountpoint), os.O_RDONLY|unix.O_DIRECTORY, 0)
+		if err != nil {
+			continue
 		}
-		if shared() {
-			places = append(places, filesystem.Place{Path: fmt.Sprintf("/proc/%d/root%s", pid, m.Mountpoint), Major: major, Minor: minor, Ours: shared})
+		// What was opened decides, because the path may lead to another file system by now.
+		var st unix.Stat_t
+		onDisk := func(d v1alpha1.ContainerSharedDisk) bool {
+			return isOnSharedDisk(unix.Major(st.Dev), unix.Minor(st.Dev), d)
+		}
+		if unix.Fstat(int(root.Fd()), &st) == nil && int(unix.Major(st.Dev)) == m.Major && int(unix.Minor(st.Dev)) == m.Minor &&
+			slices.ContainsFunc(disks, onDisk) {
+			roots = append(roots, root)
+		} else {
+			_ = root.Close()
 		}
 	}
-	return places
+	return roots
 }
 
 // isOnSharedDisk reports whether a block device is part of a shared disk. It sends nothing to the storage.

@@ -144,9 +144,11 @@ func (t *Type) end(ctx context.Context, inst *resourcetype.Instance, r record, c
 	proc, err := hold(r)
 	if err == nil {
 		defer proc.Close()
-		discardWrites(ctx, inst, r.PID)
+		discard := holdSharedMounts(inst, r.PID)
 		// The end of a process namespace's first process is the end of all in it, of those too that a health check started.
-		if err := proc.Signal(unix.SIGKILL); err != nil && !errors.Is(err, unix.ESRCH) {
+		err := proc.Signal(unix.SIGKILL)
+		discard()
+		if err != nil && !errors.Is(err, unix.ESRCH) {
 			return fmt.Errorf("killing %s: %w", inst.Resource, err)
 		}
 	}
