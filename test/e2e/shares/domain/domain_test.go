@@ -160,7 +160,7 @@ func powerCut(t *testing.T, ctx context.Context) {
 	patch(t, ctx, "files-all", `{"domain":{"joinSecretRef":null}}`)
 	joined := account(t, ctx)
 	onOwner(t, ctx, `LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD=/etc/passwd NSS_WRAPPER_GROUP=/etc/group \
-		SELFTEST_WINBINDD_SOCKET_DIR=$(find /run/quorate -type d -name winbindd) wbinfo --change-secret`)
+		SELFTEST_WINBINDD_SOCKET_DIR=$(ls -d /run/quorate/shares/smb-*/server/winbindd) wbinfo --change-secret`)
 	changed := account(t, ctx)
 	if changed == joined {
 		t.Fatalf("the machine password has not changed: %s", changed)

@@ -85,7 +85,15 @@ func begin(t *testing.T) (ctx context.Context, tickled []net.Conn, untickled net
 	for _, object := range objects {
 		must(t, client.IgnoreAlreadyExists(bed.Cluster.Create(ctx, object)))
 	}
-	must(t, bed.Home(ctx, beside.Site{Group: "echo", Home: "node-c"}))
+	// After an API outage, the status names the old owner until the manager has replayed the journal.
+	must(t, observe.WaitJournal(ctx, beside.Recovery, bed, false, bed.Hosts...))
+	must(t, observe.Wait(ctx, beside.Recovery, "node-c has the addresses", func(ctx context.Context) (bool, string, error) {
+		if err := bed.Home(ctx, beside.Site{Group: "echo", Home: "node-c"}); err != nil {
+			return false, "", err
+		}
+		out, err := bed.Exec(ctx, "node-c", "ip", "-o", "address")
+		return strings.Contains(out, tickled4+"/"), out, err
+	}))
 	tickled, untickled = []net.Conn{connect(t, ctx, tickled4), connect(t, ctx, tickled6)}, connect(t, ctx, plain)
 	// In the first test, this turns the option on for an address that is online and has a client.
 	must(t, bed.Cluster.Patch(ctx, objects[2], client.RawPatch(types.MergePatchType, []byte(`{"spec":{"ipAddress":{"tickleACKs":true}}}`))))
@@ -161,7 +169,6 @@ func TestLiveConnectionsSurvive(t *testing.T) {
 	tickled = append(tickled, connect(t, ctx, tickled4))
 	awaitKnown(t, ctx, len(tickled), bed.Hosts...)
 
-	must(t, bed.Home(ctx, beside.Site{Group: "echo", Home: "node-c"}))
 	group, err := bed.Cluster.Group(ctx, "echo")
 	must(t, err)
 	must(t, bed.Cluster.Patch(ctx, group, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"desiredState":"Offline"}}`))))
