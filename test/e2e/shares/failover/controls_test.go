@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/test/internal/fileserver"
@@ -45,7 +46,14 @@ func (c *clients) controlStaleHandle(t *testing.T, ctx context.Context) {
 	_, err = servers.OnOwner(ctx, modern, "sh", "-ec", `cp -p "$0" "$0.new"; mv "$0.new" "$0"`, modern.Path("nfs/replaced"))
 	must(t, err)
 	must(t, bed.Cluster.Move(ctx, fileserver.Timeout, modern.Name, otherOwner(commonOwner(t, ctx))))
-	if err := file.Write(ctx, 0, []byte("after")); err == nil || !staleHandle.MatchString(err.Error()) {
-		t.Errorf("writing to the replaced file: got %v, want a stale handle", err)
+	writeErr := file.Write(ctx, 0, []byte("after"))
+	if writeErr == nil {
+		t.Fatal("a write to the replaced file succeeded")
+	}
+	// If the kernel meets the stale handle while it reclaims the file, it logs ESTALE (116) and gives the program EIO.
+	log, err := c.guest.Run(ctx, "dmesg")
+	must(t, err)
+	if !staleHandle.MatchString(writeErr.Error()) && !strings.Contains(log, "/replaced, error = -116") {
+		t.Errorf("writing to the replaced file: got %v, want a stale handle", writeErr)
 	}
 }
