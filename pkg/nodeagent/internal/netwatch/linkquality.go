@@ -32,6 +32,8 @@ type linkVerdict struct {
 	// told is what is told of the link, and since when it is otherwise; 0 while it is as told.
 	told  string
 	since time.Duration
+	// looked is when the link was last examined.
+	looked time.Duration
 }
 
 // look returns the problems to tell at now.
@@ -44,7 +46,10 @@ func (q *linkQuality) look(links []heartbeat.Link, s *state.Settings, now time.D
 		st := q.links[at]
 		if l.Up { // what is down is told as such
 			st.take(poorness(l, s.Interval), now)
+		} else if st.since != 0 {
+			st.since += now - st.looked // an outage does not count as time with a poor link
 		}
+		st.looked = now
 		present[at] = st
 		if st.told != "" {
 			peer := state.NodeName(s, l.Peer)

@@ -36,6 +36,12 @@ func TestLinkQuality(t *testing.T) {
 		{time.Second, link(false, 1, 0), "a round trip of half"},
 		{time.Second, nil, ""},
 		{time.Second, link(true, 0, 130*time.Millisecond), ""},
+		{time.Second, link(true, 0, 0), ""},
+		// The recent loss is high for a while after each outage. The time of an outage does not add to that.
+		{time.Second, link(true, 0.5, 0), ""},
+		{poorAfter, link(false, 0.5, 0), ""},
+		{time.Second, link(true, 0.9, 0), ""},
+		{poorAfter, link(true, 0.9, 0), "a loss of 5%"},
 	} {
 		now += step.after
 		found := q.look(step.links, s, now)
