@@ -113,9 +113,10 @@ const (
 	// backupLocal holds files of the host that a restore has replaced. They may exist nowhere else, so the agent never deletes it.
 	backupLocal backupKind = "local"
 	// backupSaved holds a save that the host's newer files have replaced. The agent keeps the last maxSavedBackups.
-	backupSaved     backupKind = "saved"
-	maxSavedBackups            = 5
+	backupSaved backupKind = "saved"
 )
+
+const maxSavedBackups = 5
 
 // backUp keeps an encoded archive, unless an equal backup exists, and returns its path.
 func backUp(dir string, id resourcetype.Identity, kind backupKind, data []byte) (string, error) {
