@@ -84,9 +84,11 @@ func (v variant) cut(t *testing.T, ctx context.Context, w *ledger.Writer, lives 
 		p := w.Progress()
 		return len(p.Starts) > lives, "errors so far:\n" + strings.Join(p.Errors, "\n"), nil
 	}))
-	if now := v.owner(t, ctx); now == owner {
-		t.Errorf("the group is on %s, whose power was cut", now)
-	}
+	// If the host also ran the leading manager, the hosts may decide first, and the API shows the new owner later.
+	must(t, observe.Wait(ctx, recovery, "the API shows another owner", func(ctx context.Context) (bool, string, error) {
+		now := v.owner(t, ctx)
+		return now != owner, "the group is on " + now + ", whose power was cut", nil
+	}))
 	must(t, bed.Start(ctx, owner))
 	v.equip(t, ctx, owner)
 	must(t, bed.Cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, bed.Hosts...))
