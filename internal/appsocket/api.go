@@ -72,8 +72,9 @@ func (e *Endpoint) postHealth(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	quorate := e.opts.Status().Quorate
 	e.mu.Lock()
-	e.health, e.heard = health, time.Now()
+	e.health, e.heard, e.withoutLease = health, time.Now(), !quorate
 	e.mu.Unlock()
 	if health.status == healthFailed {
 		e.alert() // other changes wait for the next tick, which limits the writes to the resource's status

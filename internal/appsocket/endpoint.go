@@ -15,8 +15,12 @@ import (
 	"github.com/go-logr/logr"
 )
 
-// tickInterval is how often an endpoint restores a deleted socket and has the application's health evaluated.
-const tickInterval = 500 * time.Millisecond
+const (
+	// tickInterval is how often an endpoint restores a deleted socket and has the application's health evaluated.
+	tickInterval = 500 * time.Millisecond
+	// recoveryTime is the least time that an application gets to withdraw a failure that it reported while the node had no lease.
+	recoveryTime = 10 * time.Second
+)
 
 // Reasons of a Notice.
 const (
@@ -65,10 +69,12 @@ type Endpoint struct {
 
 	mu     sync.Mutex
 	closed bool
-	// listener is nil while listenErr is set.
+	// listener is nil while there is no working socket.
 	listener  *listener
 	listenErr error
 	health    report
+	// withoutLease is true if the last report arrived while the node had no lease. The node's virtual IPs are silent then.
+	withoutLease bool
 	// heard is the time of the last report, or the time since which the application has been able to send one.
 	heard time.Time
 	// reason is empty without a notice. The stop waits until deadline.
@@ -121,7 +127,17 @@ func (e *Endpoint) ensureSocket(ctx context.Context) {
 	}
 	e.listener, e.listenErr, e.heard = l, err, time.Now()
 	if err == nil {
-		go func() { _ = e.server.Serve(l) }() // it returns when the listener is closed
+		go e.serve(l)
+	}
+}
+
+// serve returns when the listener is closed, or after an error such as ENOMEM. The next tick then creates a new socket.
+func (e *Endpoint) serve(l *listener) {
+	_ = e.server.Serve(l)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.listener == l {
+		e.listener = nil
 	}
 }
 
@@ -162,18 +178,20 @@ func (e *Endpoint) RestartTimeout() {
 }
 
 // Health returns an error if the application has reported a failure, or has been silent for longer than a non-zero timeout.
-// Otherwise it may return a warning for the resource's status.
+// Silence does not count while a stop is planned, because the application may be busy preparing for it. Without an error, Health
+// may return a warning for the resource's status.
 func (e *Endpoint) Health(timeout time.Duration) (warning string, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	silence := time.Since(e.heard)
 	switch {
-	case e.health.status == healthFailed:
+	case e.health.status == healthFailed && (!e.withoutLease || silence > max(timeout, recoveryTime)):
 		return "", errors.New(e.health.String())
 	case e.listenErr != nil:
 		return "the application's socket cannot be created: " + e.listenErr.Error(), nil
-	case timeout > 0 && time.Since(e.heard) > timeout:
+	case timeout > 0 && silence > timeout && e.reason == "":
 		return "", fmt.Errorf("the application has not reported its health within %s", timeout)
-	case e.health.status == healthDegraded:
+	case e.health.status == healthDegraded, e.health.status == healthFailed:
 		return e.health.String(), nil
 	}
 	return "", nil
@@ -190,10 +208,13 @@ func (e *Endpoint) Announce(reason string, wait time.Duration) {
 	e.setNotice(reason, deadline)
 }
 
-// Retract withdraws the notice.
+// Retract withdraws the notice, if there is one, and gives the application a full timeout for its next report.
 func (e *Endpoint) Retract() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if e.reason != "" {
+		e.heard = time.Now()
+	}
 	e.setNotice("", time.Time{})
 }
 

@@ -17,9 +17,14 @@ import (
 
 func open(t *testing.T) *Endpoint {
 	t.Helper()
+	return openWith(t, Status{Group: "shop", Epoch: 3, Quorate: true})
+}
+
+func openWith(t *testing.T, status Status) *Endpoint {
+	t.Helper()
 	t.Parallel()
 	e := Open(t.Context(), Options{
-		Path: filepath.Join(t.TempDir(), "r", "s"), Status: func() Status { return Status{Group: "shop", Epoch: 3} }, Owns: func(int) bool { return true },
+		Path: filepath.Join(t.TempDir(), "r", "s"), Status: func() Status { return status }, Owns: func(int) bool { return true },
 	})
 	t.Cleanup(e.Close)
 	return e
@@ -69,6 +74,62 @@ func TestHealth(t *testing.T) {
 	}
 }
 
+// silentFor backdates the last report.
+func silentFor(e *Endpoint, d time.Duration) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.heard = time.Now().Add(-d)
+}
+
+// A failure that a blackout has caused must not restart the application before it has run again.
+func TestFailureWithoutLeaseCanBeWithdrawn(t *testing.T) {
+	e := openWith(t, Status{Quorate: false})
+	want(t, e, "POST", "/v1/health", "status=failed", 204, "")
+	silentFor(e, time.Hour)
+	e.RestartTimeout() // the lease is back
+	if warning, err := e.Health(time.Minute); err != nil || warning != "the application reports failed" {
+		t.Errorf("got %q, %v", warning, err)
+	}
+	silentFor(e, 2*recoveryTime)
+	if _, err := e.Health(0); err == nil {
+		t.Error("a failure that was not withdrawn is ignored")
+	}
+}
+
+func TestSilenceWhilePreparing(t *testing.T) {
+	e := open(t)
+	e.Announce(ReasonMove, time.Hour)
+	silentFor(e, time.Hour)
+	if _, err := e.Health(time.Minute); err != nil {
+		t.Errorf("during the preparation: %v", err)
+	}
+	e.Retract()
+	if _, err := e.Health(time.Minute); err != nil {
+		t.Errorf("after the notice was withdrawn: %v", err)
+	}
+	silentFor(e, time.Hour)
+	e.Retract()
+	if _, err := e.Health(time.Minute); err == nil {
+		t.Error("without a notice, silence is no failure")
+	}
+}
+
+func TestBrokenListenerIsReplaced(t *testing.T) {
+	e := open(t)
+	e.mu.Lock()
+	_ = e.listener.Close() // Accept fails, and the file stays
+	e.mu.Unlock()
+	for deadline := time.Now().Add(time.Minute); ; <-e.Alerts() {
+		code, text := request(e, "GET", "/v1/status", "")
+		if code == 200 {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatal(text)
+		}
+	}
+}
+
 func TestNotice(t *testing.T) {
 	e := open(t)
 	want(t, e, "POST", "/v1/prepared", "", 409, "no stop is planned") // it must not count for a later notice
@@ -87,7 +148,7 @@ func TestNotice(t *testing.T) {
 	e.AwaitPrepared(t.Context())
 	want(t, e, "GET", "/v1/status", "", 200, `"notice":{"reason":"Move","secondsLeft":0}`)
 	e.Retract()
-	want(t, e, "GET", "/v1/status", "", 200, `"epoch":3,"state":"","quorate":false}`)
+	want(t, e, "GET", "/v1/status", "", 200, `"epoch":3,"state":"","quorate":true}`)
 }
 
 func TestConnectionsAreLimited(t *testing.T) {
