@@ -75,6 +75,9 @@ func (c *Call) Err(r Reply) error {
 
 // Run runs the driver and waits for it. An error means that there is no valid reply; the result Failed is not an error.
 func (c *Call) Run(ctx context.Context) (Reply, error) {
+	if ctx.Err() != nil { // a late health check must not recreate the cgroup of a stopped resource
+		return Reply{}, fmt.Errorf("%s was cancelled: %w", c, context.Cause(ctx))
+	}
 	defer c.cleanUp(context.WithoutCancel(ctx))
 	cmd, pipe, err := c.start()
 	if err != nil {

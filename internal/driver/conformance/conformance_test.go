@@ -71,6 +71,9 @@ func TestFaults(t *testing.T) {
 		"survives a kill":  {`terminate) echo ok >&3 ;;`, "isAlive replied ok"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if strings.HasPrefix(name, "floods") && os.Getenv("QUORATE_TEST_FULL") == "" {
+				t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
+			}
 			t.Parallel()
 			o := Options{Path: filepath.Join(t.TempDir(), "flag"), Timeout: time.Minute}
 			if name == "hangs" {

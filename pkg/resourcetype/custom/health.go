@@ -55,7 +55,15 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	limited, cancel := context.WithTimeout(ctx, killTimeout)
 	defer cancel()
 	_ = s.actions().Kill(limited) // an action that waits for a paused disk must not fail the resource
-	return s.check(ctx, driver.IsAlive)
+	if err := s.check(ctx, driver.IsAlive); err != nil || s.record.Started {
+		return err
+	}
+	// The previous agent ended during the start, which this check has now completed.
+	s.record.Started = true
+	if err := inst.Save(s.record); err != nil {
+		inst.Log.Error(err, "Failed to record that a resource has started; it stays online")
+	}
+	return nil
 }
 
 // Watch runs the thorough health check as soon as a main process exits.

@@ -38,8 +38,8 @@ type survey struct {
 
 	mu      sync.Mutex
 	entries map[string]*surveyEntry
-	// running counts the inspections by driver.
-	running map[string]int
+	// slots has a semaphore for each driver. Inspections queue for it, so that every resource gets its turn.
+	slots map[string]chan struct{}
 }
 
 type surveyEntry struct {
@@ -116,37 +116,40 @@ func (s *survey) result(ctx context.Context, call driver.Call) error {
 	return entry.err
 }
 
-// refresh starts an inspection if one is due. If it is the entry's first, the channel is closed when it ends.
+// refresh starts an inspection if one is due. If it is the entry's first and need not queue, the channel is closed when it ends.
 func (s *survey) refresh(ctx context.Context, key string, call driver.Call) (entry *surveyEntry, first <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.entries == nil {
-		s.entries, s.running = map[string]*surveyEntry{}, map[string]int{}
+		s.entries, s.slots = map[string]*surveyEntry{}, map[string]chan struct{}{}
 	}
 	if entry = s.entries[key]; entry == nil {
 		maps.DeleteFunc(s.entries, func(_ string, e *surveyEntry) bool { return !e.running && time.Since(e.checked) > time.Hour })
 		entry = &surveyEntry{}
 		s.entries[key] = entry
 	}
-	if entry.running || time.Since(entry.checked) < surveyInterval || s.running[call.Path] == surveyLimit {
+	if entry.running || time.Since(entry.checked) < surveyInterval {
 		return entry, nil
 	}
-	done := make(chan struct{})
-	if entry.checked.IsZero() {
+	if s.slots[call.Path] == nil {
+		s.slots[call.Path] = make(chan struct{}, surveyLimit)
+	}
+	slots, done := s.slots[call.Path], make(chan struct{})
+	if entry.checked.IsZero() && len(slots) < surveyLimit {
 		first = done
 	}
 	entry.running = true
-	s.running[call.Path]++
 	if s.cgroup != "" {
 		call.Cgroup = cgroup.At(filepath.Join(s.cgroup, rand.Text()))
 	}
 	go func() {
 		defer close(done)
+		slots <- struct{}{}
 		_, err := call.Inspect(ctx)
+		<-slots
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		*entry = surveyEntry{err: err, checked: time.Now()}
-		s.running[call.Path]--
 	}()
 	return entry, first
 }

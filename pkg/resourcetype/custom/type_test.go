@@ -6,9 +6,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/frozen"
 	"github.com/quorate/quorate/pkg/cgroup"
@@ -149,7 +152,9 @@ func TestNoStartWithoutLease(t *testing.T) {
 func TestHealth(t *testing.T) {
 	b := newBed(t, "yes")
 	ctx := t.Context()
+	must(t, unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)) // Watch waits until the daemon is reaped, and init may be slow
 	must(t, b.Online(ctx, b.inst))
+	daemon := b.processes()[0]
 	b.fault(`isAlive) setsid sleep 1000 & echo ok >&3;; looksAlive) setsid sleep 1000 & sleep 1000;;`)
 	must(t, b.IsAlive(ctx, b.inst))
 	hurried := *b.inst
@@ -165,9 +170,35 @@ func TestHealth(t *testing.T) {
 	failed, err := b.Watch(ctx, b.inst)
 	must(t, err)
 	must(t, cgroup.At(b.inst.CgroupRoot).Signal(9))
+	_, err = unix.Wait4(daemon, nil, 0, nil)
+	must(t, err)
 	wantError(t, <-failed, "all processes of driver d have exited")
 	must(t, b.Terminate(ctx, b.inst))
 	b.wantNothingLeft()
+}
+
+// A resource whose start another agent has begun survives a missing driver like any other.
+func TestAdoptionCompletesTheStart(t *testing.T) {
+	b := newBed(t, "no")
+	ctx := t.Context()
+	must(t, b.Online(ctx, b.inst))
+	b.inst.Data = json.RawMessage(strings.Replace(string(b.inst.Data), `"started":true`, `"started":false`, 1))
+	must(t, os.Rename(b.dir+"/d", b.dir+"/away"))
+	wantError(t, b.Adopt(ctx, b.inst), "could not be run")
+	must(t, os.Rename(b.dir+"/away", b.dir+"/d"))
+	must(t, b.Adopt(ctx, b.inst))
+	must(t, os.Remove(b.dir+"/d"))
+	must(t, b.IsAlive(ctx, b.inst))
+}
+
+func TestCancelledActionIsNotRun(t *testing.T) {
+	b := newBed(t, "yes")
+	must(t, b.Online(t.Context(), b.inst))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	wantError(t, b.Offline(ctx, b.inst), "offline was cancelled")
+	wantError(t, b.IsAlive(ctx, b.inst), "isAlive was cancelled")
+	must(t, b.IsAlive(t.Context(), b.inst))
 }
 
 // A resource that is not contained counts as stopped only when its driver confirms it (O37).
@@ -229,6 +260,32 @@ func TestCheckDoesNotWait(t *testing.T) {
 	}
 	for len(b.processes()) == 0 { // the clean-up must not precede the start
 		time.Sleep(time.Millisecond)
+	}
+}
+
+// One scan gets every resource inspected, however many use the same driver.
+func TestChecksQueue(t *testing.T) {
+	b := newBed(t, "yes")
+	b.fault(`describe) until [ -e "$D/go" ]; do sleep 0.05; done; echo failed >&3;;`)
+	const resources = 2 * surveyLimit
+	hurried, cancel := context.WithCancel(t.Context())
+	cancel() // Check does not wait, and the inspection goes on
+	for i := range resources {
+		b.Check(hurried, specWith("size", strconv.Itoa(i)))
+	}
+	must(t, os.WriteFile(b.dir+"/go", nil, 0o600))
+	for inspected, deadline := 0, time.Now().Add(time.Minute); inspected < resources; time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("%d of %d resources were inspected", inspected, resources)
+		}
+		inspected = 0
+		b.survey.mu.Lock()
+		for _, entry := range b.survey.entries {
+			if entry.err != nil {
+				inspected++
+			}
+		}
+		b.survey.mu.Unlock()
 	}
 }
 
