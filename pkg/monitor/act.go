@@ -149,7 +149,9 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 	case lifecycle.OpOnline:
 		return g.online(ctx, t, inst)
 	case lifecycle.OpOffline:
-		g.awaitApplications(ctx, inst)
+		if err := g.awaitApplications(ctx, inst); err != nil {
+			return err
+		}
 		return g.wentOffline(ctx, a.UID, t.Offline(ctx, inst))
 	case lifecycle.OpTerminate:
 		defer g.checkpointer().Stopped(ctx, a.UID, false)

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -86,7 +87,9 @@ func (g *group) notify(app *application, r *resource, config *v1alpha1.ClusterAw
 
 // awaitApplications delays the graceful stop of a resource until the notified applications are prepared. When the whole group
 // stops, no resource does so before that, so the applications keep their addresses and their dependents meanwhile.
-func (g *group) awaitApplications(ctx context.Context, inst *resourcetype.Instance) {
+//
+// It returns an error if ctx ends during the wait, as when the agent restarts. Offline must not run then, because it would kill at once.
+func (g *group) awaitApplications(ctx context.Context, inst *resourcetype.Instance) error {
 	preparing := map[string]*application{}
 	g.mu.Lock()
 	for uid, app := range g.applications {
@@ -101,8 +104,12 @@ func (g *group) awaitApplications(ctx context.Context, inst *resourcetype.Instan
 		inst.GoesOn(waiting, "waiting for %s to prepare", name)
 		app.AwaitPrepared(waiting)
 		cancel()
+		if ctx.Err() != nil {
+			return fmt.Errorf("waiting for %s to prepare: %w", name, ctx.Err())
+		}
 		inst.Report("stopping") // the stop itself gets a full pending timeout
 	}
+	return nil
 }
 
 func (g *group) applicationStatus(r *resource) appsocket.Status {

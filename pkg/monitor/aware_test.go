@@ -87,6 +87,25 @@ func TestMoveWaitsForTheApplication(t *testing.T) {
 	}
 }
 
+func TestAgentRestartDuringThePreparation(t *testing.T) {
+	b := awareBed(t, `{"prepareTimeout":"1h"}`)
+	b.moveAway()
+	b.awaitPreparing()
+	b.m.Close()
+	b.m.work.Wait()
+	if stopped := only(b.host.log(), "Offline", "Terminate"); len(stopped) > 0 {
+		t.Fatalf("the old agent stopped resources with a cancelled context: %v", stopped)
+	}
+	b.crash()
+	b.adopt(1)
+	b.awaitPreparing()
+	b.callSocket("POST", "prepared", "")
+	b.awaitRelease()
+	if killed := only(b.host.log(), "Terminate"); len(killed) > 0 {
+		t.Errorf("the stop was not graceful: %v", killed)
+	}
+}
+
 func TestPreparationIsBounded(t *testing.T) {
 	for _, config := range []string{`{}`, `{"prepareTimeout":"20ms"}`} {
 		b := awareBed(t, config)
