@@ -120,7 +120,7 @@ func (samba) Stop(ctx context.Context, srv *backend.Server) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	if _, err := os.Stat(configPath(srv)); err != nil || len(srv.PIDs) == 0 {
-		return nil //nolint:nilerr // smbd has never started
+		return nil // smbd has never started
 	}
 	if err := control(ctx, srv, "shutdown"); err != nil {
 		return err
