@@ -31,7 +31,7 @@ type FileShare struct {
 	// protocol of the export.
 	// +required
 	Protocol ShareProtocol `json:"protocol"`
-	// path of the directory, at or below the mountPath of a disk of the group.
+	// path of the directory, below the mountPath of a disk of the group.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256

@@ -900,8 +900,8 @@ spec:
                         type: boolean
                     type: object
                   path:
-                    description: path of the directory, at or below the mountPath
-                      of a disk of the group.
+                    description: path of the directory, below the mountPath of a disk
+                      of the group.
                     maxLength: 256
                     minLength: 1
                     pattern: ^(/[^/]+)+$
