@@ -1,21 +1,23 @@
 package nfs
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"slices"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/pkg/internal/steer"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
-	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/steer"
 )
 
 const (
-	// tableFD is the steering table's descriptor in the process that holds it, which is the server's second.
-	tableFD = 3
+	// heldFD is the descriptor of the steering table in the server's second process, and of a marker in each further one.
+	heldFD = 3
 	// maxListenerFD bounds the search for Ganesha's listening sockets, which it opens before it serves any file.
 	maxListenerFD = 1024
 )
@@ -65,13 +67,53 @@ func steerTo(srv *backend.Server, before, addresses []netip.Addr) error {
 			errs = append(errs, steer.Remove(table, netip.AddrPortFrom(a, nfsPort)), steer.Remove(table, netip.AddrPortFrom(a, mountPort)))
 		}
 	}
-	return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	return mark(srv, addresses)
+}
+
+// mark keeps a socket listening on each steered address, because tickle ACKs wait for one. Steering takes precedence, so such a
+// marker gets no connections.
+func mark(srv *backend.Server, addresses []netip.Addr) error {
+	missing := slices.Clone(addresses)
+	for _, pid := range srv.PIDs[2:] {
+		marker, err := borrow(pid, heldFD)
+		if err != nil {
+			return err
+		}
+		if a := localAddress(marker).Addr(); slices.Contains(addresses, a) {
+			missing = slices.DeleteFunc(missing, func(other netip.Addr) bool { return other == a })
+			err = unix.Listen(int(marker.Fd()), 0)
+		} else if listeningPort(marker) != 0 {
+			err = unix.Shutdown(int(marker.Fd()), unix.SHUT_RDWR)
+		}
+		if err := errors.Join(err, marker.Close()); err != nil {
+			return err
+		}
+	}
+	for _, a := range missing {
+		var config net.ListenConfig
+		config.SetMultipathTCP(false)
+		listener, err := config.Listen(context.Background(), "tcp", netip.AddrPortFrom(a, nfsPort).String())
+		if err != nil {
+			return err
+		}
+		marker, err := listener.(*net.TCPListener).File()
+		if err == nil {
+			err = errors.Join(srv.Hold(marker), marker.Close())
+		}
+		if err := errors.Join(err, listener.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // openTable returns the server's steering table. It creates one that lasts as long as the server's control group.
 func openTable(srv *backend.Server) (*os.File, error) {
 	if len(srv.PIDs) > 1 {
-		return borrow(srv.PIDs[1], tableFD)
+		return borrow(srv.PIDs[1], heldFD)
 	}
 	table, link, err := steer.New()
 	if err != nil {
@@ -102,11 +144,15 @@ func listeningPort(socket *os.File) uint16 {
 	if listening, _ := unix.GetsockoptInt(int(socket.Fd()), unix.SOL_SOCKET, unix.SO_ACCEPTCONN); listening == 0 {
 		return 0
 	}
+	return localAddress(socket).Port()
+}
+
+func localAddress(socket *os.File) netip.AddrPort {
 	switch address, _ := unix.Getsockname(int(socket.Fd())); address := address.(type) {
 	case *unix.SockaddrInet4:
-		return uint16(address.Port)
+		return netip.AddrPortFrom(netip.AddrFrom4(address.Addr), uint16(address.Port))
 	case *unix.SockaddrInet6:
-		return uint16(address.Port)
+		return netip.AddrPortFrom(netip.AddrFrom16(address.Addr), uint16(address.Port))
 	}
-	return 0
+	return netip.AddrPort{}
 }
