@@ -15,6 +15,9 @@ import (
 // longestPrefix is the largest prefix length that Ganesha's configuration can express.
 const longestPrefix = 99
 
+// longestName is the longest name that NFS clients can look up, in bytes.
+const longestName = 255
+
 // hostName requires a letter in the last label, so that a mistyped address is not taken for a name.
 var hostName = regexp.MustCompile(`^([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z]([-a-z0-9]*[a-z0-9])?\.?$`)
 
@@ -51,6 +54,9 @@ func SyncsDirectories(options []string) bool {
 func Check(share *v1alpha1.FileShare) (field string, err error) {
 	if strings.HasSuffix(share.Path, `\`) { // Ganesha would read on past the closing quote
 		return "path", errors.New("NFS-Ganesha cannot read a path that ends in a backslash: rename the directory")
+	}
+	if len(share.ShareName) > longestName {
+		return "shareName", fmt.Errorf("an NFS name has at most %d bytes in UTF-8: choose a shorter one", longestName)
 	}
 	for i, c := range share.Clients {
 		if _, err := ParseClient(c.Client); err != nil {

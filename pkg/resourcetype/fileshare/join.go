@@ -1,8 +1,8 @@
 package fileshare
 
 import (
+	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,7 +23,7 @@ func (s *share) online(ctx context.Context) error {
 		return nil
 	}
 	if os.MkdirAll(s.dir, 0o755) == nil {
-		_ = os.WriteFile(s.refusalPath(s.inst.Resource.UID), nil, 0o600) // without it, the peers only wait longer
+		_ = os.WriteFile(s.refusalPath(s.inst.Resource.UID), s.refusal(), 0o600) // without it, the peers only wait longer
 	}
 	if st, loadErr := s.load(); loadErr == nil && st.running() == nil && s.servesOthers(st) {
 		return resourcetype.Confine(err) // a failover would interrupt their clients
@@ -39,6 +39,9 @@ func (s *share) servesOthers(st *state) bool {
 func (s *share) refusalPath(uid string) string {
 	return filepath.Join(s.dir, "refused-"+filepath.Base(uid))
 }
+
+// refusal is the content of that file. One from an earlier epoch says nothing about this start of the group.
+func (s *share) refusal() []byte { return fmt.Append(nil, s.inst.Epoch) }
 
 func (s *share) join(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*changeTimeout)
@@ -152,7 +155,7 @@ func (s *share) gathered(st *state) bool {
 		if st.member(uid) != nil {
 			return false
 		}
-		_, err := os.Stat(s.refusalPath(uid))
-		return errors.Is(err, os.ErrNotExist)
+		refusal, _ := os.ReadFile(s.refusalPath(uid))
+		return !bytes.Equal(refusal, s.refusal())
 	})
 }

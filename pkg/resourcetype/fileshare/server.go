@@ -34,6 +34,9 @@ func (s *share) wanted(st *state) configuration {
 	}
 	slices.SortFunc(c.Addresses, netip.Addr.Compare)
 	c.Addresses = slices.DeleteFunc(slices.Compact(c.Addresses), func(a netip.Addr) bool { return !onThisHost(a) })
+	if len(c.Addresses) == 0 { // no server could start, and this one works again once an address is repaired
+		c.Addresses = st.Served.Addresses
+	}
 	return c
 }
 

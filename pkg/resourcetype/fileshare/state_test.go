@@ -46,3 +46,11 @@ func TestNewestSubdirectoriesExceedTheLimit(t *testing.T) {
 		t.Errorf("got %v, and skipped %v", exports, skipped)
 	}
 }
+
+func TestClientsCannotGrowTheStateWithoutBound(t *testing.T) {
+	refused, usable := []directory{{Refused: "why"}}, []directory{{Name: "usable"}}
+	kept := bounded(slices.Concat(slices.Repeat(refused, 3*maxSubdirectories), slices.Repeat(usable, 3*maxSubdirectories)))
+	if len(kept) != 4*maxSubdirectories || slices.Index(kept, usable[0]) != 2*maxSubdirectories {
+		t.Errorf("%d directories are kept, the usable ones from %d on", len(kept), slices.Index(kept, usable[0]))
+	}
+}

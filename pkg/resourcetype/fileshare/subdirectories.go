@@ -75,7 +75,18 @@ func (m *member) scan() error {
 		m.Subdirectories = append(m.Subdirectories, d)
 	}
 	slices.SortFunc(m.Subdirectories, func(a, b directory) int { return cmp.Or(cmp.Compare(a.Born, b.Born), cmp.Compare(a.Name, b.Name)) })
+	m.Subdirectories = bounded(m.Subdirectories)
 	return nil
+}
+
+// bounded keeps the first usable and the first refused directories. The list is saved in the run directory, which clients must not
+// be able to fill. It stays longer than any limit on sharing, so that the excess is reported.
+func bounded(all []directory) []directory {
+	count := map[bool]int{}
+	return slices.DeleteFunc(all, func(d directory) bool {
+		count[d.Refused == ""]++
+		return count[d.Refused == ""] > 2*maxSubdirectories
+	})
 }
 
 func inspect(parent *os.File, name string) (d directory, err error) {

@@ -101,7 +101,7 @@ func newGroup(t *testing.T, address string) *group {
 	g := &group{t: t, address: address, mount: newDisk(t, "ext4", "64M", "defaults"), runDir: "/run/quorate"}
 	g.cgroups = cgrouptest.Root(t)
 	t.Cleanup(func() {
-		if log, _ := os.ReadFile(g.runDir + "/shares/test." + g.name() + ".nfs.log"); t.Failed() {
+		if log, _ := os.ReadFile(g.logPath()); t.Failed() {
 			t.Logf("the server's log ends with:\n%s", log[max(0, len(log)-3000):])
 		}
 	})

@@ -171,6 +171,7 @@ func TestBadInput(t *testing.T) {
 		"choose another dir":  path(g.mount + "/.quorate-shares/nfs"),
 		"ends in a backslash": path(g.mount + `/a\`),
 		"is in use by":        func(s *v1alpha1.FileShare) { s.ShareName = "good" },
+		"at most 255 bytes":   func(s *v1alpha1.FileShare) { s.ShareName = strings.Repeat("𝄞", 80) },
 		"is not an address":   clientsOf(v1alpha1.ShareClient{Client: "*; } EXPORT {"}),
 	} {
 		bad := g.share("bad", edit)
@@ -180,6 +181,10 @@ func TestBadInput(t *testing.T) {
 		}
 		must(t, shares.Terminate(t.Context(), bad))
 	}
+	must(t, os.Symlink(g.mount, g.mount+"-link"))
+	linked := g.share("linked", path(g.mount+"-link/linked"))
+	linked.Disks["link"] = g.mount + "-link"
+	wantError(t, shares.Online(t.Context(), linked), "a mountPath without one")
 	const name, directory = "l'été 100% #1 {x}", `say "a\"; } %include b`
 	must(t, shares.Online(t.Context(), g.share(name, path(g.mount+"/"+directory))))
 	must(t, g.put(4, name+"/f"))
@@ -312,9 +317,14 @@ func TestSeveralAddresses(t *testing.T) {
 	must(t, errors.Join(other.put(3, "data/a"), other.put(4, "data/b")))
 	mustRun(t, "rpcinfo", "-T", "tcp6", "-a", sixth+".8.1", "100003", "4")
 
+	listens := func(address string) bool { return mustRun(t, "ss", "-Htln", "src", address+":2049") != "" }
+	if !listens(second) || !listens("["+sixth+"]") {
+		t.Error("tickle ACKs find no listener on a further address")
+	}
+
 	share.Addresses = slices.Delete(share.Addresses, 1, 2)
 	must(t, shares.Maintain(ctx, share))
-	if reaches(second) || !reaches(sixth) {
+	if listens(second) || reaches(second) || !reaches(sixth) {
 		t.Error("the wrong address was removed")
 	}
 	finish()

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -75,7 +76,9 @@ func (*Backend) Prepare(ctx context.Context, srv *backend.Server, share *backend
 	if err := resolveNew(ctx, srv.StateDir, &share.Spec); err != nil {
 		return err
 	}
-	_ = syncDirectory(share.Spec.Path) // Maintain reports a failure
+	if errors.Is(syncDirectory(share.Spec.Path), syscall.ELOOP) { // Maintain reports any other failure
+		return fmt.Errorf("fileShare.path: NFS-Ganesha follows no symbolic link in %s: give the disk a mountPath without one", share.Spec.Path)
+	}
 	return nil
 }
 
@@ -97,6 +100,9 @@ func (*Backend) Probe(ctx context.Context, srv *backend.Server, share *backend.S
 	if share == nil {
 		return c.lookUp("")
 	}
+	if err := run.lacks(share.Exports[:1]); err != nil {
+		return err
+	}
 	if err := c.lookUp(share.Spec.ShareName); err != nil {
 		return fmt.Errorf("%w; see %s", err, srv.LogPath)
 	}
@@ -110,6 +116,9 @@ func (*Backend) Maintain(ctx context.Context, srv *backend.Server, share *backen
 		return err
 	}
 	notes := []error{resolveAgain(ctx, srv.StateDir, &share.Spec), syncTree(ctx, srv.StateDir, share.Exports[0])}
+	if err := run.lacks(share.Exports); err != nil {
+		notes = append(notes, err, backend.ErrOutdated)
+	}
 	if optionsOf(&share.Spec).Version3 && !run.Version3 {
 		notes = append(notes, fmt.Errorf("NFSv3 is off until the server next starts, because it found no rpcbind, or port %d in use", mountPort))
 	}

@@ -79,7 +79,7 @@ func openDirectory(parent int, name string, resolve uint64) (*os.File, error) {
 }
 
 func syncDirectory(path string) error {
-	dir, err := openDirectory(unix.AT_FDCWD, path, 0)
+	dir, err := openDirectory(unix.AT_FDCWD, path, unix.RESOLVE_NO_SYMLINKS)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func syncTree(ctx context.Context, stateDir string, root backend.Export) error {
 	if _, err := os.Stat(done); err == nil {
 		return nil
 	}
-	dir, err := openDirectory(unix.AT_FDCWD, root.Path, 0)
+	dir, err := openDirectory(unix.AT_FDCWD, root.Path, unix.RESOLVE_NO_SYMLINKS)
 	if err != nil {
 		return err
 	}

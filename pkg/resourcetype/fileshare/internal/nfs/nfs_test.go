@@ -2,10 +2,12 @@ package nfs
 
 import (
 	"bytes"
+	"errors"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/quorate/quorate/internal/fileformat"
@@ -80,4 +82,18 @@ func FuzzReadReply(f *testing.F) {
 			t.Errorf("got results %x", results)
 		}
 	})
+}
+
+// TestAttributesAreNotSetThroughALink: a client of an enclosing share can replace a parent of the path.
+func TestAttributesAreNotSetThroughALink(t *testing.T) {
+	dir := t.TempDir()
+	if err := errors.Join(os.MkdirAll(dir+"/outside/share", 0o755), os.Symlink("outside", dir+"/link")); err != nil {
+		t.Fatal(err)
+	}
+	path := dir + "/link/share"
+	for _, err := range []error{syncDirectory(path), syncTree(t.Context(), dir, backend.Export{Path: path})} {
+		if !errors.Is(err, syscall.ELOOP) {
+			t.Errorf("got %v, want a refusal of the link", err)
+		}
+	}
 }

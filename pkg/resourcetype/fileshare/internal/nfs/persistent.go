@@ -11,6 +11,9 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
@@ -60,7 +63,8 @@ func exportKey(e backend.Export) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// exports returns the exports of the server's shares. Their ids are on the disk before any client can see them.
+// exports returns the exports of the server's shares. Their ids are on the disk before any client can see them, so on a full
+// disk it leaves out the exports that have no id yet.
 func (p *persistent) exports(srv *backend.Server) ([]export, error) {
 	var exports []export
 	for i := range srv.Shares {
@@ -70,12 +74,16 @@ func (p *persistent) exports(srv *backend.Server) ([]export, error) {
 			exports = append(exports, export{Export: e, id: p.IDs[exportKey(e)], spec: spec, clients: clients})
 		}
 	}
+	known := slices.DeleteFunc(slices.Clone(exports), func(e export) bool { return e.id == 0 })
 	if err := p.assign(exports); err != nil || !p.changed {
 		return exports, err
 	}
 	raw, err := fileformat.Marshal(persistentFormat, p)
 	if err == nil {
 		err = writeFile(persistentPath(srv.StateDir), raw)
+	}
+	if errors.Is(err, unix.ENOSPC) && len(known) > 0 {
+		return known, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("saving the export ids: %w", err)

@@ -19,6 +19,8 @@ const (
 	rpcbindProgram, rpcbindVersion = 100000, 3
 	// rpcbindTimeout bounds the wait for rpcbind's answer, and for another server's registration.
 	rpcbindTimeout = 2 * time.Second
+	// The server logs initialized after it has registered with rpcbind.
+	initialized, registrationTimeout = "NFS SERVER INITIALIZED", 10 * time.Second
 )
 
 var errNoRpcbind = errors.New("NFSv3 needs rpcbind, which does not answer on " + rpcbindSocket + ": install it and run systemctl enable --now rpcbind")
@@ -34,6 +36,18 @@ func rpcbindAnswers(ctx context.Context) bool {
 	defer c.close()
 	_, err = c.call(rpcbindProgram, rpcbindVersion, 0, nil)
 	return err == nil
+}
+
+// awaitRegistration waits until NFSv3 clients can find the server, which answers NFSv4 before that. It gives up silently, because
+// the log may be unwritable.
+func awaitRegistration(ctx context.Context, logPath string, offset int64) {
+	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
+	defer cancel()
+	for !logged(logPath, offset, initialized) {
+		if pause(ctx) != nil {
+			return
+		}
+	}
 }
 
 func portIsFree(ctx context.Context, address netip.Addr, port uint16) bool {

@@ -76,6 +76,16 @@ func (r *run) loaded(srv *backend.Server, exports []export) error {
 	return writeFile(runPath(srv), raw)
 }
 
+// lacks names an export that the server was not given, because its id could not be saved.
+func (r *run) lacks(exports []backend.Export) error {
+	for _, e := range exports {
+		if r.IDs[e.Name] == 0 {
+			return fmt.Errorf("/%s is not exported yet, because the disk is full: free some space", e.Name)
+		}
+	}
+	return nil
+}
+
 // Start implements backend.Backend.
 func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 	server, err := findServer()
@@ -98,13 +108,18 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 	argv := []string{server, "-F", "-f", configPath(srv), "-L", "STDERR", "-N", "NIV_EVENT", "-p", filepath.Join(srv.RunDir, "ganesha.pid"), "-E", epoch}
 	// The server stays off the system bus, where its name can have only one owner.
 	env := []string{"DBUS_SYSTEM_BUS_ADDRESS=unix:path=/dev/null", "BLKID_FILE=" + blkidCache(srv)}
+	offset := sizeOf(srv.LogPath)
 	if _, err := srv.Spawn(argv, env); err != nil {
 		return err
 	}
 	for {
 		err := answers(ctx, r.Address)
 		if err == nil {
+			go hastenGrace(srv.Log, srv.PIDs[0], srv.LogPath, offset, time.Duration(r.Grace)*time.Second)
 			r.serveAddresses(srv)
+			if r.Version3 {
+				awaitRegistration(ctx, srv.LogPath, offset)
+			}
 			return r.loaded(srv, exports)
 		}
 		if pause(ctx) != nil {
