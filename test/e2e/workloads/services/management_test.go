@@ -117,7 +117,7 @@ func (c cluster) failOver(t *testing.T) {
 	ctx := t.Context()
 	before, issued := c.visit(t, 7003), c.Visited(t, ctx, licences)
 	c.checkHostName(t, "node-a")
-	c.editConfiguration(t, "node-a", 7004)
+	c.editConfiguration(t, "node-a", "node-b", 7004)
 	must(t, observe.Wait(ctx, beside.Recovery, "the witness votes", func(ctx context.Context) (bool, string, error) {
 		q := &v1alpha1.QuorumConfig{}
 		err := c.Cluster.Get(ctx, client.ObjectKey{Name: "demo"}, q)
@@ -138,26 +138,19 @@ func (c cluster) failOver(t *testing.T) {
 	}
 }
 
-// editConfiguration changes the console's port, and waits until the checkpoint is saved.
-func (c cluster) editConfiguration(t *testing.T, host string, consolePort int) {
+// editConfiguration changes the console's port on the owner, and waits until the survivor has the save. The resource's status
+// would report it up to a minute later.
+func (c cluster) editConfiguration(t *testing.T, owner, survivor string, consolePort int) {
 	t.Helper()
-	var before v1alpha1.CheckpointStatus
-	c.awaitResource(t, "management-database", "has a checkpoint", func(s *v1alpha1.ResourceStatus) bool {
-		if s.Checkpoint != nil {
-			before = *s.Checkpoint
-		}
-		return before.State == v1alpha1.CheckpointSaved
-	})
-	c.run(t, host, fmt.Sprintf("sed -i 's/^CONSOLE_PORT=.*/CONSOLE_PORT=%d/' /etc/management/management.conf", consolePort))
-	c.awaitResource(t, "management-database", "has a newer checkpoint", func(s *v1alpha1.ResourceStatus) bool {
-		return s.Checkpoint != nil && s.Checkpoint.State == v1alpha1.CheckpointSaved && s.Checkpoint.Version != before.Version
-	})
+	setting := fmt.Sprint("CONSOLE_PORT=", consolePort)
+	c.run(t, owner, "sed -i 's/^CONSOLE_PORT=.*/"+setting+"/' /etc/management/management.conf")
+	c.await(t, survivor, "grep -qa "+setting+" /var/lib/quorate/checkpoints/*.save")
 }
 
 // bringBack boots node-a, whose configuration is out of date by then. The groups must part again.
 func (c cluster) bringBack(t *testing.T, afterBoot func()) {
 	t.Helper()
-	c.editConfiguration(t, "node-b", 7005)
+	c.editConfiguration(t, "node-b", "node-b", 7005)
 	must(t, c.Start(t.Context(), "node-a"))
 	afterBoot()
 	c.awaitApart(t)
