@@ -13,7 +13,12 @@ import (
 
 func TestGateHoldsKnownClientsUntilThePortListens(t *testing.T) {
 	pair := netpair.New(t)
-	ip, client := netip.MustParsePrefix(netpair.Local4).Addr(), netip.MustParsePrefix(netpair.Peer4).Addr()
+	for local, peer := range map[string]string{netpair.Local4: netpair.Peer4, netpair.Local6: netpair.Peer6} {
+		gateHolds(t, pair.In, netip.MustParsePrefix(local).Addr(), netip.MustParsePrefix(peer).Addr())
+	}
+}
+
+func gateHolds(t *testing.T, onClient func(func() error) error, ip, client netip.Addr) {
 	connect := func(port uint16, timeout time.Duration) error {
 		conn, err := net.DialTimeout("tcp", netip.AddrPortFrom(ip, port).String(), timeout)
 		if err != nil {
@@ -22,7 +27,7 @@ func TestGateHoldsKnownClientsUntilThePortListens(t *testing.T) {
 		return conn.Close()
 	}
 	remote := func(port uint16, timeout time.Duration) error {
-		return pair.In(func() error { return connect(port, timeout) })
+		return onClient(func() error { return connect(port, timeout) })
 	}
 	refused := func(who string, err error) {
 		t.Helper()
