@@ -13,7 +13,7 @@ type GenericService struct {
 	// +kubebuilder:validation:XValidation:rule="!self.endsWith('@.service')",message="unit must not be a template: name an instance of it, such as NAME@main.service"
 	Unit string `json:"unit"`
 	// startParameters are passed to the unit in the variable QUORATE_START_PARAMETERS, which its ExecStart= may use. A change
-	// takes effect the next time the unit starts.
+	// restarts the resource.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	StartParameters string `json:"startParameters,omitempty"`

@@ -139,7 +139,7 @@ type ResourceParameters struct {
 	// networkName is a name that clients use.
 	// +optional
 	NetworkName *NetworkName `json:"networkName,omitempty"`
-	// fileShare is an exported directory. This type is not implemented, and resources of it are refused.
+	// fileShare is a directory that clients use over SMB or NFS.
 	// +optional
 	FileShare *FileShare `json:"fileShare,omitempty"`
 	// genericApplication is a supervised process.

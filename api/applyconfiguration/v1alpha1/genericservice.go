@@ -12,7 +12,7 @@ type GenericServiceApplyConfiguration struct {
 	// every possible owner, and disabled so that only the cluster starts it.
 	Unit *string `json:"unit,omitempty"`
 	// startParameters are passed to the unit in the variable QUORATE_START_PARAMETERS, which its ExecStart= may use. A change
-	// takes effect the next time the unit starts.
+	// restarts the resource.
 	StartParameters *string `json:"startParameters,omitempty"`
 	// useNetworkName sets the host name of the unit's processes to the network name that the resource depends on, and makes that
 	// name resolve to the group's addresses. The host keeps its own name. The unit gets a mount namespace and ProtectHostname=yes,

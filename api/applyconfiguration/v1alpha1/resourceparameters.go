@@ -15,7 +15,7 @@ type ResourceParametersApplyConfiguration struct {
 	IPAddress *IPAddressApplyConfiguration `json:"ipAddress,omitempty"`
 	// networkName is a name that clients use.
 	NetworkName *NetworkNameApplyConfiguration `json:"networkName,omitempty"`
-	// fileShare is an exported directory. This type is not implemented, and resources of it are refused.
+	// fileShare is a directory that clients use over SMB or NFS.
 	FileShare *FileShareApplyConfiguration `json:"fileShare,omitempty"`
 	// genericApplication is a supervised process.
 	GenericApplication *GenericApplicationApplyConfiguration `json:"genericApplication,omitempty"`

@@ -779,8 +779,8 @@ spec:
                 - Offline
                 type: string
               fileShare:
-                description: fileShare is an exported directory. This type is not
-                  implemented, and resources of it are refused.
+                description: fileShare is a directory that clients use over SMB or
+                  NFS.
                 properties:
                   clients:
                     description: |-
@@ -1430,7 +1430,7 @@ spec:
                   startParameters:
                     description: |-
                       startParameters are passed to the unit in the variable QUORATE_START_PARAMETERS, which its ExecStart= may use. A change
-                      takes effect the next time the unit starts.
+                      restarts the resource.
                     maxLength: 1024
                     type: string
                   unit:

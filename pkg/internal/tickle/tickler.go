@@ -57,7 +57,7 @@ type knownList struct {
 // New returns a Tickler. broadcast sends a message to the Receive method of all other agents; it may lose the message.
 func New(log logr.Logger, broadcast func(message []byte)) *Tickler {
 	return &Tickler{
-		log: log, broadcast: broadcast, network: kernel{}, wake: make(chan struct{}, 1),
+		log: log, broadcast: broadcast, network: newGate(kernel{}), wake: make(chan struct{}, 1),
 		held: map[netip.Addr]*address{}, known: map[netip.Addr]knownList{}, logged: map[string]time.Time{},
 	}
 }

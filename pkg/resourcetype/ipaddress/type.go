@@ -152,6 +152,9 @@ func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at plac
 		}
 	}
 	leftovers := scan.Of(ip)
+	if t.tickler != nil {
+		t.tickler.Expect(ip)
+	}
 	if err := t.guard.Add(ip); err != nil {
 		return err
 	}
