@@ -58,7 +58,7 @@ metadata: {name: sales-ip, namespace: demo}
 spec:
   groupName: sales
   type: IPAddress
-  ipAddress: {network: lan, address: 10.77.2.181/24}
+  ipAddress: {network: lan, address: 10.77.2.181/24, tickleACKs: true}
 ---
 apiVersion: quorate.io/v1alpha1
 kind: Resource
@@ -120,7 +120,7 @@ metadata: {name: design-ip, namespace: demo}
 spec:
   groupName: design
   type: IPAddress
-  ipAddress: {network: lan, address: 10.77.2.182/24}
+  ipAddress: {network: lan, address: 10.77.2.182/24, tickleACKs: true}
 ---
 apiVersion: quorate.io/v1alpha1
 kind: Resource
