@@ -3,7 +3,7 @@
 // The group's disk holds what must move with the group: identity.json (the server's SID, account ids and password hashes) and the
 // databases that clients and domain controllers change. Everything else is generated in the run directory at each start, so a
 // power cut cannot corrupt it and a full disk cannot prevent a start. smbd sees the group's accounts, and not the host's, through
-// nss_wrapper. A mount namespace could do the same, but it would keep the disks of other groups mounted.
+// nss_wrapper. It runs in a mount namespace in which each shared directory is a bind mount (see exportsDir).
 package smb
 
 import (
@@ -49,7 +49,7 @@ func (samba) Prepare(ctx context.Context, srv *backend.Server, share *backend.Sh
 	}
 	if share.Created {
 		// Without the sticky bit, users can replace each other's files, which is how office programs save.
-		if err := unix.Chmod(share.Spec.Path, 0o777); err != nil {
+		if err := inDirectory(share.Spec.Path, func(dir string) error { return unix.Chmod(dir, 0o777) }); err != nil {
 			return fmt.Errorf("setting the mode of %s: %w", share.Spec.Path, err)
 		}
 	}
@@ -85,11 +85,26 @@ func (samba) Start(ctx context.Context, srv *backend.Server) error {
 	if err := run.Member.start(ctx, srv); err != nil {
 		return err
 	}
-	argv := []string{findProgram("smbd"), "--foreground", "--no-process-group", "--configfile=" + configPath(srv)}
-	if _, err := srv.Spawn(argv, append(environment(srv), run.Member.environment(srv.RunDir)...)); err != nil {
+	if err := spawnServer(srv, append(environment(srv), run.Member.environment(srv.RunDir)...)); err != nil {
 		return fmt.Errorf("starting smbd: %w", err)
 	}
 	return await(ctx, func() error { return probeAll(ctx, srv.Addresses) })
+}
+
+func spawnServer(srv *backend.Server, env []string) error {
+	ns, err := newNamespace(srv)
+	if err != nil {
+		return err
+	}
+	defer ns.Close()
+	if err := ns.mountExports(srv); err != nil {
+		return err
+	}
+	argv := []string{findProgram("smbd"), "--foreground", "--no-process-group", "--configfile=" + configPath(srv)}
+	return ns.run(func() error {
+		_, err := srv.Spawn(argv, env)
+		return err
+	})
 }
 
 func (samba) Apply(ctx context.Context, srv *backend.Server, before []backend.Share) error {
@@ -98,8 +113,16 @@ func (samba) Apply(ctx context.Context, srv *backend.Server, before []backend.Sh
 			return fmt.Errorf("smbd cannot listen on the new address %s: %w", addr, backend.ErrRestart)
 		}
 	}
+	ns, err := openNamespace(srv)
+	if err != nil {
+		return err
+	}
+	defer ns.Close()
+	if err := ns.mountExports(srv); err != nil {
+		return err
+	}
 	changes := compare(before, srv.Shares)
-	err := withIdentity(ctx, srv, func(id *identity) error {
+	err = withIdentity(ctx, srv, func(id *identity) error {
 		run, err := loadRunState(srv)
 		if err != nil {
 			return err
@@ -113,7 +136,10 @@ func (samba) Apply(ctx context.Context, srv *backend.Server, before []backend.Sh
 	if err != nil {
 		return err
 	}
-	return reload(ctx, srv, changes)
+	if err := reload(ctx, srv, changes); err != nil {
+		return err
+	}
+	return ns.unmountOthers(ctx, srv.Shares)
 }
 
 func (samba) Stop(ctx context.Context, srv *backend.Server) error {
@@ -144,7 +170,7 @@ func (samba) Probe(ctx context.Context, srv *backend.Server, share *backend.Shar
 }
 
 func (samba) Maintain(ctx context.Context, srv *backend.Server, share *backend.Share, _ *resourcetype.Instance) error {
-	return errors.Join(maintainUsers(ctx, srv, share), maintainDomain(ctx, srv, &share.Spec))
+	return errors.Join(checkMounts(srv), maintainUsers(ctx, srv, share), maintainDomain(ctx, srv, &share.Spec))
 }
 
 // maintainUsers applies changes of the users' Secret. smbd reads the account files at each logon, so it needs no reload.

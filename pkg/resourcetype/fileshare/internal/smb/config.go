@@ -18,6 +18,9 @@ import (
 // noAccount is a SID that no session has. An empty list of valid users would admit everybody.
 const noAccount = "S-1-0-1"
 
+// everyone is a SID that every session has.
+const everyone = "S-1-1-0"
+
 // setting is a line of smb.conf. Of two settings with the same key, the later applies.
 type setting struct{ key, value string }
 
@@ -103,11 +106,8 @@ func shareSections(shares []backend.Share, id *identity, run *runState) (string,
 			if err := smbconf.CheckName(export.Name); err != nil {
 				return "", err
 			}
-			if err := smbconf.CheckValue(export.Path); err != nil {
-				return "", err
-			}
 			hidden := smbconf.Options(spec).Hidden || strings.HasSuffix(export.Name, "$")
-			own := []setting{{"path", export.Path}, {"browseable", yesNo(!hidden)}, {"msdfs root", yesNo(spec.DFSRoot && n == 0)}}
+			own := []setting{{"path", mountPoint(export)}, {"browseable", yesNo(!hidden)}, {"msdfs root", yesNo(spec.DFSRoot && n == 0)}}
 			text.WriteString(section(export.Name, append(own, common...)))
 		}
 	}
@@ -142,6 +142,8 @@ func shareSettings(spec *v1alpha1.FileShare, id *identity) ([]setting, error) {
 		{"valid users", strings.Join(append(access.users, noAccount), " ")},
 		{"admin users", strings.Join(access.administrators, " ")},
 		{"read only", "yes"},
+		// The write list overrides this list. Without it, smbd would let a connected user who is no longer a writer go on writing.
+		{"read list", everyone},
 		{"write list", strings.Join(access.writers, " ")},
 	}, nil
 }

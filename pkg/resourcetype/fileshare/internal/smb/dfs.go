@@ -1,6 +1,7 @@
 package smb
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,8 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/google/renameio/v2"
 
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
@@ -50,15 +49,18 @@ func prepareLinks(srv *backend.Server, share *backend.Share) error {
 	if err := save(sortedSet(slices.Concat(old, paths))); err != nil {
 		return err
 	}
-	for _, link := range sortedSet(slices.Concat(old, paths)) {
-		if filepath.Dir(link) != share.Spec.Path {
-			continue // the share's former directory has not been checked for symbolic links
+	err = inDirectory(share.Spec.Path, func(dir string) error {
+		for _, link := range sortedSet(slices.Concat(old, paths)) {
+			if filepath.Dir(link) != share.Spec.Path {
+				continue // the share's former directory may belong to another share by now
+			}
+			if err := setLink(filepath.Join(dir, filepath.Base(link)), wanted[link]); err != nil {
+				return fmt.Errorf("updating the DFS link %q: %w", link, err)
+			}
 		}
-		if err := setLink(link, wanted[link]); err != nil {
-			return fmt.Errorf("updating the DFS link %q: %w", link, err)
-		}
-	}
-	if err := syncDir(share.Spec.Path); err != nil {
+		return syncDir(dir)
+	})
+	if err != nil {
 		return err
 	}
 	return save(paths)
@@ -102,5 +104,10 @@ func setLink(path, content string) error {
 	case content == "":
 		return os.Remove(path)
 	}
-	return renameio.Symlink(content, path)
+	// renameio would work in a temporary subdirectory, which a client could replace with a link.
+	temporary := filepath.Join(filepath.Dir(path), "."+rand.Text())
+	if err := os.Symlink(content, temporary); err != nil {
+		return err
+	}
+	return os.Rename(temporary, path)
 }

@@ -17,7 +17,7 @@ type changes struct {
 	removed []string
 	// edited shares have new settings, which may deny access to a connected user.
 	edited []string
-	// replaced shares have a new directory.
+	// replaced shares have a new directory, or have lost an administrator, who would stay root on an open connection.
 	replaced []string
 }
 
@@ -45,7 +45,7 @@ func compare(before, after []backend.Share) changes {
 			switch now, found := exports[smbconf.Key(old.Name)]; {
 			case !found:
 				c.removed = append(c.removed, old.Name)
-			case now.Path != old.Path || now.Handle != old.Handle:
+			case now.Path != old.Path || now.Handle != old.Handle || losesAdministrator(&before[i], now.share):
 				c.replaced = append(c.replaced, old.Name)
 			case !reflect.DeepEqual(&now.share.Spec, &before[i].Spec):
 				c.edited = append(c.edited, old.Name)
@@ -53,6 +53,11 @@ func compare(before, after []backend.Share) changes {
 		}
 	}
 	return c
+}
+
+func losesAdministrator(before, after *backend.Share) bool {
+	remaining := smbconf.Options(&after.Spec).Administrators
+	return slices.ContainsFunc(smbconf.Options(&before.Spec).Administrators, func(name string) bool { return !slices.Contains(remaining, name) })
 }
 
 // reload makes every process of smbd read the configuration, and closes the connections that it no longer allows. smbd reads the

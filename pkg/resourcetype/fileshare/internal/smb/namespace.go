@@ -1,0 +1,157 @@
+package smb
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/moby/sys/mountinfo"
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+)
+
+const ownNamespace = "/proc/thread-self/ns/mnt"
+
+// systemPaths are what Samba uses of the host, apart from /dev, /proc and /sys.
+var systemPaths = []string{
+	"/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf", "/lib", "/lib64", "/tmp", "/usr/bin", "/usr/lib", "/usr/libexec", "/usr/sbin",
+	"/usr/share", "/var/tmp",
+}
+
+// namespace is the mount namespace of smbd. Its mounts are invisible on the host, and end with smbd's last process.
+type namespace struct{ *os.File }
+
+// newNamespace creates a namespace that has an empty exportsDir.
+func newNamespace(srv *backend.Server) (ns namespace, err error) {
+	if err := os.MkdirAll(exportsDir, 0o755); err != nil {
+		return ns, fmt.Errorf("creating the mount point of the SMB shares: %w", err)
+	}
+	err = onOwnThread(func() (err error) {
+		if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
+			return err
+		}
+		if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
+			return err
+		}
+		if err := dropMounts(append([]string{exportsDir, srv.StateDir, srv.RunDir, srv.LogPath, srv.Cgroup, findProgram("smbd")}, systemPaths...)); err != nil {
+			return err
+		}
+		if err := unix.Mount("tmpfs", exportsDir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=0755"); err != nil {
+			return err
+		}
+		ns.File, err = os.Open(ownNamespace)
+		return err
+	})
+	if err != nil {
+		return ns, fmt.Errorf("creating the mount namespace of smbd: %w", err)
+	}
+	return ns, nil
+}
+
+// openNamespace returns the namespace of the running smbd, which Start has spawned last.
+func openNamespace(srv *backend.Server) (namespace, error) {
+	if len(srv.PIDs) == 0 {
+		return namespace{}, errors.New("smbd is not running")
+	}
+	file, err := os.Open(fmt.Sprintf("/proc/%d/ns/mnt", srv.PIDs[len(srv.PIDs)-1]))
+	if err != nil {
+		return namespace{}, fmt.Errorf("opening the mount namespace of smbd: %w", err)
+	}
+	own, ownErr := os.Stat(ownNamespace)
+	other, otherErr := file.Stat()
+	if err = errors.Join(ownErr, otherErr); err == nil && os.SameFile(own, other) {
+		err = fmt.Errorf("smbd has no mount namespace of its own: %w", backend.ErrRestart)
+	}
+	if err != nil {
+		return namespace{}, errors.Join(err, file.Close())
+	}
+	return namespace{file}, nil
+}
+
+// run calls f in the namespace. Processes that f starts inherit it, and goroutines do not.
+func (ns namespace) run(f func() error) error {
+	return onOwnThread(func() error {
+		if err := unix.Setns(int(ns.Fd()), unix.CLONE_NEWNS); err != nil {
+			return fmt.Errorf("entering the mount namespace of smbd: %w", err)
+		}
+		return f()
+	})
+}
+
+// onOwnThread calls f on a thread that may change its mount namespace, and that ends afterwards.
+func onOwnThread(f func() error) error {
+	done := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		if unix.Gettid() == unix.Getpid() { // the main thread never ends, and /proc/self describes it
+			defer runtime.UnlockOSThread()
+			done <- onOwnThread(f)
+			return
+		}
+		err := unix.Unshare(unix.CLONE_FS)
+		if err == nil {
+			err = f()
+		}
+		done <- err
+	}()
+	return <-done
+}
+
+// dropMounts unmounts what the calling thread's namespace does not need in order to reach paths. A copy of a mount would keep
+// another group's disk in use.
+func dropMounts(paths []string) error {
+	table, err := os.Open("/proc/thread-self/mountinfo")
+	if err != nil {
+		return err
+	}
+	defer table.Close()
+	mounts, err := mountinfo.GetMountsFromReader(table, nil)
+	if err != nil {
+		return err
+	}
+	for _, path := range paths {
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			paths = append(paths, resolved)
+		}
+	}
+	unneeded := unneededMounts(mounts, paths)
+	// onTop does not ask the file system, which may hang.
+	onTop := func(path string) int {
+		var stat unix.Statx_t
+		if unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW|unix.AT_NO_AUTOMOUNT|unix.AT_STATX_DONT_SYNC, unix.STATX_MNT_ID, &stat) != nil {
+			return -1
+		}
+		return int(stat.Mnt_id)
+	}
+	for _, m := range mounts {
+		for unneeded[m.ID] && unneeded[onTop(m.Mountpoint)] {
+			if unix.Unmount(m.Mountpoint, unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW) != nil {
+				break // the mount is gone already, or locked by a user namespace
+			}
+		}
+	}
+	return nil
+}
+
+// unneededMounts returns the ids of the mounts of those file systems that are not on the way to any of paths.
+func unneededMounts(mounts []*mountinfo.Info, paths []string) map[int]bool {
+	contains := func(dir, path string) bool { return dir == "/" || strings.HasPrefix(path+"/", dir+"/") }
+	needed, unneeded := map[[2]int]bool{}, map[int]bool{}
+	for _, m := range mounts {
+		if slices.ContainsFunc(paths, func(path string) bool { return contains(m.Mountpoint, path) }) {
+			needed[[2]int{m.Major, m.Minor}] = true
+		}
+	}
+	for _, m := range mounts {
+		kernel := slices.ContainsFunc([]string{"/dev", "/proc", "/sys"}, func(dir string) bool { return contains(dir, m.Mountpoint) })
+		if !kernel && !needed[[2]int{m.Major, m.Minor}] {
+			unneeded[m.ID] = true
+		}
+	}
+	return unneeded
+}
