@@ -52,6 +52,8 @@ type Cache struct {
 	mu sync.Mutex
 	// known is the data by namespace/name.
 	known map[string]map[string][]byte
+	// current has the keys of known whose last read has succeeded. Any other entry may be arbitrarily old.
+	current map[string]bool
 	// kept is the file's content. It belongs to Run.
 	kept map[string]map[string][]byte
 }
@@ -67,7 +69,7 @@ func (c *Cache) Load() {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.known = map[string]map[string][]byte{}
+	c.known, c.current = map[string]map[string][]byte{}, map[string]bool{}
 	if known != nil {
 		maps.Copy(c.known, *known)
 	}
@@ -93,8 +95,28 @@ func (c *Cache) Get(ctx context.Context, namespace, name string) (map[string][]b
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.known[key.String()] = data
+	c.known[key.String()], c.current[key.String()] = data, true
 	return data, nil
+}
+
+// GetCurrent is Get for callers that must not go back to an older version. It asks the API server unless the last refresh has read
+// the Secret, and does not cache the answer.
+func (c *Cache) GetCurrent(ctx context.Context, namespace, name string) (map[string][]byte, error) {
+	key := kube.Key{Namespace: namespace, Name: name}
+	if data, found := c.lookUpCurrent(key); found {
+		return data, nil
+	}
+	w := c.cfg.Objects()
+	if w == nil {
+		return nil, fmt.Errorf("reading the Secret %s: the API server has not been reached", key)
+	}
+	return readSecret(ctx, w, key)
+}
+
+func (c *Cache) lookUpCurrent(key kube.Key) (data map[string][]byte, found bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.known[key.String()], c.current[key.String()]
 }
 
 // readSecret reads a Secret. No error tells anything of its content.
@@ -189,7 +211,7 @@ func (c *Cache) refresh(ctx context.Context, w *apicache.Reader) bool {
 	if err != nil {
 		return false
 	}
-	next := map[string]map[string][]byte{}
+	next, current := map[string]map[string][]byte{}, map[string]bool{}
 	var problems []v1alpha1.AgentProblem
 	for _, ref := range refs {
 		data, err := readSecret(ctx, w, ref.key)
@@ -203,12 +225,12 @@ func (c *Cache) refresh(ctx context.Context, w *apicache.Reader) bool {
 			c.mu.Unlock()
 		}
 		if data != nil {
-			next[ref.key.String()] = data
+			next[ref.key.String()], current[ref.key.String()] = data, err == nil
 		}
 	}
 	c.cfg.Problems.Set("secrets", problems)
 	c.mu.Lock()
-	c.known = next
+	c.known, c.current = next, current
 	c.mu.Unlock()
 	if !reflect.DeepEqual(c.kept, next) { // a start may have read one that was not known yet
 		if err := state.WriteDurable(c.cfg.Path, next); err != nil {

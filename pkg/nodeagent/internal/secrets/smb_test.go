@@ -49,3 +49,19 @@ func TestSMBUsers(t *testing.T) {
 		}
 	}
 }
+
+// TestStoredSMBUsersAreNotCurrent starts a share on a host that has been down, and that cannot reach the API server.
+func TestStoredSMBUsersAreNotCurrent(t *testing.T) {
+	c := New(Config{Objects: func() *apicache.Reader { return nil }, Path: filepath.Join(t.TempDir(), FileName)})
+	if err := state.WriteDurable(c.cfg.Path, map[string]map[string][]byte{"shop/users": {"alice": []byte("old")}}); err != nil {
+		t.Fatal(err)
+	}
+	c.Load()
+	got, err := c.Variables(t.Context(), "shop", []byte(`{"fileShare":{"smb":{"usersSecretRef":{"name":"users"}}}}`))
+	if err != nil || got[smbconf.UserVariable+"alice"] != "old" || got[smbconf.UsersErrorVariable] == "" {
+		t.Errorf("variables: %v, %v", got, err)
+	}
+	if data, err := c.GetCurrent(t.Context(), "shop", "users"); err == nil {
+		t.Errorf("the stored copy counts as current: %q", data)
+	}
+}

@@ -2,6 +2,7 @@ package smb
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -30,6 +31,7 @@ func secretOf(spec *v1alpha1.FileShare) string {
 }
 
 // readUsers returns the passwords of a share's users. It takes them from variables, which only a start has, or else from the Secret.
+// Users that it returns with an error may be outdated.
 func readUsers(ctx context.Context, srv *backend.Server, share *backend.Share, variables map[string]string) (map[string]string, error) {
 	secret := secretOf(&share.Spec)
 	if secret == "" {
@@ -51,12 +53,9 @@ func readUsers(ctx context.Context, srv *backend.Server, share *backend.Share, v
 	default:
 		err = errors.New("it has no users")
 	}
-	var users map[string]string
-	if err == nil {
-		users, err = smbconf.ParseUsers(data)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("the SMB users in the Secret %s/%s are unusable: %w", share.Resource.Namespace, secret, err)
+	users, parseErr := smbconf.ParseUsers(data)
+	if err = cmp.Or(parseErr, err); err != nil {
+		return users, fmt.Errorf("the SMB users in the Secret %s/%s are unusable: %w", share.Resource.Namespace, secret, err)
 	}
 	return users, nil
 }
@@ -73,7 +72,10 @@ func prepareAccounts(srv *backend.Server, id *identity, spec *v1alpha1.FileShare
 		keys = append(keys, groupKey(strings.ToLower(group.Name)))
 	}
 	if usersErr != nil && id.IDs[secretKey(secret)] == 0 {
-		return usersErr
+		if len(users) == 0 {
+			return usersErr
+		}
+		usersErr = nil // the disk has nothing newer
 	}
 	err := id.update(srv, func(next *identity) error {
 		if usersErr == nil {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -65,6 +66,19 @@ func TestUnreadableSecretKeepsStoredAccounts(t *testing.T) {
 	id, err := storeUsers(t, srv, "users", nil, outage)
 	if err != nil || id.Secrets[0].Hashes["bob"] != ntHash("1") {
 		t.Errorf("with stored accounts: %+v, %v", id, err)
+	}
+}
+
+func TestOutdatedUsersDoNotReplaceStoredAccounts(t *testing.T) {
+	srv := testServer(t)
+	share := &backend.Share{Spec: v1alpha1.FileShare{SMB: &v1alpha1.SMBOptions{UsersSecretRef: &v1alpha1.LocalSecretReference{Name: "users"}}}}
+	for _, user := range []string{"first", "removed"} {
+		users, usersErr := readUsers(t.Context(), srv, share, map[string]string{smbconf.UserVariable + user: "1", smbconf.UsersErrorVariable: "outdated"})
+		id, err := storeUsers(t, srv, "users", users, usersErr)
+		must(t, err)
+		if hashes := id.Secrets[0].Hashes; len(hashes) != 1 || hashes["first"] == "" {
+			t.Errorf("after a start with the user %s: %v", user, hashes)
+		}
 	}
 }
 
