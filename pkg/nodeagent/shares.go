@@ -6,6 +6,6 @@ import "github.com/quorate/quorate/pkg/resourcetype/fileshare"
 func (a *agent) connectShares() {
 	t, _ := a.types.Get(fileshare.Name)
 	if shares, ok := t.(*fileshare.Type); ok {
-		shares.UseSecrets(a.secrets.Get)
+		shares.UseSecrets(a.secrets.GetCurrent)
 	}
 }
