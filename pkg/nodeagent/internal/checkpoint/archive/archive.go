@@ -137,6 +137,9 @@ func Decode(encoded []byte) (*Archive, error) {
 		return nil, errors.Join(errors.New("the save does not begin with its list of paths"), err)
 	}
 	a := &Archive{Roots: strings.Split(h.PAXRecords[rootsRecord], "//")}
+	if i := slices.IndexFunc(a.Roots, func(root string) bool { return !validPath(root) }); i >= 0 {
+		return nil, fmt.Errorf("the save has an invalid path %q", a.Roots[i])
+	}
 	for room := int64(MaxBytes); ; room -= h.Size {
 		if h, err = r.Next(); errors.Is(err, io.EOF) {
 			return a, nil
@@ -158,9 +161,12 @@ func Decode(encoded []byte) (*Archive, error) {
 }
 
 func (a *Archive) admits(e *Entry) bool {
-	return len(a.Entries) < MaxEntries && supported(e.Mode) && e.Path != "/" && path.Clean(e.Path) == e.Path &&
+	return len(a.Entries) < MaxEntries && supported(e.Mode) && validPath(e.Path) &&
 		slices.ContainsFunc(a.Roots, func(root string) bool { return Within(e.Path, root) })
 }
+
+// validPath makes Within reliable: no path can leave its prefix through "..".
+func validPath(p string) bool { return path.IsAbs(p) && p != "/" && path.Clean(p) == p }
 
 // supported excludes sockets, pipes and devices.
 func supported(mode fs.FileMode) bool {

@@ -143,3 +143,50 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestSaveCannotNameAPathOutside(t *testing.T) {
+	for _, root := range []string{"/etc/app/../other", "/etc/app/.", "etc", "/", ""} {
+		raw, err := (&Archive{Roots: []string{root}}).Encode()
+		must(t, err)
+		if a, err := Decode(raw); err == nil {
+			t.Errorf("%q is accepted, and would restore %q", root, a.Covered([]string{"/etc/app"}))
+		}
+	}
+}
+
+func TestReplacedEntryIsNoticed(t *testing.T) {
+	top := t.TempDir()
+	write(t, top+"/dir/file", "x")
+	parent, err := openParent(top+"/dir/file", false)
+	must(t, err)
+	defer parent.Close()
+	st, err := parent.stat("file")
+	must(t, errors.Join(err, os.Chmod(top+"/dir/file", 0o600)))
+	if _, err := readFile(parent, "file", &st, func(*os.File, []byte) error { return nil }); !errors.Is(err, ErrChanging) {
+		t.Errorf("a file is read under its former mode: %v", err)
+	}
+	if err := chownLink(parent, "file", Owner{UID: os.Getuid(), GID: os.Getgid()}); !errors.Is(err, ErrChanging) {
+		t.Errorf("a file gets the owner of a link: %v", err)
+	}
+	w := walker{visit: func(_ dir, name string, _ *unix.Stat_t) error {
+		if name != "dir" {
+			return nil
+		}
+		return errors.Join(os.Rename(top+"/dir", top+"/old"), os.Mkdir(top+"/dir", 0o755))
+	}}
+	if err := w.walkRoots([]string{top + "/dir"}); !errors.Is(err, ErrChanging) {
+		t.Errorf("a directory is read in place of another: %v", err)
+	}
+}
+
+func TestUnknownOwnersGetNoPrivileges(t *testing.T) {
+	const both = fs.ModeSetuid | fs.ModeSetgid
+	unknown := Owner{UID: 4711, GID: 4712, User: "no such user", Group: "no such group"}
+	a := &Archive{Entries: []Entry{{Mode: both, Owner: unknown}, {Mode: both, Owner: Owner{User: "root"}}, {Mode: both | fs.ModeDir, Owner: unknown}}}
+	a.ResolveOwners()
+	for i, want := range []fs.FileMode{0, both, both | fs.ModeDir} {
+		if got := a.Entries[i].Mode; got != want {
+			t.Errorf("entry %d has mode %v, want %v", i, got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"io/fs"
 	"os/user"
 	"strconv"
 )
@@ -24,8 +25,19 @@ func (a *Archive) NameOwners() {
 	})
 }
 
-// ResolveOwners replaces the ids with those that the names have on this host. Unknown names keep their ids.
+// ResolveOwners replaces the ids with those that the names have on this host. Unknown names keep their ids. Such an id may
+// belong to another account here, so a file loses its set-user-ID or set-group-ID bit for it.
 func (a *Archive) ResolveOwners() {
+	for i := range a.Entries {
+		if e := &a.Entries[i]; e.Mode.IsRegular() && e.Mode&(fs.ModeSetuid|fs.ModeSetgid) != 0 {
+			if _, err := user.Lookup(e.User); e.User != "" && err != nil {
+				e.Mode &^= fs.ModeSetuid
+			}
+			if _, err := user.LookupGroup(e.Group); e.Group != "" && err != nil {
+				e.Mode &^= fs.ModeSetgid
+			}
+		}
+	}
 	a.mapOwners(func(o Owner) Owner {
 		if u, err := user.Lookup(o.User); err == nil {
 			o.UID = number(u.Uid, o.UID)

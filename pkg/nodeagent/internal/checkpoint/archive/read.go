@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -64,7 +65,7 @@ func (w *walker) walk(parent dir, name string) error {
 		return parent.failed("over the limit at", name, ErrTooLarge)
 	}
 	if err = w.visit(parent, name, &st); err == nil && mode.IsDir() {
-		err = w.walkDir(parent, name)
+		err = w.walkDir(parent, name, &st)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return parent.failed("reading", name, ErrChanging)
@@ -72,12 +73,16 @@ func (w *walker) walk(parent dir, name string) error {
 	return err
 }
 
-func (w *walker) walkDir(parent dir, name string) error {
+func (w *walker) walkDir(parent dir, name string, st *unix.Stat_t) error {
 	d, err := parent.sub(name)
 	if err != nil {
 		return err
 	}
 	defer d.Close()
+	var now unix.Stat_t
+	if err := unix.Fstat(d.fd(), &now); err != nil || !sameFile(st, &now) {
+		return parent.failed("reading", name, cmp.Or(err, ErrChanging))
+	}
 	names, err := d.names()
 	for i := 0; err == nil && i < len(names); i++ {
 		err = w.walk(d, names[i])
@@ -86,6 +91,12 @@ func (w *walker) walkDir(parent dir, name string) error {
 		err = w.flush(d.File)
 	}
 	return err
+}
+
+// sameFile reports whether an opened file is the examined one, so that no content is saved with another file's owner or mode. The
+// inode number alone cannot tell, because it is reused.
+func sameFile(a, b *unix.Stat_t) bool {
+	return a.Dev == b.Dev && a.Ino == b.Ino && a.Mode == b.Mode && a.Uid == b.Uid && a.Gid == b.Gid
 }
 
 // Signature returns a value that changes when the files do. It reads only their metadata.
@@ -156,7 +167,7 @@ func readFile(parent dir, name string, st *unix.Stat_t, flush func(*os.File, []b
 	if err := unix.Fstat(int(f.Fd()), &now); err != nil {
 		return nil, parent.failed("examining", name, err)
 	}
-	if now.Ino != st.Ino || now.Size != st.Size || now.Mtim != st.Mtim {
+	if !sameFile(st, &now) || now.Size != st.Size || now.Mtim != st.Mtim {
 		return nil, parent.failed("reading", name, ErrChanging)
 	}
 	return data, parent.failed("reading", name, errors.Join(readErr, flush(f, data)))

@@ -78,7 +78,7 @@ func (r *restorer) restoreDir(parent dir, name string, e *Entry) error {
 	defer d.Close()
 	present, err := d.names()
 	// The owner and mode come first, because they may be all that protects the files inside.
-	if err := errors.Join(err, d.Chown(e.UID, e.GID), d.Chmod(e.Mode&modeBits)); err != nil {
+	if err := errors.Join(err, setOwnerAndMode(d.File, e)); err != nil {
 		return err
 	}
 	names := r.children[e.Path]
@@ -111,7 +111,7 @@ func replace(parent dir, name string, e *Entry) error {
 	if e.Mode.IsRegular() {
 		err = writeFile(parent, temp, e)
 	} else if err = unix.Symlinkat(string(e.Data), parent.fd(), temp); err == nil {
-		err = unix.Fchownat(parent.fd(), temp, e.UID, e.GID, unix.AT_SYMLINK_NOFOLLOW)
+		err = chownLink(parent, temp, e.Owner)
 	}
 	if err == nil {
 		err = unix.Renameat(parent.fd(), temp, parent.fd(), name)
@@ -128,8 +128,31 @@ func writeFile(parent dir, name string, e *Entry) error {
 		return err
 	}
 	_, err = f.Write(e.Data)
-	// Chown clears the set-user-ID bit, so it goes before Chmod.
-	return errors.Join(err, f.Chown(e.UID, e.GID), f.Chmod(e.Mode&modeBits), flush(f), f.Close())
+	if err == nil {
+		err = setOwnerAndMode(f, e)
+	}
+	return errors.Join(err, flush(f), f.Close())
+}
+
+// setOwnerAndMode sets the mode last, because Chown clears the set-user-ID bit, and never on a file that has stayed root's.
+func setOwnerAndMode(f *os.File, e *Entry) error {
+	if err := f.Chown(e.UID, e.GID); err != nil {
+		return err
+	}
+	return f.Chmod(e.Mode & modeBits)
+}
+
+// chownLink fails if the name is no longer a link: the directory's owner may have moved one of root's files there.
+func chownLink(parent dir, name string, o Owner) error {
+	f, err := parent.open(name, unix.O_PATH)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err != nil || info.Mode().Type() != fs.ModeSymlink {
+		return errors.Join(ErrChanging, err)
+	}
+	return unix.Fchownat(int(f.Fd()), "", o.UID, o.GID, unix.AT_EMPTY_PATH)
 }
 
 // remove deletes an entry with everything below it.
