@@ -88,6 +88,7 @@ func (m *Monitor) restore(record *runstate.Group, records map[string]*runstate.R
 	g.desired, g.raw = desired, record.Desired
 	for uid, r := range records {
 		g.resources[uid] = &resource{record: *r, written: true}
+		g.resumeCheckpoints(r)
 	}
 	m.keep(g)
 	return g, nil

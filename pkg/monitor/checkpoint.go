@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/runstate"
 )
 
 // Checkpoints are the host files that follow a resource.
@@ -26,7 +27,7 @@ type Checkpointer interface {
 	// Restore is called before Online, which is skipped if it fails.
 	Restore(ctx context.Context, inst *resourcetype.Instance) error
 	// Adopted is called for a resource that was running before the agent started, or that was starting if unfinished is
-	// set. An error fails the adoption.
+	// set. An error fails the adoption. It may be called more than once.
 	Adopted(inst *resourcetype.Instance, unfinished bool) error
 	// Stopped is called after Offline and Terminate. It may block briefly if wait is set.
 	Stopped(ctx context.Context, uid string, wait bool)
@@ -48,6 +49,14 @@ func (g *group) configureCheckpoints(d GroupDesired) {
 	same := func(a, b ResourceDesired) bool { return reflect.DeepEqual(a.Checkpoints, b.Checkpoints) }
 	if !slices.EqualFunc(d.Resources, g.desired.Resources, same) {
 		g.saved = nil // the next agent may have to continue from the record alone
+	}
+}
+
+// resumeCheckpoints reports a resource that had come online under the previous agent. It needs a final save even if it is never
+// adopted, because it was already stopping or has died since.
+func (g *group) resumeCheckpoints(record *runstate.Resource) {
+	if record.Machine.OnlineSince != 0 {
+		_ = g.checkpointer().Adopted(instanceOf(record), false) // only an unfinished start is refused
 	}
 }
 

@@ -57,6 +57,9 @@ func (w *worker) acceptFile() string { return filepath.Join(w.service.dir, w.uid
 
 func (w *worker) failStart(err error) {
 	w.machine.Release()
+	if _, err := w.file.Data(); err != nil {
+		w.load() // the replica is damaged or deleted, so the next start must fetch another node's
+	}
 	w.progress.failure = "the files cannot be restored: " + describe(err)
 	w.finishStart(err)
 }

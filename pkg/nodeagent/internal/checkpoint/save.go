@@ -95,9 +95,10 @@ func (w *worker) poll() {
 // stop makes the final save.
 func (w *worker) stop(request *stopRequest) {
 	w.stopping = request
-	if w.machine.Owner() && len(w.want.roots) > 0 {
-		w.machine.Stop(request.view)
-		w.save()
+	if len(w.want.roots) > 0 {
+		if w.machine.Stop(request.view); w.machine.Owner() {
+			w.save()
+		}
 	}
 	w.watch = watch{}
 }

@@ -23,6 +23,8 @@ const (
 	sweepInterval = time.Minute
 	// retention is how long a replica outlives its resource, or the resource's list of checkpoints.
 	retention = time.Hour
+	// stalledAfter is how long a worker may hang in a file system before the next owner stops waiting for its final save.
+	stalledAfter = 10 * time.Second
 )
 
 // Config configures a Service.
@@ -61,6 +63,7 @@ func New(cfg Config) *Service {
 
 // Run serves until ctx ends. It does not wait for workers, which may hang in a file system.
 func (s *Service) Run(ctx context.Context) {
+	s.MembershipChanged()
 	stored, _ := os.ReadDir(s.dir) // the first save creates it
 	for _, entry := range stored {
 		if strings.HasPrefix(entry.Name(), ".") {
@@ -78,7 +81,6 @@ func (s *Service) Run(ctx context.Context) {
 		s.launch(w)
 	}
 	s.mu.Unlock()
-	s.MembershipChanged()
 	for sweeps := time.Tick(sweepInterval); ; {
 		select {
 		case <-ctx.Done():
@@ -115,7 +117,8 @@ func (s *Service) MembershipChanged() {
 	defer s.mu.Unlock()
 	before := s.cluster
 	s.cluster = clusterOf(s.cfg.Snapshot()).After(before)
-	if before.Self != s.cluster.Self || before.View != s.cluster.View || !before.Record.Equal(s.cluster.Record) {
+	sameVotes := before.Record.Equal(s.cluster.Record) && before.DynamicVotes == s.cluster.DynamicVotes
+	if before.Self != s.cluster.Self || before.View != s.cluster.View || !sameVotes {
 		for _, w := range s.workers {
 			w.wakeUp()
 		}
@@ -123,11 +126,11 @@ func (s *Service) MembershipChanged() {
 }
 
 func clusterOf(s *state.Snapshot) protocol.Cluster {
-	c := protocol.Cluster{Self: s.Self}
+	c := protocol.Cluster{Self: s.Self, Record: s.Committed, Tentative: s.Tentative}
 	if !s.Acting || s.View == nil || s.Settings == nil || s.Committed == nil {
 		return c
 	}
-	c.View, c.Record, c.DynamicVotes = s.View.ID, s.Committed, s.Settings.DynamicVotes
+	c.View, c.DynamicVotes = s.View.ID, s.Settings.DynamicVotes
 	for _, m := range s.View.Members {
 		c.Members = append(c.Members, m.ID)
 	}
@@ -150,14 +153,30 @@ func (s *Service) Receive(from model.NodeID, key string, raw []byte) {
 	}
 	msg.Data = data
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	w := s.worker(uid)
 	w.inbox[slot{from, msg.Kind}] = msg
 	w.wakeUp()
+	stalled := w.busy && s.cfg.Now()-w.busySince >= stalledAfter
+	s.mu.Unlock()
+	if stalled && msg.Kind == protocol.Query {
+		s.send(uid, protocol.Envelope{To: from, Message: protocol.Message{Kind: protocol.Stalled, View: msg.View, Nonce: msg.Nonce}})
+	}
+}
+
+func (s *Service) send(uid string, e protocol.Envelope) {
+	raw, err := pack(e.Message, e.Message.Data)
+	if err != nil {
+		s.cfg.Log.Error(err, "Failed to encode a checkpoint message", "uid", uid)
+		return
+	}
+	s.cfg.Send(e.To, uid+"/"+string(e.Message.Kind), raw)
 }
 
 // sweep retires the workers, and with them the replicas, that nothing has needed for the retention time.
 func (s *Service) sweep() {
+	if !s.InUse() {
+		return
+	}
 	wanted, now := s.cfg.Wanted(), s.cfg.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -77,7 +77,15 @@ func (p *pair) boot(id model.NodeID) *Service {
 	go service.Run(ctx)
 	p.t.Cleanup(func() {
 		cancel() // Run does not wait for its workers
-		p.await("the state directory is removed", func() bool { return os.RemoveAll(dir) == nil })
+		p.await("no worker writes", func() bool {
+			service.mu.Lock()
+			defer service.mu.Unlock()
+			busy := false
+			for _, w := range service.workers {
+				w.retired, busy = true, busy || w.busy
+			}
+			return !busy
+		})
 	})
 	return service
 }
@@ -255,7 +263,10 @@ func TestUnwritableStateDirectory(t *testing.T) {
 	must(t, p.start(a))
 	p.awaitState(a, v1alpha1.CheckpointFailed, "state directory")
 	must(t, os.Remove(a.dir))
-	p.skipped.Add(int64(reportAfter))
+	p.await("the save is Pending", func() bool {
+		p.skipped.Add(int64(time.Second))
+		return a.Status(app.UID).State == v1alpha1.CheckpointPending
+	})
 	p.awaitState(a, v1alpha1.CheckpointPending, "not stored on b")
 	must(t, os.Remove(b.dir))
 	p.skipped.Add(int64(reportAfter))

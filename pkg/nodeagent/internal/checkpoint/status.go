@@ -109,6 +109,9 @@ func (w *worker) status(now time.Duration) *v1alpha1.CheckpointStatus {
 	switch {
 	case w.claimed != nil && len(p.waiting) > 0 && now-w.claimedAt >= reportAfter:
 		status = &v1alpha1.CheckpointStatus{State: v1alpha1.CheckpointWaiting, Version: head.String(), Message: w.waitingMessage(head)}
+		if head.IsZero() && !w.want.hints.EverSaved {
+			status.Version = "" // any version would tell this and later starts that a save exists
+		}
 	case p.failure != "":
 		status.State, status.Message = v1alpha1.CheckpointFailed, p.failure
 	case (w.saving() || w.machine.Owner() && head != p.safe) && now-p.current >= reportAfter:

@@ -33,6 +33,9 @@ type worker struct {
 	inbox      map[slot]protocol.Message
 	lastWanted time.Duration
 	retired    bool
+	// busy is set during a step, which began at busySince.
+	busy      bool
+	busySince time.Duration
 
 	// Only the worker's goroutine uses the rest. want is the resource as of the current step.
 	machine *protocol.Machine
@@ -70,13 +73,18 @@ func (w *worker) log() logr.Logger {
 	return w.service.cfg.Log.WithValues("resource", w.want.id.String())
 }
 
-func (w *worker) run(ctx context.Context) {
+// load begins with the replica on disk.
+func (w *worker) load() {
 	replica, _, err := w.file.read()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		w.log().Error(errors.Join(err, os.Rename(string(w.file), string(w.file)+".unreadable")),
 			"Failed to read a checkpoint; setting it aside and using the copies of other nodes")
 	}
 	w.machine = protocol.New(w.file, replica)
+}
+
+func (w *worker) run(ctx context.Context) {
+	w.load()
 	for ctx.Err() == nil && w.step() {
 		var timeout <-chan time.Time
 		if w.watch.changing() {
@@ -97,7 +105,7 @@ func (w *worker) step() bool {
 	s := w.service
 	s.mu.Lock()
 	cluster, inbox, retired := s.cluster, w.inbox, w.retired
-	w.inbox = map[slot]protocol.Message{}
+	w.inbox, w.busy, w.busySince = map[slot]protocol.Message{}, true, w.now()
 	if r := s.resources[w.uid]; r != nil {
 		if r.epoch != w.want.epoch {
 			w.progress = progress{saves: w.progress.saves}
@@ -129,12 +137,17 @@ func (w *worker) step() bool {
 		w.poll()
 	}
 	w.machine.Tick(w.now())
-	w.send()
+	for _, e := range w.machine.Outbox() {
+		s.send(w.uid, e)
+	}
 	w.publish()
 	if w.stopping != nil && (w.machine.Safe() || !w.machine.Owner()) {
 		close(w.stopping.done)
 		w.stopping = nil
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w.busy = false
 	return true
 }
 
@@ -156,6 +169,10 @@ func (w *worker) retire() {
 }
 
 func (w *worker) receive(from model.NodeID, msg protocol.Message) {
+	if msg.Kind == protocol.Stalled && w.claimed != nil && w.lastError != string(msg.Kind) {
+		w.lastError = string(msg.Kind)
+		w.log().Info("A node's file system hangs; not waiting for its final save of the checkpoint", "node", w.names([]model.NodeID{from}))
+	}
 	err := w.machine.Receive(w.now(), from, msg)
 	if err == nil {
 		return
@@ -174,15 +191,4 @@ func (w *worker) receive(from model.NodeID, msg protocol.Message) {
 func cause(err error) string {
 	text := err.Error()
 	return strings.TrimSpace(text[strings.LastIndex(text, ":")+1:])
-}
-
-func (w *worker) send() {
-	for _, e := range w.machine.Outbox() {
-		raw, err := pack(e.Message, e.Message.Data)
-		if err != nil {
-			w.log().Error(err, "Failed to encode a checkpoint message")
-			continue
-		}
-		w.service.cfg.Send(e.To, w.uid+"/"+string(e.Message.Kind), raw)
-	}
 }

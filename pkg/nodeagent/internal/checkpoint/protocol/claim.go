@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,6 +18,7 @@ type claim struct {
 	epoch            model.Epoch
 	since, nextQuery time.Duration
 	replies          map[model.NodeID]Message
+	stalled          map[model.NodeID]bool
 }
 
 // Hints are what the API says about a checkpoint.
@@ -43,7 +45,7 @@ func (m *Machine) Claim(now time.Duration, epoch model.Epoch) {
 		m.session.stopped = false
 		return // a restart in place: no other node can have owned the resource since
 	}
-	m.session, m.claim = nil, &claim{epoch: epoch, since: now, replies: map[model.NodeID]Message{}}
+	m.session, m.claim = nil, &claim{epoch: epoch, since: now, replies: map[model.NodeID]Message{}, stalled: map[model.NodeID]bool{}}
 	m.Tick(now)
 }
 
@@ -61,7 +63,8 @@ func (m *Machine) Decide(now time.Duration, hints Hints) Decision {
 		return Decision{Missing: silent}
 	}
 	firstStart := head.Version.IsZero() && !hints.EverSaved && len(silent) == 0
-	enough := (firstStart || m.vouched()) && !slices.Contains(silent, head.Writer) || !enforced(ruleEvidence)
+	finalSaveDue := slices.Contains(silent, head.Writer) && !m.claim.stalled[head.Writer]
+	enough := (firstStart || m.vouched()) && !finalSaveDue || !enforced(ruleEvidence)
 	if !enough && hints.Accept != head.Version.String() {
 		return Decision{Missing: m.unheard(m.cluster.Nodes)}
 	}
@@ -71,15 +74,22 @@ func (m *Machine) Decide(now time.Duration, hints Hints) Decision {
 
 // vouched reports whether the nodes that have answered hold every safe save.
 func (m *Machine) vouched() bool {
-	if needs, ok := m.cluster.vouch(&m.replica); ok && len(m.unheard(needs)) == 0 {
-		return true
+	newest := m.newestRecord()
+	proves := func(reply Message) bool {
+		// A node that relies on having acted under its old record must first have stored the newest one.
+		current := len(reply.Needs) == 0 || reply.Record == newest || !enforced(ruleStale)
+		return reply.Vouches && current && len(m.unheard(reply.Needs)) == 0
 	}
+	return proves(m.reply()) || slices.ContainsFunc(slices.Collect(maps.Values(m.claim.replies)), proves) || len(m.unheard(m.cluster.Nodes)) == 0
+}
+
+// newestRecord returns the number of the newest vote record that this node or one that has answered has.
+func (m *Machine) newestRecord() uint64 {
+	newest := m.cluster.Record.Number
 	for _, reply := range m.claim.replies {
-		if reply.Vouches && len(m.unheard(reply.Needs)) == 0 {
-			return true
-		}
+		newest = max(newest, reply.Record)
 	}
-	return len(m.unheard(m.cluster.Nodes)) == 0
+	return newest
 }
 
 func (m *Machine) unheard(nodes []model.NodeID) []model.NodeID {
@@ -94,14 +104,24 @@ func (m *Machine) query(now time.Duration) {
 		return
 	}
 	m.claim.nextQuery = now + repeatAfter
-	for _, id := range m.unheard(m.cluster.Members) {
-		m.send(id, Message{Kind: Query, Nonce: int64(m.claim.since)})
+	newest := m.newestRecord()
+	for _, id := range m.cluster.Members {
+		if id != m.cluster.Self.ID && m.claim.replies[id].Record < newest { // it has not answered, or its answer may change
+			m.send(id, Message{Kind: Query, Nonce: int64(m.claim.since)})
+		}
 	}
 }
 
-func (m *Machine) answer(to model.NodeID, query Message) error {
-	reply := Message{Kind: Reply, Nonce: query.Nonce}
+// reply returns what this node can say about its replica.
+func (m *Machine) reply() Message {
+	reply := Message{Kind: Reply, Record: m.cluster.Record.Number}
 	reply.Needs, reply.Vouches = m.cluster.vouch(&m.replica)
+	return reply
+}
+
+func (m *Machine) answer(to model.NodeID, query Message) error {
+	reply := m.reply()
+	reply.Nonce = query.Nonce
 	if head := m.replica.Head; head.Version.Compare(query.Head.Version) > 0 && head.Digest != query.Head.Digest {
 		var err error
 		if reply.Data, err = m.disk.Data(); err != nil {

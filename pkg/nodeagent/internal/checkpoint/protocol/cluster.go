@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/pkg/model"
@@ -16,9 +15,9 @@ type Cluster struct {
 	Members []model.NodeID
 	// Nodes are all nodes of the cluster.
 	Nodes []model.NodeID
-	// Record is the committed vote record.
-	Record       *quorum.Record
-	DynamicVotes bool
+	// Record and Tentative are the vote records on the node's disk. They may be older than those under which it acts (R12).
+	Record, Tentative *quorum.Record
+	DynamicVotes      bool
 
 	// acted has, by the number of each vote record, the last view in which this generation has acted under it.
 	acted map[uint64]actedView
@@ -27,18 +26,32 @@ type Cluster struct {
 type actedView struct {
 	record  *quorum.Record
 	members []model.NodeID
+	// first is the number of the first such view, and tentative the record that the node held in it.
+	first     uint64
+	tentative *quorum.Record
+}
+
+// outdatedBy reports whether r shows that the votes had changed without the node before it acted.
+func (v actedView) outdatedBy(r *quorum.Record) bool {
+	return r != nil && v.record.Number < r.Number && r.Number < v.first && !r.Equal(v.tentative) && enforced(ruleStale)
 }
 
 // After returns c with what the node remembers from its previous state. Pass every state through it.
 func (c Cluster) After(previous Cluster) Cluster {
-	if previous.Self == c.Self {
-		c.acted = previous.acted
+	c.acted = map[uint64]actedView{}
+	for number, view := range previous.acted {
+		if previous.Self == c.Self && !view.outdatedBy(c.Record) {
+			c.acted[number] = view
+		}
 	}
-	if c.acting() && !slices.Equal(c.acted[c.Record.Number].members, c.Members) {
-		acted := map[uint64]actedView{}
-		maps.Copy(acted, c.acted)
-		acted[c.Record.Number] = actedView{record: c.Record, members: c.Members}
-		c.acted = acted
+	// The tentative record may be committed elsewhere, and then only its voters have the newest saves.
+	if c.acting() && (c.Tentative == nil || slices.ContainsFunc(c.Members, c.Tentative.HasVoter)) {
+		view, found := c.acted[c.Record.Number]
+		if !found {
+			view = actedView{record: c.Record, first: c.View.Number, tentative: c.Tentative}
+		}
+		view.members = c.Members
+		c.acted[c.Record.Number] = view
 	}
 	return c
 }
@@ -55,7 +68,8 @@ func (c *Cluster) vouch(r *Replica) (needs []model.NodeID, ok bool) {
 		return nil, false // the votes changed while the node was away
 	}
 	majority := view.record.Quorate(func(id model.NodeID) bool { return slices.Contains(view.members, id) }, false)
-	return view.members, majority || c.DynamicVotes && view.record.HasVoter(c.Self.ID) || !enforced(ruleRejoin)
+	dynamic := c.DynamicVotes && (r.Dynamic || !enforced(ruleSetting))
+	return view.members, majority || dynamic && view.record.HasVoter(c.Self.ID) || !enforced(ruleRejoin)
 }
 
 // holders returns the nodes that must have stored a save for it to be safe (O32).
@@ -66,6 +80,9 @@ func (c *Cluster) holders() []model.NodeID {
 	}
 	if c.DynamicVotes && enforced(ruleVoters) {
 		holders = slices.Concat(holders, c.Record.Voters)
+		if c.Tentative != nil { // it may be committed elsewhere
+			holders = slices.Concat(holders, c.Tentative.Voters)
+		}
 		slices.Sort(holders)
 	}
 	return slices.Compact(holders)

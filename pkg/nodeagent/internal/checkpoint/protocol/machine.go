@@ -87,6 +87,10 @@ func (m *Machine) Receive(now time.Duration, from model.NodeID, msg Message) err
 		return m.answer(from, msg)
 	case Reply:
 		return m.replied(from, msg)
+	case Stalled:
+		if m.claim != nil && msg.Nonce == int64(m.claim.since) {
+			m.claim.stalled[from] = true
+		}
 	}
 	return nil
 }
@@ -132,7 +136,7 @@ func (m *Machine) store(r Replica, data []byte) error {
 
 // stamped returns r marked as holding every safe save. The node must be acting.
 func (m *Machine) stamped(r Replica) Replica {
-	r.Synced, r.Record = m.cluster.Self, m.cluster.Record.Number
+	r.Synced, r.Record, r.Dynamic = m.cluster.Self, m.cluster.Record.Number, m.cluster.DynamicVotes
 	return r
 }
 

@@ -11,7 +11,10 @@ func TestMutation(t *testing.T) {
 	for name, c := range map[string]struct {
 		rule     rule
 		scenario func() *world
-	}{"fence": {ruleFence, lateSaveMeetsFullDisk}, "stopped": {ruleStopped, lateSaveWithoutSuccessor}} {
+	}{
+		"fence": {ruleFence, lateSaveMeetsFullDisk}, "stopped": {ruleStopped, lateSaveWithoutSuccessor},
+		"setting": {ruleSetting, votesBecomeDynamic}, "stale": {ruleStale, func() *world { return staleRecord(1) }},
+	} {
 		t.Run(name, func(t *testing.T) {
 			defer func() { disabled = "" }()
 			if disabled = c.rule; c.scenario().violation == "" {

@@ -9,6 +9,8 @@ const (
 	ruleStopped  rule = "O32-stopped"  // a final save becomes safe only in the view in which the resource stopped
 	ruleEvidence rule = "O33-evidence" // a new owner waits until the nodes that it has heard hold every safe save
 	ruleRejoin   rule = "O33-rejoin"   // a node that was away vouches only as a dynamic voter, or with a majority of the nodes
+	ruleSetting  rule = "O33-setting"  // and as a dynamic voter only if votes were dynamic when it left
+	ruleStale    rule = "O33-stale"    // a vote record that a slow disk has not replaced yet proves nothing
 	ruleSameView rule = "O34-view"     // messages of another view are ignored
 	ruleOrder    rule = "O34-order"    // an older save never replaces a newer one
 	ruleFence    rule = "O34-fence"    // a new owner refuses older owners' saves before its own first save

@@ -105,12 +105,7 @@ func TestMoveWaitsForTheFinalSave(t *testing.T) {
 	w.change(a)
 	w.assign(b)
 	for range 200 {
-		for _, p := range w.network {
-			if p.from != a.id {
-				w.deliver(p)
-			}
-		}
-		w.network = nil
+		w.deliverAll(func(p packet) bool { return p.from != a.id })
 		w.step()
 	}
 	if b.running {
@@ -153,5 +148,94 @@ func TestLateSaveIsNeverSafe(t *testing.T) {
 		if w.violation != "" {
 			t.Error(w.violation)
 		}
+	}
+}
+
+// votesBecomeDynamic switches dynamic votes on for a host that has missed a save under static ones.
+func votesBecomeDynamic() *world {
+	w := running(2, false, true)
+	a, b := w.hosts[0], w.hosts[1]
+	w.form(a)
+	w.work(a)
+	a.up, w.dynamic = false, true
+	w.form(b)
+	w.work(b)
+	return w
+}
+
+// staleRecord lets a host return whose slow disk still has the vote record from before it left. Its only peer has a vote, but
+// has missed a save too.
+func staleRecord(owner int) *world {
+	w := running(3, true, true)
+	a, b, c := w.hosts[0], w.hosts[1], w.hosts[2]
+	w.slow = true
+	w.form(a, b)
+	w.settle(time.Second)
+	w.form(a)
+	w.work(a)
+	w.stop(a)
+	w.restartAgent(a) // it no longer offers its save
+	w.form(a, b)
+	w.settle(time.Second)
+	a.up, c.full = false, true
+	w.form(b, c)
+	w.work(w.hosts[owner])
+	c.full = false
+	w.settle(2 * time.Second)
+	return w
+}
+
+func TestMissedSaveMakesTheOwnerWait(t *testing.T) {
+	for name, w := range map[string]*world{
+		"votes become dynamic": votesBecomeDynamic(), "stale record of a peer": staleRecord(1), "stale record of the owner": staleRecord(2),
+	} {
+		t.Run(name, func(t *testing.T) {
+			next := slices.IndexFunc(w.hosts, func(h *host) bool { return h.claiming })
+			if w.violation != "" || next < 0 {
+				t.Fatalf("no host waits; %s", w.violation)
+			}
+			w.boot(w.hosts[0])
+			w.form(w.hosts...)
+			w.settle(2 * time.Second)
+			w.wantRunning(t, w.hosts[next])
+		})
+	}
+}
+
+func TestPowerLossDuringAChangeOfVotes(t *testing.T) {
+	w := running(3, true, false)
+	b, c := w.hosts[1], w.hosts[2]
+	w.slow = true
+	w.form(b, c)
+	w.learn(b)
+	w.learn(c)
+	w.commitVotes() // both have stored the record only as a tentative one
+	b.full, c.full = true, true
+	w.only(t, b, c)
+	w.settle(time.Second)
+	b.full, c.full = false, false
+	w.work(b)
+	w.wantRunning(t, b)
+}
+
+func TestFinalSaveAfterAnAgentRestart(t *testing.T) {
+	w := running(2, true, true)
+	a, b := w.hosts[0], w.hosts[1]
+	w.slow = true
+	w.restartAgent(a)
+	w.change(a)
+	w.assign(b)
+	w.settle(time.Second)
+	if w.wantRunning(t, b); b.files != a.files {
+		t.Errorf("restored %q, want %q", b.files, a.files)
+	}
+}
+
+func TestNoFinalSaveInANewGeneration(t *testing.T) {
+	w := running(2, true, true)
+	a := w.hosts[0]
+	w.boot(a)
+	if a.machine.Stop(a.cluster.View); a.machine.Owner() {
+		t.Error("a node that has lost quorum resumes its saves, and would vouch for them")
 	}
 }

@@ -36,10 +36,14 @@ func (s *session) resend() {
 
 func (m *Machine) open(epoch model.Epoch) {
 	head := m.replica.Head
-	// Epochs can fall when the API server is restored from a backup. View numbers cannot.
-	next := Version{View: m.cluster.View.Number, Epoch: max(epoch, head.Version.Epoch), Seq: head.Version.Seq + 1}
-	if head.Writer != m.cluster.Self.ID && next.Epoch == head.Version.Epoch {
-		next.Epoch++ // above the late saves of that writer, too
+	// Epochs can fall when the API server is restored from a backup. View numbers cannot. The epoch is raised only where it must be,
+	// because a successor that has seen no save of this owner could not know by how much.
+	next := Version{View: m.cluster.View.Number, Epoch: epoch, Seq: head.Version.Seq + 1}
+	if head.Version.View == next.View && head.Version.Epoch >= epoch {
+		next.Epoch = head.Version.Epoch
+		if head.Writer != m.cluster.Self.ID {
+			next.Epoch++ // above the late saves of that writer, too
+		}
 	}
 	m.claim, m.session = nil, &session{assigned: epoch, next: next, origin: head.Digest}
 	m.session.resend()
@@ -54,8 +58,16 @@ func (m *Machine) Adopt(epoch model.Epoch) {
 	}
 }
 
-// Stop records that the resource stopped while the node acted in the view. A final Save may follow.
+// Stop records that the resource, which ran here, stopped while the node acted in the view. A final Save may follow.
 func (m *Machine) Stop(view model.ViewID) {
+	// After a restart, the agent may not have adopted the checkpoint yet. It is too late for that, because the successor may have
+	// started. The final save continues this node's last version instead, which is below the successor's.
+	r := m.replica
+	if head := r.Head; m.session == nil && m.claim == nil && r.Local && r.Synced == m.cluster.Self && head.Writer == m.cluster.Self.ID {
+		head.Version.Seq++
+		m.session = &session{next: head.Version, origin: head.Origin}
+		m.session.resend()
+	}
 	if m.session != nil && !m.session.stopped {
 		m.session.stopped, m.session.stoppedIn = true, view
 	}

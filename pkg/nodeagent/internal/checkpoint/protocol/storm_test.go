@@ -12,7 +12,7 @@ var seeds = flag.Uint64("sim.seeds", 100, "number of storms")
 // storm injects random faults into a cluster whose shape depends on the seed, then heals it and expects a safe save.
 func storm(seed uint64) *world {
 	w := newWorld(seed, 2+int(seed%4), seed/4%2 == 0, seed/8%3 != 0)
-	w.lateSaves = seed%3 == 0
+	w.lateSaves, w.slow = seed%3 == 0, seed%5 == 4
 	for range 1500 {
 		w.fault()
 		w.flakyNetwork()
@@ -80,20 +80,31 @@ func (w *world) fault() {
 // flakyNetwork delays, reorders, repeats and drops messages.
 func (w *world) flakyNetwork() {
 	w.random.Shuffle(len(w.network), func(i, j int) { w.network[i], w.network[j] = w.network[j], w.network[i] })
-	w.network = slices.DeleteFunc(w.network, func(p packet) bool {
+	underWay := w.network
+	w.network = nil
+	underWay = slices.DeleteFunc(underWay, func(p packet) bool {
 		n := w.random.IntN(20)
 		if n < 10 {
 			w.deliver(p)
 		}
 		return n > 1 && n < 11
 	})
+	w.network = slices.Concat(underWay, w.network)
 }
 
-// In this storm the epoch falls, and the successor's first save would tie with a late save of the old owner.
+// In these storms the epoch falls. A late save of the old owner would tie with the successor's first save, or outrank it.
 func TestFallingEpoch(t *testing.T) {
-	if violation := storm(1548).violation; violation != "" {
-		t.Error(violation)
+	for _, seed := range []uint64{1548, 1344} {
+		if violation := storm(seed).violation; violation != "" {
+			t.Errorf("seed %d: %s", seed, violation)
+		}
 	}
+	w := running(2, true, true)
+	w.epoch = 9
+	w.work(w.hosts[1])
+	w.epoch = 0 // within one view
+	w.work(w.hosts[0])
+	w.wantRunning(t, w.hosts[0])
 }
 
 func TestStorm(t *testing.T) {

@@ -58,6 +58,8 @@ type Replica struct {
 	// every safe save (O33).
 	Synced model.Member `json:"synced"`
 	Record uint64       `json:"record"`
+	// Dynamic is true if votes were dynamic at that time. A change of that setting need not change the record.
+	Dynamic bool `json:"dynamic,omitempty"`
 }
 
 // Disk stores one replica.
@@ -80,6 +82,8 @@ const (
 	// Query asks for a node's newest save on behalf of a new owner. Reply has the content if the asker's save is older.
 	Query Kind = "query"
 	Reply Kind = "reply"
+	// Stalled answers a Query in place of a machine whose file system hangs. No final save can be expected from that node.
+	Stalled Kind = "stalled"
 )
 
 // Message is what nodes exchange.
@@ -93,7 +97,9 @@ type Message struct {
 	// Vouches is set in a Reply if the sender and the nodes in Needs together hold every safe save (O33).
 	Vouches bool           `json:"vouches,omitempty"`
 	Needs   []model.NodeID `json:"needs,omitempty"`
-	Data    []byte         `json:"-"`
+	// Record is set in a Reply: the number of the vote record that the sender has on disk.
+	Record uint64 `json:"record,omitempty"`
+	Data   []byte `json:"-"`
 }
 
 // Envelope is a message with its recipient.

@@ -23,11 +23,15 @@ type host struct {
 	data   []byte
 	full   bool
 	files  string
+	// record and tentative are the vote records on the host's disk.
+	record, tentative *quorum.Record
 
 	epoch             model.Epoch
 	claiming, running bool
 	// unsaved is set while the final save after a stop is overdue.
 	unsaved bool
+	// adopting is set from a restart of the agent until it acts again.
+	adopting bool
 }
 
 func (h *host) Store(r Replica, data []byte) error {
@@ -60,6 +64,8 @@ type world struct {
 	witness uint64
 	// lateSaves delays the final save after a stop.
 	lateSaves bool
+	// slow hosts store no vote record while their disk is full, answer queries with Stalled then, and adopt late.
+	slow bool
 
 	view    model.ViewID
 	members map[model.NodeID]model.Generation
@@ -142,19 +148,39 @@ func (w *world) memberIDs() []model.NodeID {
 
 // learn tells a member of the current view and vote record.
 func (w *world) learn(h *host) {
-	if w.member(h) {
-		h.cluster = Cluster{
-			Self: h.cluster.Self, View: w.view, Members: w.memberIDs(), Nodes: ids(w.hosts), Record: w.record, DynamicVotes: w.dynamic,
-		}.After(h.cluster)
-		h.machine.Observe(h.cluster)
+	if !w.member(h) {
+		return
+	}
+	if !w.slow || !h.full || h.record == nil {
+		h.record, h.tentative = w.record, nil
+	}
+	h.cluster = Cluster{
+		Self: h.cluster.Self, View: w.view, Members: w.memberIDs(), Nodes: ids(w.hosts),
+		Record: h.record, Tentative: h.tentative, DynamicVotes: w.dynamic,
+	}.After(h.cluster)
+	h.machine.Observe(h.cluster)
+	if h.adopting {
+		h.adopt()
+	}
+}
+
+func (h *host) adopt() {
+	if h.adopting = false; h.running {
+		h.machine.Adopt(h.epoch)
+		h.machine.UseLocalFiles()
 	}
 }
 
 // commitVotes lets the voters follow the view once every member carries it.
 func (w *world) commitVotes() {
-	lagging := func(h *host) bool { return w.members[h.id] != 0 && (!w.member(h) || h.cluster.View != w.view) }
+	lagging := func(h *host) bool {
+		return w.members[h.id] != 0 && (!w.member(h) || h.cluster.View != w.view || w.slow && (h.full || h.record != w.record))
+	}
 	if w.dynamic && w.record.Number < w.view.Number && !slices.Equal(w.record.Voters, w.memberIDs()) && !slices.ContainsFunc(w.hosts, lagging) {
 		w.record = &quorum.Record{Number: w.view.Number, Voters: w.memberIDs(), Witness: w.witness}
+		for _, id := range w.record.Voters {
+			w.hosts[id-1].tentative = w.record
+		}
 	}
 }
 
@@ -209,9 +235,8 @@ func (w *world) restartAgent(h *host) {
 	}
 	h.machine, h.cluster.acted, h.claiming = New(h, h.stored), nil, false
 	h.machine.Observe(h.cluster)
-	if h.running {
-		h.machine.Adopt(h.epoch)
-		h.machine.UseLocalFiles()
+	if h.adopting = true; !w.slow {
+		h.adopt()
 	}
 }
 
@@ -274,6 +299,10 @@ func (w *world) deliver(p packet) {
 	if !to.up {
 		return
 	}
+	if w.slow && to.full && p.Message.Kind == Query && w.random.IntN(2) == 0 {
+		w.network = append(w.network, packet{to.id, Envelope{p.from, Message{Kind: Stalled, View: p.Message.View, Nonce: p.Message.Nonce}}})
+		return
+	}
 	before := to.stored.Head.Version
 	_ = to.machine.Receive(w.now, p.from, p.Message) // a full disk is part of the storm
 	if after := to.stored.Head.Version; after.Compare(before) < 0 {
@@ -291,9 +320,17 @@ func (w *world) settle(d time.Duration) {
 				w.save(h)
 			}
 		}
-		for _, p := range w.network {
+		w.deliverAll(func(packet) bool { return true })
+	}
+}
+
+// deliverAll delivers the chosen messages that are under way, and drops the others.
+func (w *world) deliverAll(chosen func(packet) bool) {
+	underWay := w.network
+	w.network = nil
+	for _, p := range underWay {
+		if chosen(p) {
 			w.deliver(p)
 		}
-		w.network = nil
 	}
 }
