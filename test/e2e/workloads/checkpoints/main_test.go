@@ -30,12 +30,14 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	os.Exit(beside.Main(m, lab.Options{Name: "checkpoints", Hosts: 2}, "../../../../config/samples/two-node", func(ctx context.Context, b *beside.Bed) error {
-		bed = b
-		// The tests cut the power more often than quarantine allows.
-		patch := client.RawPatch(types.MergePatchType, []byte(`{"spec": {"quarantine": {"threshold": 0}}}`))
-		return errors.Join(b.Cluster.Patch(ctx, &v1alpha1.Cluster{ObjectMeta: demo}, patch), allow(ctx, root), b.Home(ctx, beside.Shop, beside.News))
-	}))
+	os.Exit(beside.Main(m, lab.Options{Name: "checkpoints", Hosts: 2}, "../../../../config/samples/two-node", prepare))
+}
+
+func prepare(ctx context.Context, b *beside.Bed) error {
+	bed = b
+	// The tests cut the power more often than quarantine allows.
+	patch := client.RawPatch(types.MergePatchType, []byte(`{"spec": {"quarantine": {"threshold": 0}}}`))
+	return errors.Join(b.Cluster.Patch(ctx, &v1alpha1.Cluster{ObjectMeta: demo}, patch), allow(ctx, root), b.Home(ctx, beside.Shop, beside.News))
 }
 
 // allow sets the Cluster's one checkpoint root.
