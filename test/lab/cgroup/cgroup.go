@@ -82,6 +82,12 @@ func (g Group) Freeze(frozen bool) error {
 	return fmt.Errorf("control group %s is still not %q after 2 s: a process is blocked in the kernel", g.dir, want)
 }
 
+// Halt is Freeze without the wait: a process that is in a system call stops when that returns. Call resume to undo it.
+func (g Group) Halt() (resume func()) {
+	_ = g.write("cgroup.freeze", "1") // a group that is gone has nothing to stop
+	return func() { _ = g.write("cgroup.freeze", "0") }
+}
+
 // Frozen says whether the group was told to freeze.
 func (g Group) Frozen() bool {
 	value, err := os.ReadFile(filepath.Join(g.dir, "cgroup.freeze"))

@@ -167,6 +167,8 @@ func (d *Daemon) killLocked(ctx context.Context, h *hostState) (*protocol.KillRe
 	}
 	report := &protocol.KillReport{Host: h.name, Cut: protocol.Now()}
 	since := func() time.Duration { return time.Since(report.Cut.Wall) }
+	// On a busy machine, the steps below take long enough for a running server to report the failure of its disk to a client.
+	defer d.cgroupOf(h).Halt()()
 	if h.node {
 		d.disks.Port(h.name).Cut()
 	}
