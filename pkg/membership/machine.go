@@ -262,6 +262,7 @@ func (m *Machine) proceed(now time.Duration) {
 	case m.changed || m.v.NextBeat <= now:
 		m.send(now)
 		m.v.NextBeat = now + m.cfg.Interval
+		m.stale = true // some inputs of the proposal change without a message, such as the end of a suspension
 	case m.answer:
 		m.send(now)
 	}

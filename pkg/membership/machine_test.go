@@ -89,6 +89,22 @@ func TestReporterIsTheLowestThatReachesTheAPI(t *testing.T) {
 	}
 }
 
+// A suspended node proposes only nodes that are suspended with it. When it acts again, no peer need have anything new to say.
+func TestProposalFollowsTheEndOfASuspension(t *testing.T) {
+	c := newCluster(t, 3).form()
+	c.run(2 * time.Second)
+	m := c.machines[2]
+	m.v.Suspended, m.stale = m.v.View.ID, true
+	if m.propose(c.now); len(m.v.Proposal) != 1 {
+		t.Fatalf("the suspended node proposes %v", m.v.Proposal)
+	}
+	m.v.Suspended = model.ViewID{}
+	c.run(m.cfg.Interval + m.cfg.Interval/2)
+	if len(m.v.Proposal) != 3 {
+		t.Errorf("after its suspension the node proposes %v", m.v.Proposal)
+	}
+}
+
 // A39: a node without a configured vote is a member, and no voter.
 func TestNodeWithoutVote(t *testing.T) {
 	c := newCluster(t, 3)
