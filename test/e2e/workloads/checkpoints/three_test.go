@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -35,7 +34,11 @@ func useThreeHosts(t *testing.T) {
 func TestThreeNodes(t *testing.T) {
 	useThreeHosts(t)
 	p := begin(t, "three", v1alpha1.AutonomyDisabled)
-	name := metav1.ObjectMeta{Namespace: "demo", Name: p.name}
+	p.patch(p.awaitState(v1alpha1.CheckpointSaved), `{"spec": {"possibleOwners": ["node-a", "node-c"]}}`)
+	must(t, observe.Wait(p.ctx, beside.Recovery, "node-b is no possible owner", func(ctx context.Context) (bool, string, error) {
+		r, err := bed.Cluster.Resource(ctx, p.name)
+		return err == nil && r.Status.ObservedGeneration == r.Generation, "", err
+	}))
 	p.change(a, "on-all-three", a, b, c)
 
 	t.Log("a host misses a save, returns, and takes over")
@@ -45,7 +48,6 @@ func TestThreeNodes(t *testing.T) {
 	p.change(a, "missed-by-c", a, b)
 	must(t, bed.Start(p.ctx, c))
 	p.awaitAllVotes(true)
-	p.patch(&v1alpha1.ResourceGroup{ObjectMeta: name}, `{"spec": {"preferredOwners": ["node-c"]}}`)
 	p.kill(a)
 	p.awaitStart(c, "missed-by-c")
 
@@ -54,7 +56,6 @@ func TestThreeNodes(t *testing.T) {
 	must(t, bed.Start(p.ctx, a))
 	p.awaitAllVotes(true)
 	p.change(c, "before-the-power-loss", a, b, c)
-	p.patch(&v1alpha1.Resource{ObjectMeta: name}, `{"spec": {"possibleOwners": ["node-a", "node-c"]}}`)
 	must(t, bed.Freeze(p.ctx, a))
 	must(t, bed.Freeze(p.ctx, b))
 	p.kill(c, b, a)
