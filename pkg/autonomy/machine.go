@@ -320,7 +320,9 @@ func (m *Machine) Seen(o *snapshot.Objects) {
 		return
 	}
 	if !m.saved.Pending {
-		m.saved.Copy, m.sawAPI = replica.Of(o), true
+		seen := replica.Of(o)
+		seen.KeepEpochs(m.saved.Copy)
+		m.saved.Copy, m.sawAPI = seen, true
 		m.whole()
 		m.store()
 		return

@@ -222,6 +222,9 @@ func Newest(copies ...*Copy) *Copy {
 			out.Groups[i] = &merged
 		}
 	}
+	for _, c := range copies {
+		out.KeepEpochs(c)
+	}
 	return &out
 }
 

@@ -30,6 +30,8 @@ type checker struct {
 	// owners is who was given a group at an epoch, and who has started it there (S5).
 	owners, starters map[groupEpoch]model.Member
 	starts           []start
+	// erased says of the assignments from before a restore whether it erased them.
+	erased map[grant]bool
 	// fromManager says of each assignment ever seen whether it first appeared in the API server, and not in a journal.
 	fromManager map[grant]bool
 	// highest is the highest epoch at which anything of a group was started.
@@ -51,7 +53,7 @@ type ended struct {
 func newChecker(c *Cluster) *checker {
 	return &checker{
 		c: c, owners: map[groupEpoch]model.Member{}, starters: map[groupEpoch]model.Member{}, highest: map[string]model.Epoch{},
-		late: map[model.NodeID]time.Duration{}, exits: map[ended]time.Duration{}, fromManager: map[grant]bool{},
+		late: map[model.NodeID]time.Duration{}, exits: map[ended]time.Duration{}, fromManager: map[grant]bool{}, erased: map[grant]bool{},
 	}
 }
 

@@ -21,6 +21,8 @@ type start struct {
 // started logs a start for restored and forgetErased.
 func (k *checker) started(inst *instance) {
 	s := start{group: inst.group, scope: ofNode(inst), epoch: inst.epoch, by: model.Member{ID: inst.node.id, Generation: inst.life}}
+	// A node that restarts a resource from its record can start an epoch for the first time after the restore has erased it.
+	s.erased = k.erased[grant{epochKey(s.group, s.epoch), s.by}]
 	if !slices.Contains(k.starts, s) {
 		k.starts = append(k.starts, s)
 	}
@@ -42,9 +44,10 @@ func (k *checker) restored() {
 	for i := range k.starts {
 		k.starts[i].erased = k.starts[i].epoch > k.apiEpoch(k.starts[i].group)
 	}
-	maps.DeleteFunc(k.owners, func(at groupEpoch, _ model.Member) bool {
+	maps.DeleteFunc(k.owners, func(at groupEpoch, owner model.Member) bool {
 		_, started := k.starters[at]
-		return !started && at.epoch > k.apiEpoch(at.group)
+		k.erased[grant{at, owner}] = at.epoch > k.apiEpoch(at.group)
+		return !started && k.erased[grant{at, owner}]
 	})
 	k.forgetErased()
 }
