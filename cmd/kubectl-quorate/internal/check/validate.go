@@ -108,6 +108,7 @@ func (o *validateOptions) run(c *cobra.Command, args []string) error {
 		opts.Stale = causes[0].Reason
 	}
 	r := assessment.Run(assessment.FactsOf(objects), opts)
+	r.Add(unsavedCheckpoints(objects, opts.Categories)...)
 	if err := o.storage.run(c, o.Env, objects, r); err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func (g *Lister) List(ctx context.Context) ([]*snapshot.Objects, error) {
 	}
 	attachObjects(found, &quorums, &nodes, &groups)
 	if !g.AllResources {
-		if resources.Items, err = g.unhealthyResources(ctx, found); err != nil {
+		if resources.Items, err = g.notableResources(ctx, found); err != nil {
 			return nil, err
 		}
 	}
