@@ -114,6 +114,7 @@ func (r *request) predict(o *snapshot.Objects, now time.Time, live bool) error {
 	}
 	r.findBlocked(o, world)
 	r.findSideEffects()
+	r.findUnsavedFiles(o)
 	if r.idle != nil && len(r.Follows.Actions) == 0 && len(r.Waits) == 0 {
 		r.Note = r.idle()
 	}
