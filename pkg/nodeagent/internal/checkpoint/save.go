@@ -29,8 +29,10 @@ const (
 type watch struct {
 	roots     []string
 	signature uint64
-	// dirty is set from changedAt, when a change was noticed, until it is saved.
-	dirty               bool
+	// dirty is set from when a change was noticed until it is saved.
+	dirty bool
+	// moving says that the last poll found a change. changedAt is when that run of changes began.
+	moving              bool
 	changedAt           time.Duration
 	nextPoll, attempted time.Duration
 	failed              bool
@@ -42,6 +44,18 @@ func (t *watch) markDirty(now time.Duration) {
 	if !t.dirty {
 		t.dirty, t.changedAt = true, now
 	}
+}
+
+// settled records a poll, and reports whether the files may be saved. Each run of changes gets its own maxSettle, even if an earlier
+// change is still unsaved: otherwise the first part of a file that is being rewritten would be saved at once.
+func (t *watch) settled(moved bool, now time.Duration) bool {
+	if moved && !t.moving {
+		t.changedAt = now
+	}
+	if t.moving = moved; moved {
+		t.markDirty(now)
+	}
+	return !moved || now-t.changedAt >= maxSettle
 }
 
 // beginSaving makes the host's files the checkpoint. If they were not just restored, it keeps the save that they replace: they may
@@ -76,10 +90,7 @@ func (w *worker) poll() {
 	signature, _ := archive.Signature(w.want.roots) // the save reports the same error
 	moved := signature != t.signature || !slices.Equal(t.roots, w.want.roots)
 	t.signature, t.roots = signature, w.want.roots
-	if moved {
-		t.markDirty(now)
-	}
-	settled := !moved || now-t.changedAt >= maxSettle
+	settled := t.settled(moved, now)
 	held := w.machine.Busy() && now-t.attempted < maxInFlight || t.failed && now-t.attempted < retryInterval
 	if (t.dirty || now-t.attempted >= rereadInterval) && settled && !held {
 		if w.save(); moved {
