@@ -102,6 +102,8 @@ type Node struct {
 	Reached map[string]time.Time
 	// Isolated are the networks for clients on which the node has no link, or hears no other host.
 	Isolated []string `json:",omitempty"`
+	// LackedTools are the drivers and file servers that this node reports as not installed.
+	LackedTools []string `json:",omitempty"`
 	// BusyDisks are the disks whose file system is still held on the node although they are offline there.
 	BusyDisks []string `json:",omitempty"`
 	// OccupiedDisks are the disks that cannot be mounted on the node because their mount point has files.

@@ -154,6 +154,8 @@ type Group struct {
 	SpecHash string `json:",omitempty"`
 	// ApplicationOnline says that a resource other than a disk, an address or a name is online, so a move would interrupt it.
 	ApplicationOnline bool `json:",omitempty"`
+	// Tools are the drivers and file servers that the group's resources need, named as in Node.LackedTools.
+	Tools []string `json:",omitempty"`
 	// ReportOnlyDisks are the disks with mountHolders: Report. A start does not end the processes that hold them.
 	ReportOnlyDisks []string `json:",omitempty"`
 }

@@ -15,6 +15,7 @@ const (
 	ReasonNotPossibleOwner     Reason = "NotPossibleOwner"
 	ReasonDiskNotVisible       Reason = "DiskNotVisible"
 	ReasonImageMissing         Reason = "ImageMissing"
+	ReasonMissingTool          Reason = "MissingTool"
 	ReasonInsufficientCapacity Reason = "InsufficientCapacity"
 	ReasonAntiAffinityConflict Reason = "AntiAffinityConflict"
 	ReasonMaintenance          Reason = "Maintenance"

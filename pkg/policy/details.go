@@ -15,6 +15,7 @@ var details = map[model.Reason]func(p *planner, g *groupState, n *nodeState) str
 	model.ReasonNotPossibleOwner:     forbiddenBy,
 	model.ReasonDiskNotVisible:       hiddenDisks,
 	model.ReasonImageMissing:         missingImages,
+	model.ReasonMissingTool:          missingTools,
 	model.ReasonInsufficientCapacity: shortages,
 	model.ReasonAntiAffinityConflict: conflicts,
 }
@@ -63,6 +64,10 @@ func missingImages(_ *planner, g *groupState, n *nodeState) string {
 		}
 	}
 	return few(missing, ", ")
+}
+
+func missingTools(_ *planner, g *groupState, n *nodeState) string {
+	return few(slices.DeleteFunc(slices.Clone(g.Tools), func(tool string) bool { return !slices.Contains(n.LackedTools, tool) }), ", ")
 }
 
 // shortages says of each resource that is short how much is asked for and how much is free.

@@ -37,6 +37,7 @@ var takeFilters = []filter{
 	{model.ReasonAgentDisconnected, agentDisconnected, "cannot reach the API server", true, nil},
 	{model.ReasonUnsafeFencing, unsafeFencing, "cannot be fenced if it hangs, and the cluster requires fencing", false, mustBeFenced},
 	{model.ReasonImageMissing, imageMissing, "cannot pull a container image of the group", false, needsImages},
+	{model.ReasonMissingTool, toolMissing, "lacks software that the group needs", false, needsTools},
 	{model.ReasonInsufficientCapacity, noRoom, "has insufficient capacity for the group's requests", false, hasRequests},
 	{model.ReasonAntiAffinityConflict, antiAffinityConflict, "runs a group of the same anti-affinity class", false, mustBeApart},
 }
@@ -47,6 +48,7 @@ var groupFilters = slices.DeleteFunc(slices.Concat(keepFilters, takeFilters), fu
 func hasPossibleOwners(_ *planner, g *groupState) bool { return g.PossibleOwners != nil }
 func seesDisks(p *planner, g *groupState) bool         { return p.disksHidden && len(g.Disks) > 0 }
 func needsImages(p *planner, g *groupState) bool       { return p.imagesLacked && len(g.Images) > 0 }
+func needsTools(_ *planner, g *groupState) bool        { return len(g.Tools) > 0 }
 func mustBeFenced(p *planner, _ *groupState) bool      { return p.s.Cluster.RequireFencing }
 func hasRequests(_ *planner, g *groupState) bool       { return len(g.Requests) > 0 }
 func mustBeApart(p *planner, g *groupState) bool {
@@ -69,6 +71,10 @@ func diskHidden(_ *planner, g *groupState, n *nodeState) bool {
 // imageMissing does not speak of an image that is on its way: a start waits for that.
 func imageMissing(_ *planner, g *groupState, n *nodeState) bool {
 	return slices.ContainsFunc(g.Images, func(image string) bool { return n.LackedImages[image] == model.ImageMissing })
+}
+
+func toolMissing(_ *planner, g *groupState, n *nodeState) bool {
+	return slices.ContainsFunc(g.Tools, func(tool string) bool { return slices.Contains(n.LackedTools, tool) })
 }
 
 func nodePaused(_ *planner, _ *groupState, n *nodeState) bool        { return n.Availability == model.Paused }

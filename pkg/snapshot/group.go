@@ -39,6 +39,7 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		Maintenance:         spec.Maintenance,
 		Disks:               disksOf(resources),
 		Images:              imagesOf(resources),
+		Tools:               toolsOf(resources),
 		ResourceCount:       len(resources),
 		NeedsFencing:        needsFencing(resources, facts.advisory),
 		RetryPeriod:         retryPeriod(resources),

@@ -56,6 +56,7 @@ func nodeOf(n *v1alpha1.Node, view *model.View) model.Node {
 			}
 		}
 		node.LackedImages, node.GotImages = lackedImages(agent.Images), gotImages(agent.Images)
+		node.LackedTools = lackedTools(agent)
 	}
 	return node
 }

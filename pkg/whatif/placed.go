@@ -125,7 +125,8 @@ func (w *World) stateReason(g *v1alpha1.ResourceGroup) (model.Reason, string) {
 // far are the reasons that say least about what it would take to place the group, those that say least first: a node that is no possible
 // owner never takes it, one that is down could if it were up, and one without room is what an operator can do something about.
 var far = []model.Reason{
-	model.ReasonNotPossibleOwner, model.ReasonDiskNotVisible, model.ReasonImageMissing, model.ReasonNodeDown, model.ReasonNodeDrained,
+	model.ReasonNotPossibleOwner, model.ReasonDiskNotVisible, model.ReasonImageMissing, model.ReasonMissingTool,
+	model.ReasonNodeDown, model.ReasonNodeDrained,
 	model.ReasonNodePaused, model.ReasonMaintenance, model.ReasonNodeQuarantined, model.ReasonNodeIncompatible,
 	model.ReasonAgentDisconnected,
 }

@@ -1,0 +1,34 @@
+package change
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/pkg/decision/decisiontest"
+)
+
+func TestMoveToNodeWithoutTheDriver(t *testing.T) {
+	o := decisiontest.Large(3, 1)
+	g, app := o.Groups[0], o.Resources[2]
+	o.Cluster.Status.FunctionalLevel = 2
+	app.Spec.Type, app.Spec.ResourceParameters = "Custom", v1alpha1.ResourceParameters{Custom: &v1alpha1.Custom{Driver: "tick"}}
+	for _, n := range o.Nodes[:2] { // the owner, too, which keeps the group
+		n.Status.Agent.Problems = []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemMissingTool, Object: "/opt/quorate/drivers/tick"}}
+	}
+	if verdictOn(t, o, "node-02").Eligible || !verdictOn(t, o, "node-03").Eligible {
+		t.Errorf("node-02: %+v, node-03: %+v", verdictOn(t, o, "node-02"), verdictOn(t, o, "node-03"))
+	}
+	r, err := buildMove(&runner{Source: load.Source{Env: cli.NewEnv()}})(o, []string{g.Name, "node-02"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := r.predict(o, decisiontest.Now, true); err == nil || !strings.Contains(err.Error(), "driver tick") {
+		t.Errorf("got %v", err)
+	}
+	if got := r.Follows.Placement["demo/"+g.Name]; got != "node-01" {
+		t.Errorf("the group is on %q", got)
+	}
+}
