@@ -158,6 +158,7 @@ func groupRequest(verb replica.Verb, g, edited *v1alpha1.ResourceGroup) *request
 			return a.Group == key.String() && (a.To != "" || verb == replica.VerbOffline)
 		},
 	}
+	var failure failureWatch
 	r.progress = func(ctx context.Context, api client.Reader) ([]await.Status, error) {
 		now := &v1alpha1.ResourceGroup{}
 		if err := api.Get(ctx, client.ObjectKeyFromObject(g), now); client.IgnoreNotFound(err) != nil {
@@ -167,7 +168,11 @@ func groupRequest(verb replica.Verb, g, edited *v1alpha1.ResourceGroup) *request
 		if err := api.List(ctx, &resources, client.InNamespace(g.Namespace)); err != nil {
 			return nil, err
 		}
-		return groupProgress(r, now, resources.Items), nil
+		list := groupProgress(r, now, resources.Items)
+		if verb == replica.VerbOnline && failure.lasts(ctx, api, now, resources.Items) {
+			list[0].Final = true
+		}
+		return list, nil
 	}
 	return r
 }
@@ -219,6 +224,7 @@ func (s *runner) desiredResource(o *snapshot.Objects, ref cli.Ref, verb replica.
 	if dependents := whatif.Dependents(res, o.Resources); desired == v1alpha1.DesiredOffline && len(r.Changes) > 0 && len(dependents) > 0 {
 		r.Unexpected = []string{"dependent resources also go offline: " + strings.Join(dependents, ", ")}
 	}
+	var failure failureWatch
 	r.progress = func(ctx context.Context, api client.Reader) ([]await.Status, error) {
 		now, g := &v1alpha1.Resource{}, &v1alpha1.ResourceGroup{}
 		if err := api.Get(ctx, client.ObjectKeyFromObject(res), now); err != nil {
@@ -228,7 +234,9 @@ func (s *runner) desiredResource(o *snapshot.Objects, ref cli.Ref, verb replica.
 		if err := api.Get(ctx, client.ObjectKey{Namespace: now.Namespace, Name: now.Spec.GroupName}, g); err != nil {
 			return nil, err
 		}
-		return []await.Status{resourceProgress(now, g, desired)}, nil
+		st := resourceProgress(now, g, desired)
+		st.Final = st.Final || desired == v1alpha1.DesiredOnline && failure.lasts(ctx, api, g, []v1alpha1.Resource{*now})
+		return []await.Status{st}, nil
 	}
 	return r, nil
 }
