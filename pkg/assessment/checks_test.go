@@ -155,6 +155,10 @@ var cases = map[string]struct {
 		service(o, "node-a", "node-b")
 		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemMissingTool, Object: "nginx.service", Message: "not there"}}
 	}, nil},
+	"parameters that a host refuses": {func(o *snapshot.Objects) {
+		service(o)
+		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: problemInvalid, Object: "nginx.service", Message: "no such parameter"}}
+	}, []string{"Software Fail: no such parameter (InvalidSpec): correct the resource's spec [Node/node-c Resource/demo/news-app]"}},
 	"a service that is missing": {func(o *snapshot.Objects) {
 		service(o)
 		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemMissingTool, Object: "nginx.service", Message: "not there"}}

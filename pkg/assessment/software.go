@@ -37,13 +37,8 @@ func software(s *scene) []Finding {
 				continue // a disk without reservations is told of by Reservations
 			}
 			needed, here := s.neededBy(n, &p)
-			remedy := "install what is missing"
-			if p.Reason == problemPortInUse {
-				remedy = "free the port"
-			}
 			if here {
-				found = append(found, fail(append([]string{nodeRef(n)}, needed...), "%s (%s): %s on %s, or remove it from possibleOwners",
-					p.Message, p.Reason, remedy, n.Name))
+				found = append(found, fail(append([]string{nodeRef(n)}, needed...), "%s (%s): %s", p.Message, p.Reason, remedy(p.Reason, n.Name)))
 			}
 		}
 	}
@@ -51,6 +46,16 @@ func software(s *scene) []Finding {
 		found = append(found, unknown(open, "these agents have not checked their hosts against the resources' requirements yet, or their version is too old"))
 	}
 	return found
+}
+
+func remedy(reason, node string) string {
+	switch reason {
+	case problemInvalid:
+		return "correct the resource's spec, or remove " + node + " from possibleOwners"
+	case problemPortInUse:
+		return "free the port on " + node + ", or remove it from possibleOwners"
+	}
+	return "install what is missing on " + node + ", or remove it from possibleOwners"
 }
 
 // neededBy names the resources that a problem of a host may keep from running, and says whether any of them may come there. Agents look at

@@ -197,6 +197,9 @@ func outputOf(r *v1alpha1.Resource) string {
 	case r.Spec.GenericApplication != nil, r.Spec.OCF != nil, r.Spec.Custom != nil, r.Spec.Container != nil:
 		path := outlog.Path(&resourcetype.Instance{RunDir: agentRunDir, Resource: resourcetype.Identity{Namespace: r.Namespace, Name: r.Name}})
 		fmt.Fprintf(&b, "To read its output, run on %s: tail -n 100 %s\n", where, path)
+	case r.Spec.FileShare != nil:
+		name := r.Namespace + "." + cmp.Or(r.Status.GroupName, r.Spec.GroupName) + "." + strings.ToLower(string(r.Spec.FileShare.Protocol))
+		fmt.Fprintf(&b, "To read the log of its server, run on %s: tail -n 100 %s/shares/%s.log\n", where, agentRunDir, name)
 	default:
 		fmt.Fprintf(&b, "The resource has no processes of its own (%s). To read its agent's log: kubectl quorate logs %s\n", r.Spec.Type, nodes[0])
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/smbconf"
@@ -124,8 +125,10 @@ func readSecret(ctx context.Context, w *apicache.Reader, key kube.Key) (map[stri
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	var secret kube.Secret
-	if err := w.Server.Get(ctx, key, &secret); err != nil {
-		return nil, fmt.Errorf("reading the Secret %s (agents need a Role that lets them get it): %w", key, err)
+	if err := w.Server.Get(ctx, key, &secret); apierrors.IsNotFound(err) {
+		return nil, fmt.Errorf("reading the Secret %s (it does not exist: create it, or correct its name): %w", key, err)
+	} else if err != nil { // without a Role, the API server does not tell whether the Secret exists
+		return nil, fmt.Errorf("reading the Secret %s (it must exist, and agents need a Role that lets them get it): %w", key, err)
 	}
 	return secret.Data, nil
 }

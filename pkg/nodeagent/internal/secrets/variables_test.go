@@ -54,7 +54,7 @@ func TestVariables(t *testing.T) {
 	if !v.refresh(t.Context(), w) || v.known["shop/far"] != nil || v.known["shop/pg"] == nil {
 		t.Errorf("known are %d Secrets, one of them of a group that never runs here: %t", len(v.known), v.known["shop/far"] != nil)
 	}
-	if list := v.cfg.Problems.List(); len(list) != 1 || list[0].Reason != v1alpha1.ProblemSecret || list[0].Object != "shop/lost" || !strings.Contains(list[0].Message, "agents need a Role") {
+	if list := v.cfg.Problems.List(); len(list) != 1 || list[0].Reason != v1alpha1.ProblemSecret || list[0].Object != "shop/lost" || !strings.Contains(list[0].Message, "does not exist") {
 		t.Errorf("problems: %+v", list)
 	}
 	if kept, err := state.ReadJSON[map[string]map[string][]byte](v.cfg.Path); err != nil || kept == nil || (*kept)["shop/pg"] == nil {

@@ -115,7 +115,7 @@ func TestGuardianTerminates(t *testing.T) {
 	awaitMessage(t, ctx, "flag-file", "waiting for the gate")
 	shell(t, ctx, "node-c", "touch /run/gate")
 	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "flag", "node-c"))
-	awaitFinding(t, ctx, "this host is unsuitable (InvalidSpec): install what is missing on node-a")
+	awaitFinding(t, ctx, "this host is unsuitable (InvalidSpec): correct the resource's spec, or remove node-a")
 
 	shell(t, ctx, "node-c", "test -e /run/secret-flag; kill -STOP $(pgrep -f '[q]uorate-agent run')")
 	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "flag", "node-b"))
