@@ -50,9 +50,9 @@ func driverDescribeCommand() *cobra.Command {
 			}
 			d := reply.Description
 			out := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-			fmt.Fprintf(out, "Driver:\t%s\nSummary:\t%s\nContained:\t%t\n\nPARAMETER\tREQUIRED\tSUMMARY\n", path, d.Summary, d.Contained)
+			_, _ = fmt.Fprintf(out, "Driver:\t%s\nSummary:\t%s\nContained:\t%t\n\nPARAMETER\tREQUIRED\tSUMMARY\n", path, d.Summary, d.Contained)
 			for _, p := range d.Parameters {
-				fmt.Fprintf(out, "%s\t%t\t%s\n", p.Name, p.Required, p.Summary)
+				_, _ = fmt.Fprintf(out, "%s\t%t\t%s\n", p.Name, p.Required, p.Summary)
 			}
 			return out.Flush()
 		},

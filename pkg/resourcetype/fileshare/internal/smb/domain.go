@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -184,7 +185,7 @@ func missingForDomain(spec *v1alpha1.FileShare) []resourcetype.Problem {
 func runTool(ctx context.Context, env []string, name string, args ...string) (string, error) {
 	const maxMessage = 400
 	cmd := exec.CommandContext(ctx, findProgram(name), args...)
-	cmd.Env, cmd.Dir, cmd.WaitDelay = append(env, "LC_ALL=C.UTF-8"), "/", time.Second
+	cmd.Env, cmd.Dir, cmd.WaitDelay = slices.Concat(env, []string{"LC_ALL=C.UTF-8"}), "/", time.Second
 	// A join that outlived its agent could reset the password of a later join. The signal is tied to the starting thread.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setsid: true}
 	runtime.LockOSThread()
