@@ -20,9 +20,14 @@ func TestAgentRestartOnFrozenStateDisk(t *testing.T) {
 	smallDisks(t)
 	ctx := begin(t)
 	before := ask(t, ctx, news)
-	// An agent with a pending write cannot exit (docs/concepts/host-faults.md). The last write that an earlier test causes is that of the
-	// Secret cache, up to 15 s later.
-	onSickHost(t, "sleep 17; fsfreeze -f /tmp/state")
+	// An agent with a pending write cannot exit (docs/concepts/host-faults.md). Earlier changes cause late writes: of the Secret cache
+	// after up to 15 s, and of the copy of the objects when the manager has validated the cluster again.
+	onSickHost(t, "sleep 17")
+	must(t, observe.Wait(ctx, 2*recovery, "the copy of the objects is 35 s old", func(ctx context.Context) (bool, string, error) {
+		out, err := theLab.Exec(ctx, sickHost, "find", "/var/lib/quorate/journal.gz", "-newermt", "35 seconds ago")
+		return out == "", out, err
+	}))
+	onSickHost(t, "fsfreeze -f /tmp/state")
 	t.Cleanup(func() {
 		if t.Failed() {
 			out, _ := theLab.Exec(ctx, sickHost, "ps", "-eLo", "pid,stat,rss,wchan:24,comm")

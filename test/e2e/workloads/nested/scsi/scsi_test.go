@@ -52,7 +52,8 @@ func TestSharedDisks(t *testing.T) {
 	}
 	guest.Modprobe(t, "overlay", "veth", "bridge")
 	guest.Run(t, "sh", "-ec", "ip link add br0 type bridge; ip addr add 192.0.2.100/24 dev br0; ip link set br0 up")
-	guest.Run(t, "sysctl", "vm.dirty_writeback_centisecs=0") // cached data stays cached
+	// Cached data must stay cached. With 0, the first dirty inode wakes the flusher at once, and it may write to a new device.
+	guest.Run(t, "sysctl", "vm.dirty_writeback_centisecs=360000")
 	guest.Softdog(t, 1)
 	daemon := containertest.Start(t)
 	daemon.Import(container.Namespace, containertest.Box(image))
@@ -167,6 +168,7 @@ func (r *rig) testDevice(t *testing.T) {
 	r.refused(t, r.node(t, hostA, 3, paths[0], nil), "is in use on this host")
 	r.refused(t, r.node(t, hostA, 4, paths[1], nil), "must run on different hosts")
 
+	neverWritten(t, lun.File, 1) // the premise: node 1 could still write legitimately
 	b := r.node(t, hostB, 2, paths[1], nil)
 	must(t, r.Online(t.Context(), b.Instance))
 	b.expect(t, "mounted", "proof=true earlier=1 watchdog=operation not permitted")
@@ -195,6 +197,7 @@ func (r *rig) testDirectory(t *testing.T) {
 		n := r.node(t, host, number+1, file, share)
 		must(t, r.Online(t.Context(), n.Instance))
 		n.expect(t, "mounted", "proof=false earlier="+earlier+" watchdog=operation not permitted")
+		neverWritten(t, file, number+1) // the premise
 		must(t, r.Terminate(t.Context(), n.Instance))
 		guest.Eventually(t, "the loop device to detach", func() bool { return guest.Run(t, "losetup", "--associated", file) == "" })
 		neverWritten(t, file, number+1)
