@@ -69,6 +69,8 @@ type agent struct {
 	fencer     *fencing.Fencer
 
 	checkpoints *checkpoint.Service
+	// stateProbed is closed when the first probe of the state directory has returned.
+	stateProbed chan struct{}
 
 	// Set in the second phase, before any other loop starts.
 	scheduling *v1alpha1.AgentScheduling

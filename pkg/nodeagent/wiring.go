@@ -3,6 +3,7 @@ package nodeagent
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -56,9 +57,11 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 			a.balancers.Hub().Receive(from, balancer, w)
 		},
 	})
+	a.stateProbed = make(chan struct{})
+	journalFile := state.ProbedFile{DiskFile: state.DiskFile(a.files.StatePath(journal.FileName)), Probed: a.stateProbed}
 	a.journal = journal.New(journal.Config{
 		Log: a.log.WithName("journal"), NodeName: node, Cluster: cluster, Boot: a.boot, Problems: a.problems, Gate: &a.gate,
-		Clock: systemClock{}, Disk: state.DiskFile(a.files.StatePath(journal.FileName)), Network: a.links,
+		Clock: systemClock{}, Disk: journalFile, Network: a.links,
 		Membership: a.member, Lease: a.lease, Node: journalNode{a}, Epochs: &a.store, Witness: &a.witness, Server: &a.client,
 	})
 	a.balancers = nlb.New(nlb.Config{
@@ -197,6 +200,7 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 	health := hosthealth.New(hosthealth.Config{
 		Log: a.log, StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, LogBlockedFor: a.opts.LogBlockedFor, Store: a.store.Store,
 		Problems: a.problems, API: a.api.Connection, Membership: a.member, Lease: a.lease, Monitor: a.monitor.Monitor,
+		OnStateProbed: sync.OnceFunc(func() { close(a.stateProbed) }),
 	})
 	clients := netwatch.NewClientWatcher(netwatch.ClientConfig{Log: a.log, Settings: a.enroller.Settings, SetServes: a.member.SetServes})
 	heartbeats := netwatch.NewHeartbeatWatcher(netwatch.HeartbeatConfig{Now: now, Snapshot: a.member.Snapshot, Problems: a.problems})

@@ -47,6 +47,8 @@ const (
 // Monitor holds the outcome of the probes of one directory. It is safe for concurrent use.
 type Monitor struct {
 	probe func() (State, error)
+	// OnProbed, if set before Run, is called whenever a probe has returned.
+	OnProbed func()
 
 	mu    sync.Mutex
 	state State
@@ -65,6 +67,9 @@ func (m *Monitor) Run(ctx context.Context) {
 		m.pendingSince = time.Now()
 		m.mu.Unlock()
 		m.record(m.probe())
+		if m.OnProbed != nil {
+			m.OnProbed()
+		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(interval):

@@ -16,6 +16,8 @@ type Config struct {
 	StateDir, RunDir string
 	// LogBlockedFor, if set, returns how long the pending write to Log has taken.
 	LogBlockedFor func() time.Duration
+	// OnStateProbed, if set, is called whenever a probe of the state directory has returned.
+	OnStateProbed func()
 	Store         *runstate.Store
 	Problems      *state.Problems
 	API           API

@@ -42,6 +42,7 @@ func New(cfg Config) *Watcher { return &Watcher{cfg: cfg} }
 func (hw *Watcher) Run(ctx context.Context) {
 	state, run := diskhealth.NewInChild(ctx, hw.cfg.StateDir), diskhealth.New(hw.cfg.RunDir)
 	logs := outlog.NewLimiter(hw.cfg.RunDir, hw.resourceDeleted, hw.cfg.Log.WithName("logs"))
+	state.OnProbed = hw.cfg.OnStateProbed
 	go state.Run(ctx)
 	go run.Run(ctx)
 	go logs.Run(ctx)

@@ -28,6 +28,21 @@ func (f DiskFile) KeepCopy(suffix string) error {
 // Background runs write on a new goroutine.
 func (DiskFile) Background(write func()) { go write() }
 
+// ProbedFile is a DiskFile whose background writes wait until Probed is closed. An agent that starts on a hung disk must not begin
+// one, because it could not exit again.
+type ProbedFile struct {
+	DiskFile
+	Probed <-chan struct{}
+}
+
+// Background runs write on a new goroutine once the disk has answered a probe.
+func (f ProbedFile) Background(write func()) {
+	go func() {
+		<-f.Probed
+		write()
+	}()
+}
+
 func removeIfExists(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing the previous copy: %w", err)
