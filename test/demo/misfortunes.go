@@ -109,7 +109,8 @@ func (d *demo) powerCut(ctx context.Context) error {
 		return err
 	}
 	if err := d.cluster.WaitGroup(ctx, 30*time.Second, shop.group, "online elsewhere", func(g *v1alpha1.ResourceGroup) bool {
-		return g.Status.State == v1alpha1.GroupOnline && g.Status.Owner != from && g.Status.LastFailover != nil
+		f := g.Status.LastFailover // if the hosts decided, the record is completed after the group is shown as Online
+		return g.Status.State == v1alpha1.GroupOnline && g.Status.Owner != from && f != nil && f.Phases.Online != nil
 	}); err != nil {
 		return err
 	}
