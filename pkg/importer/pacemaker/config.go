@@ -16,7 +16,7 @@ type config struct {
 	tags        map[string][]string
 	rscDefaults nvs
 	opDefaults  nvs
-	report      *Report
+	report      *reporter
 }
 
 // node is a host of the cluster.
@@ -72,7 +72,7 @@ func (p *primitive) spec() string {
 }
 
 // parse reads a CIB, or a document with a configuration section.
-func parse(data []byte, report *Report) (*config, error) {
+func parse(data []byte, report *reporter) (*config, error) {
 	root, err := parseElements(data)
 	if err != nil {
 		return nil, err

@@ -15,7 +15,8 @@ import (
 
 // Bounds of what is read: a CIB is a few hundred kilobytes, 105 MiB with the full history of 64 nodes and 3,000 resources.
 const (
-	maxBytes = 256 << 20
+	// MaxBytes is the size of the largest CIB that Import accepts.
+	MaxBytes = 256 << 20
 	maxDepth = 64
 )
 
@@ -43,8 +44,8 @@ func wrong(line int, format string, args ...any) error {
 // parseElements reads one XML document. The status section of a CIB, which is most of it and says nothing about what is wanted, is
 // checked for its syntax and left out.
 func parseElements(data []byte) (*element, error) {
-	if len(data) > maxBytes {
-		return nil, wrong(1, "the file has %d bytes, more than the limit of %d", len(data), maxBytes)
+	if len(data) > MaxBytes {
+		return nil, wrong(1, "the file has %d bytes, more than the limit of %d", len(data), MaxBytes)
 	}
 	d := xml.NewDecoder(bytes.NewReader(data))
 	d.CharsetReader = func(charset string, _ io.Reader) (io.Reader, error) {

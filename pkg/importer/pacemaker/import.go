@@ -25,6 +25,8 @@ type Options struct {
 	CorosyncName string
 	// Addresses are addresses of nodes, by the node's name in the CIB, with their prefix lengths. They come before corosync's.
 	Addresses map[string][]netip.Prefix
+	// Offline sets the desiredState of every group to Offline, so that the manifests can be applied while Pacemaker still runs.
+	Offline bool
 }
 
 // Result is what an import makes.
@@ -71,7 +73,7 @@ type importer struct {
 	opts     Options
 	c        *config
 	corosync *corosync
-	report   *Report
+	report   *reporter
 	result   *Result
 	units    []*unit
 	home     map[*resource]*unit
@@ -86,7 +88,7 @@ func Import(cib []byte, opts Options) (*Result, error) {
 	im := &importer{
 		opts: opts, result: &Result{}, nodeNames: newNames("Node"), groupNames: newNames("ResourceGroup"), resourceNames: newNames("Resource"),
 	}
-	im.report = &im.result.Report
+	im.report = &reporter{}
 	var err error
 	if im.c, err = parse(cib, im.report); err != nil {
 		return nil, err
@@ -115,7 +117,12 @@ func Import(cib []byte, opts Options) (*Result, error) {
 	im.reportGuesses()
 	im.allow()
 	im.check()
-	im.report.sort()
+	if opts.Offline {
+		for _, g := range im.result.Groups {
+			g.Spec.DesiredState = v1alpha1.DesiredOffline
+		}
+	}
+	im.result.Report = im.report.sorted()
 	return im.result, nil
 }
 
@@ -129,7 +136,7 @@ func (im *importer) check() {
 		if f.Reason == v1alpha1.ResourceReasonTypeNotSupported {
 			entry.Do = "this type is not implemented: replace it with a GenericApplication that runs the binary directly, or omit it"
 		}
-		im.report.Entries = append(im.report.Entries, entry)
+		im.report.addEntry(&entry)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/importer/output"
 	"github.com/quorate/quorate/pkg/manifest"
 	"github.com/quorate/quorate/pkg/validation"
 )
@@ -119,7 +120,7 @@ func mustBeRead(t testing.TB, r *Result, format string) {
 		t.Errorf("what is written cannot be applied: %s", p)
 	}
 	for _, o := range r.Objects() {
-		want, err := bare(o)
+		want, err := output.Bare(o)
 		if err != nil {
 			t.Fatal(err)
 		}

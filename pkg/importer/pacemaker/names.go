@@ -1,29 +1,15 @@
 package pacemaker
 
 import (
-	"fmt"
 	"strings"
+
+	"github.com/quorate/quorate/internal/importer/naming"
 )
 
 // maxName is the longest name of an object: a DNS label.
-const maxName = 63
+const maxName = naming.MaxName
 
-// label makes a DNS label of an id: lower case, with - for what a label may not have.
-func label(id string) string {
-	var b strings.Builder
-	for _, r := range strings.ToLower(id) {
-		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
-			b.WriteRune(r)
-		} else if b.Len() > 0 && !strings.HasSuffix(b.String(), "-") {
-			b.WriteByte('-')
-		}
-	}
-	name := strings.Trim(b.String()[:min(b.Len(), maxName)], "-")
-	if name == "" {
-		return "x"
-	}
-	return name
-}
+func label(id string) string { return naming.Label(id) }
 
 // className makes the name of an anti-affinity class of an id: what labels may have, and upper case, dots and underscores.
 func className(id string) string {
@@ -47,25 +33,20 @@ func className(id string) string {
 type names struct {
 	kind  string
 	byID  map[string]string
-	taken map[string]bool
+	taken naming.Set
 }
 
 func newNames(kind string) *names {
-	return &names{kind: kind, byID: map[string]string{}, taken: map[string]bool{}}
+	return &names{kind: kind, byID: map[string]string{}}
 }
 
 // of returns the name for an id, always the same. A name that differs from the id is reported.
-func (n *names) of(report *Report, e *element, id string) string {
+func (n *names) of(report *reporter, e *element, id string) string {
 	if name, ok := n.byID[id]; ok {
 		return name
 	}
-	base := label(id)
-	name := base
-	for i := 2; n.taken[name]; i++ {
-		suffix := fmt.Sprintf("-%d", i)
-		name = base[:min(len(base), maxName-len(suffix))] + suffix
-	}
-	n.taken[name], n.byID[id] = true, name
+	name := n.taken.Take(id)
+	n.byID[id] = name
 	if name != id {
 		do := ""
 		if n.kind == "Node" {
@@ -76,10 +57,4 @@ func (n *names) of(report *Report, e *element, id string) string {
 	return name
 }
 
-// bounded cuts a text to so many bytes, at a character.
-func bounded(s string, limit int) string {
-	if len(s) <= limit {
-		return s
-	}
-	return strings.ToValidUTF8(s[:limit-3], "") + "..."
-}
+func bounded(s string, limit int) string { return naming.Bounded(s, limit) }

@@ -1,13 +1,13 @@
 package pacemaker
 
 import (
-	"cmp"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
-	"text/tabwriter"
+
+	"github.com/quorate/quorate/internal/importer/report"
 )
+
+// The types of this file are released API, so they cannot be aliases of the types in package report, which does the work.
 
 // Severity says how much an entry of the report matters.
 type Severity string
@@ -15,16 +15,14 @@ type Severity string
 // Severities, most important first.
 const (
 	// Todo has to be done before the manifests are applied, or before the cluster works.
-	Todo Severity = "Todo"
+	Todo = Severity(report.Todo)
 	// NotImported has no equivalent: it is not in the manifests.
-	NotImported Severity = "NotImported"
+	NotImported = Severity(report.NotImported)
 	// Changed is in the manifests, and behaves in another way than Pacemaker's.
-	Changed Severity = "Changed"
+	Changed = Severity(report.Changed)
 	// Note is worth knowing; nothing is to be done.
-	Note Severity = "Note"
+	Note = Severity(report.Note)
 )
-
-var severities = []Severity{Todo, NotImported, Changed, Note}
 
 // Entry is one thing that was not simply taken over.
 type Entry struct {
@@ -39,66 +37,50 @@ type Entry struct {
 	Do   string `json:"do,omitempty"`
 }
 
+func (e *Entry) shared() report.Entry {
+	return report.Entry{Severity: report.Severity(e.Severity), Element: e.Element, ID: e.ID, Line: e.Line, What: e.What, Do: e.Do}
+}
+
 // Report is what an import has to tell.
 type Report struct {
 	Entries []Entry `json:"entries"`
 }
 
-func (r *Report) add(severity Severity, e *element, do, what string, args ...any) {
+func (r *Report) shared() *report.Report {
+	var shared report.Report
+	for i := range r.Entries {
+		shared.Entries = append(shared.Entries, r.Entries[i].shared())
+	}
+	return &shared
+}
+
+// Count returns how many entries of a severity there are.
+func (r *Report) Count(severity Severity) int { return r.shared().Count(report.Severity(severity)) }
+
+// Write prints the report for people.
+func (r *Report) Write(out io.Writer) error { return r.shared().Write(out) }
+
+// WriteJSON prints the report for programs: {"entries": [...]}.
+func (r *Report) WriteJSON(out io.Writer) error { return r.shared().WriteJSON(out) }
+
+// reporter collects the entries of one import, without duplicates.
+type reporter struct{ builder report.Builder }
+
+func (r *reporter) add(severity Severity, e *element, do, what string, args ...any) {
 	entry := Entry{Severity: severity, What: fmt.Sprintf(what, args...), Do: do}
 	if e != nil {
 		entry.Element, entry.ID, entry.Line = e.name, e.id(), e.line
 	}
-	if !slices.Contains(r.Entries, entry) {
-		r.Entries = append(r.Entries, entry)
-	}
+	r.addEntry(&entry)
 }
 
-// Count returns how many entries of a severity there are.
-func (r *Report) Count(severity Severity) int {
-	count := 0
-	for _, e := range r.Entries {
-		if e.Severity == severity {
-			count++
-		}
-	}
-	return count
-}
+func (r *reporter) addEntry(entry *Entry) { r.builder.Add(entry.shared()) }
 
-// sort orders the entries by importance, then by line.
-func (r *Report) sort() {
-	slices.SortStableFunc(r.Entries, func(a, b Entry) int {
-		return cmp.Or(cmp.Compare(slices.Index(severities, a.Severity), slices.Index(severities, b.Severity)), cmp.Compare(a.Line, b.Line))
-	})
-}
-
-// Write prints the report for people.
-func (r *Report) Write(out io.Writer) error {
-	if len(r.Entries) == 0 {
-		_, err := fmt.Fprintln(out, "Everything has an equivalent.")
-		return err
+// sorted returns the entries ordered by severity, then by line.
+func (r *reporter) sorted() Report {
+	var sorted Report
+	for _, e := range r.builder.Report().Entries {
+		sorted.Entries = append(sorted.Entries, Entry{Severity: Severity(e.Severity), Element: e.Element, ID: e.ID, Line: e.Line, What: e.What, Do: e.Do})
 	}
-	var text strings.Builder
-	text.WriteString("SEVERITY\tLINE\tELEMENT\tWHAT\n")
-	for _, e := range r.Entries {
-		line, name := "-", e.Element
-		if e.Line > 0 {
-			line = fmt.Sprint(e.Line)
-		}
-		if e.ID != "" {
-			name += " " + e.ID
-		}
-		if name == "" {
-			name = "-"
-		}
-		text.WriteString(strings.Join([]string{string(e.Severity), line, name, e.What}, "\t") + "\n")
-		if e.Do != "" {
-			text.WriteString("\t\t\t-> " + e.Do + "\n")
-		}
-	}
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	if _, err := io.WriteString(table, text.String()); err != nil {
-		return err
-	}
-	return table.Flush()
+	return sorted
 }

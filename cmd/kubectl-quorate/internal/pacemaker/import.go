@@ -22,6 +22,7 @@ type importOptions struct {
 	corosync  string
 	addresses []string
 	report    bool
+	offline   bool
 }
 
 func importCommand(env *cli.Env) *cobra.Command {
@@ -50,6 +51,7 @@ the Cluster, and -n the namespace of the groups and resources.`,
 	f := p.Flags()
 	o.output.AddFlag(p, importer.Formats...)
 	f.BoolVar(&o.report, "report", false, "print only the report, to standard output (a table, or JSON with -o json)")
+	f.BoolVar(&o.offline, "offline", false, "import every group with desiredState Offline, to migrate beside the running cluster")
 	f.StringVar(&o.corosync, "corosync", "", "path of the cluster's corosync.conf")
 	f.StringArrayVar(&o.addresses, "address", nil, "address of a node, as NODE=ADDRESS/LENGTH (repeatable)")
 	c.AddCommand(p)
@@ -60,7 +62,7 @@ func (o *importOptions) run(c *cobra.Command, file string) error {
 	if err := o.output.Check(); err != nil {
 		return err
 	}
-	options := importer.Options{ClusterName: o.Cluster, Namespace: cmp.Or(o.Namespace, metav1.NamespaceDefault), CorosyncName: o.corosync}
+	options := importer.Options{ClusterName: o.Cluster, Namespace: cmp.Or(o.Namespace, metav1.NamespaceDefault), CorosyncName: o.corosync, Offline: o.offline}
 	var err error
 	if options.Addresses, err = nodeAddresses(o.addresses); err != nil {
 		return err

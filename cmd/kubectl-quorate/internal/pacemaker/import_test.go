@@ -43,6 +43,7 @@ func TestImport(t *testing.T) {
 		"no such file":       {args: []string{"/no/such/file"}, err: "reading the CIB: open /no/such/file", code: 2},
 		"no such format":     {args: []string{file, "-o", "xml"}, err: `"xml" is not one of yaml, json`, code: 2},
 		"no such corosync":   {args: []string{file, "--corosync", "/no/such/file"}, err: "corosync", code: 2},
+		"all groups Offline": {args: []string{file, "--offline"}, out: "desiredState: Offline"},
 		"no address":         {args: []string{file, "--address", "alpha"}, err: `"alpha" is not NODE=ADDRESS/LENGTH`, code: 2},
 		"no file":            {err: "accepts 1 arg", code: 2},
 		"a wrong node's one": {args: []string{file, "--address", "delta=10.20.0.11/24"}, out: "kind: Cluster", err: `"delta", which the CIB does not have`},
