@@ -46,7 +46,8 @@ type Goal struct {
 	Primary string
 	// Promoted is true from the call of Promote until Demote or Terminate has returned.
 	Promoted bool
-	// Create is true in Promote until the first promotion has succeeded. Only then may a type create an empty database or file system.
+	// Create is true from the first call of Promote until its success is safely recorded. Only in such a Promote may a type create an
+	// empty database or file system, and no client may write to that while Create is true.
 	Create bool
 	// Forced is true in Promote if an operator has accepted that the instance may lack writes.
 	Forced bool

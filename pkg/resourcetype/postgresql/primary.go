@@ -108,7 +108,7 @@ func (i *instance) maintainPrimary(ctx context.Context, state *resourcetype.Inst
 			i.primary.slotsAt = time.Now()
 		}
 	}
-	if !i.goal.Frozen {
+	if !i.goal.Frozen && !i.goal.Create { // without accounts, a new database has no clients
 		accounts = i.primary.accounts.keep(i.server)
 		i.beginCheckpoint()
 	}

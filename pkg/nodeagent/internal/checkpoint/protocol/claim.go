@@ -29,11 +29,11 @@ type Hints struct {
 	EverSaved bool
 	// Accept is the version that an operator accepts although a newer one may exist.
 	Accept string
-	// Writers, if set, are all nodes that may have written a save. The claim then trusts neither a forced quorum, nor the list of
-	// the cluster's nodes, nor a node that has lost its replica (O42).
+	// Writers, if set, are all nodes that may have written a save. The claim then trusts neither a forced quorum nor the list of
+	// the cluster's nodes. It trusts a writer without a marked replica only if that writer is empty and not in Keepers (O42).
 	Writers []model.NodeID
-	// Successors are the writers that could have followed the newest known save without an operator.
-	Successors []model.NodeID
+	// Keepers are the writers that are known to have had a replica or data.
+	Keepers []model.NodeID
 	// Elected is true if there is no save, and the writers' data is no reason to wait: they only have to answer.
 	Elected bool
 }
@@ -132,7 +132,7 @@ func (m *Machine) lacking(nodes []model.NodeID, good func(model.NodeID, Message)
 
 // accounted reports whether a writer's answer shows that it hides no newer save (O42).
 func (h *Hints) accounted(id model.NodeID, reply Message) bool {
-	return reply.Marked || h.Elected || reply.Empty && !slices.Contains(h.Successors, id)
+	return reply.Marked || h.Elected || reply.Empty && !slices.Contains(h.Keepers, id)
 }
 
 // forcedSince reports whether the votes are forced, and the save is older than they are.

@@ -145,6 +145,11 @@ func (m *Machine) Behind() []model.NodeID {
 	return behind
 }
 
+// Stored reports whether the node is known to have this owner's newest save on disk.
+func (m *Machine) Stored(id model.NodeID) bool {
+	return m.hasSaved() && (m.session.acked[id] || id == m.cluster.Self.ID)
+}
+
 func (m *Machine) unacked(nodes []model.NodeID) []model.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id model.NodeID) bool { return m.session.acked[id] || id == m.cluster.Self.ID })
 }

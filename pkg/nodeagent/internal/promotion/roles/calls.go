@@ -36,7 +36,7 @@ type Goal struct {
 }
 
 func (g *Goal) equal(o *Goal) bool {
-	return g.Primary == o.Primary && slices.Equal(g.Required, o.Required) && g.Promoted == o.Promoted && g.MayRewind == o.MayRewind
+	return g.Primary == o.Primary && slices.Equal(g.Required, o.Required) && g.Promoted == o.Promoted && g.Create == o.Create && g.MayRewind == o.MayRewind
 }
 
 // Call is one call of the resource's type.
@@ -94,7 +94,7 @@ func (m *Machine) Goal() Goal {
 	g := Goal{Promoted: m.phase >= promoting, MayRewind: r.mayRewind(m.self)}
 	switch {
 	case g.Promoted && m.own != nil:
-		g.Required, g.Create, g.Forced = m.required(), m.phase == promoting && !r.Created, m.request.forced
+		g.Required, g.Create, g.Forced = m.required(), m.creating(), m.request.forced
 	case m.maybePromoted && enforced(ruleUnwind):
 		// The instance may be writable, so nothing may release the writes that wait for a replica.
 		g.Required = without(m.config.Peers, m.self)
@@ -103,13 +103,19 @@ func (m *Machine) Goal() Goal {
 		}
 	}
 	// A record that no primary has confirmed in this generation may name a node that has since been overruled (O43).
-	if r != nil && m.cluster.Up(r.Primary) && (m.own != nil || m.store.Replica().Synced == m.cluster.Self) {
+	confirmed := m.own != nil || m.store.Replica().Synced == m.cluster.Self
+	if r != nil && m.cluster.Up(r.Primary) && confirmed && (r.keptBy(m.self) || !enforced(ruleFollow)) {
 		g.Primary = r.Primary
 	}
 	if m.phase == claiming && g.Primary != m.self {
 		g.Primary = "" // the former owner has stopped, and waiting for its answer would delay a switchover
 	}
 	return g
+}
+
+// creating reports whether a successor might still create the data again, so that no client may write yet (O42).
+func (m *Machine) creating() bool {
+	return m.phase == promoting && !m.own.Created || m.phase == confirming && enforced(ruleClosed)
 }
 
 // method returns the call that the phase needs, or "" for none.

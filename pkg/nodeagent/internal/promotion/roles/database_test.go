@@ -18,6 +18,8 @@ type database struct {
 
 	running, writable, diverged bool
 	follows                     *host
+	// closed is true while the primary has no accounts for clients.
+	closed bool
 	// barrier has the replicas that the primary waits for, with the length of its log when it began to.
 	barrier map[string]int
 	// confirmed is how much of the log each replica has stored, and answered how much of it clients have been told about.
@@ -104,6 +106,8 @@ func (w *world) perform(h *host, c *Call) error {
 		for _, primary := range w.where(func(o *host) bool { return o != h && o.name == c.Goal.Primary && o.db.writable && w.linked(h, o) }) {
 			w.follow(h, primary, c.Goal.MayRewind)
 		}
+	case !c.Goal.Create:
+		d.closed = false
 	}
 	return nil
 }
@@ -143,7 +147,7 @@ func (w *world) promote(h *host, goal *Goal) error {
 	}
 	if d.lineage == 0 {
 		w.lineages++
-		d.lineage = w.lineages
+		d.lineage, d.closed = w.lineages, true
 	}
 	if !hasPrefix(d.log, w.acknowledged) && w.member(h) {
 		w.violate("S11: %s is promoted with %d writes, and lacks some of the %d that were acknowledged", h.name, len(d.log), len(w.acknowledged))
@@ -210,7 +214,7 @@ func (w *world) serve(h *host) {
 	if !d.writable {
 		return
 	}
-	if w.random.IntN(4) == 0 && len(d.log)-d.answered < 8 {
+	if w.random.IntN(4) == 0 && len(d.log)-d.answered < 8 && !d.closed {
 		w.writes++
 		d.log = append(d.log, w.writes)
 	}

@@ -157,6 +157,9 @@ func (m *Machine) Step(now time.Duration, wall time.Time) {
 	if m.phase == promoted {
 		m.maintain()
 	}
+	if m.phase >= promoting && m.phase <= promoted {
+		m.recordKeepers()
+	}
 	m.save()
 	if m.phase == recording || m.phase == confirming {
 		m.advance()

@@ -176,8 +176,8 @@ func (m *Machine) findRecord() bool {
 	if enforced(ruleWriters) {
 		for _, node := range with(writers, m.self) {
 			hints.Writers = append(hints.Writers, m.cluster.IDs[node]) // a node that was removed has id 0, and never answers
-			if m.stored.Has(node) {
-				hints.Successors = append(hints.Successors, m.cluster.IDs[node])
+			if m.stored.Has(node) || m.stored.keptBy(node) && enforced(ruleKeepers) {
+				hints.Keepers = append(hints.Keepers, m.cluster.IDs[node])
 			}
 		}
 	}
@@ -234,7 +234,7 @@ func (m *Machine) forcedRecord() *Record {
 	self := []string{m.self}
 	r := &Record{Created: !m.state().Empty}
 	if m.stored != nil {
-		r.Instances, r.Left = m.stored.Instances, m.stored.Left
+		r.Instances, r.Keepers, r.Left = m.stored.Instances, m.stored.Keepers, m.stored.Left
 		for _, node := range m.stored.InSync {
 			r = r.dropping(node, m.wall)
 		}
@@ -245,6 +245,7 @@ func (m *Machine) forcedRecord() *Record {
 
 func (m *Machine) takeOver(r *Record) {
 	r.Primary, r.Instances, r.Lossy, r.Clean = m.self, with(m.config.Peers, m.self), lossy(m.state()), false
+	r.Keepers = with(r.Keepers, m.self)
 	m.request.replaced = m.stored
 	m.propose(r)
 	m.phase = recording

@@ -18,6 +18,8 @@ type Record struct {
 	Releasing []string `json:"releasing,omitempty"`
 	// Instances are the nodes that should have an instance.
 	Instances []string `json:"instances"`
+	// Keepers are the Instances that have stored a record on disk. One that answers without a record has lost it (O42).
+	Keepers []string `json:"keepers,omitempty"`
 	// Left says when each node that is out of sync left InSync.
 	Left map[string]time.Time `json:"left,omitempty"`
 	// Created is false until the first promotion has succeeded.
@@ -40,6 +42,8 @@ type Forced struct {
 
 // Has reports whether the node is in sync. A nil record has no nodes.
 func (r *Record) Has(node string) bool { return r != nil && slices.Contains(r.InSync, node) }
+
+func (r *Record) keptBy(node string) bool { return r != nil && slices.Contains(r.Keepers, node) }
 
 func (r *Record) created() bool { return r != nil && r.Created }
 

@@ -89,6 +89,18 @@ func (m *Machine) drop(node string) {
 	}
 }
 
+// recordKeepers lists the instances that have stored a record on disk, which lets them copy the data (O42).
+func (m *Machine) recordKeepers() {
+	keepers := slices.DeleteFunc(slices.Clone(m.own.Instances), func(node string) bool {
+		return !m.own.keptBy(node) && !m.store.Stored(m.cluster.IDs[node])
+	})
+	if !slices.Equal(keepers, m.own.Keepers) {
+		next := *m.own
+		next.Keepers = keepers
+		m.propose(&next)
+	}
+}
+
 // maintain drops the replicas that have left the view or the group's possible owners.
 func (m *Machine) maintain() {
 	if m.cluster.View.IsZero() || len(m.config.Peers) == 0 {

@@ -12,6 +12,9 @@ const (
 	ruleLossy        rule = "O42-lossy"    // without synchronous replication, only after a clean demotion
 	ruleEmpty        rule = "O42-empty"    // an instance that has lost its data is not promoted
 	ruleWriters      rule = "O42-writers"  // the claim trusts no forced quorum, evicted node or lost replica
+	ruleKeepers      rule = "O42-keepers"  // nor an empty node outside the set that has lost its record
+	ruleFollow       rule = "O42-follow"   // a node copies the data only once it has a record on disk
+	ruleClosed       rule = "O42-closed"   // new data admits no clients until its creation is safely recorded
 	ruleTakeover     rule = "O42-takeover" // the takeover is safe before the promotion
 	ruleOnce         rule = "O43-once"     // an operator's request applies only to the record that it names
 	ruleKeep         rule = "O43-keep"     // after a forced promotion, other instances keep their writes

@@ -53,6 +53,8 @@ func (m *Machine) obstacle() (reason, message string) {
 		return cmp.Or(s.Reason, v1alpha1.InstanceReasonFailed), cmp.Or(s.Message, c.err.Error())
 	case m.phase >= recording:
 		return "", ""
+	case r != nil && !r.keptBy(m.self) && m.store.Replica().Volatile:
+		return v1alpha1.InstanceReasonRecordNotStored, "the instance does not replicate until this node can write to its state directory"
 	case c.progress != "":
 		return v1alpha1.InstanceReasonNotReady, c.progress
 	case c.restarting && r != nil && r.Primary == m.self:

@@ -40,6 +40,8 @@ type host struct {
 	// stored is what a restarted agent finds, and durable what a rebooted host does.
 	stored
 	durable stored
+	// cached is the content of the agent's last successful Store.
+	cached []byte
 	// failing disks report errors; a torn one stores the data all the same.
 	failing, torn bool
 
@@ -49,13 +51,21 @@ type host struct {
 	shown string
 }
 
-func (h *host) Data() ([]byte, error) { return h.record, nil }
+func (h *host) Data() ([]byte, error) { return h.cached, nil }
+
+func (h *host) startAgent() {
+	h.cached = h.record
+	h.machine, h.call = New(h.name, h, h.replica), nil
+}
 
 func (h *host) Store(r protocol.Replica, data []byte) error {
 	if data == nil {
-		data = h.record
+		data = h.cached
 	}
 	volatile := h.failing && !h.torn && !r.Local
+	if !h.failing || volatile {
+		h.cached = data
+	}
 	if !h.failing || h.torn || volatile {
 		h.replica, h.record = r, data
 		h.replica.Volatile = volatile
@@ -173,7 +183,7 @@ func (w *world) boot(h *host) {
 	}
 	if !h.up || h.role != idle {
 		h.db.kill()
-		h.machine, h.call = New(h.name, h, h.replica), nil
+		h.startAgent()
 	}
 	h.up, h.role = true, idle
 	h.cluster = Cluster{Cluster: protocol.Cluster{Self: model.Member{ID: h.id, Generation: h.cluster.Self.Generation + 1}}.After(h.cluster.Cluster)}
@@ -272,7 +282,7 @@ func (w *world) restartAgent(h *host) {
 	}
 	config := h.machine.config
 	h.cluster.Cluster = h.cluster.After(protocol.Cluster{})
-	h.machine, h.call = New(h.name, h, h.replica), nil
+	h.startAgent()
 	h.machine.Observe(h.cluster)
 	h.machine.Configure(config)
 	switch {
@@ -351,9 +361,9 @@ func (w *world) step() {
 func (w *world) show() {
 	for _, h := range w.hosts {
 		m := h.machine
-		line := fmt.Sprintf("up=%v member=%v view=%d votes=%v owner=%v role=%d phase=%d lineage=%d writable=%v version=%v record=%s force=%v %s",
+		line := fmt.Sprintf("up=%v member=%v view=%d votes=%v owner=%v role=%d phase=%d lineage=%d writable=%v version=%v marked=%v record=%s force=%v %s",
 			h.up, w.member(h), h.cluster.View.Number, h.cluster.Record, w.owner == h, h.role, m.phase, h.db.lineage, h.db.writable,
-			h.replica.Head.Version, h.record, m.config.Force, m.Status().Reason)
+			h.replica.Head.Version, h.replica.Synced != model.Member{}, h.record, m.config.Force, m.Status().Reason)
 		if line != h.shown {
 			h.shown = line
 			w.trace("%s %s log=%d %s", w.now, h.name, len(h.db.log), line)

@@ -1,0 +1,78 @@
+package roles
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/resourcetype"
+)
+
+// forcedPrimaryIsWiped lets b take writes after a forced promotion of which a knows nothing, and then reinstalls b.
+func forcedPrimaryIsWiped() *world {
+	w, a, b := absentReplica()
+	w.forceQuorum(b)
+	w.settle(time.Second)
+	w.requestForce(b)
+	w.settle(3 * time.Second)
+	w.only()
+	b.db = database{}
+	b.loseRecord()
+	w.only(a, b)
+	w.work(a)
+	return w
+}
+
+func failingFromTheStart() (w *world, b *host) {
+	w = newWorld(1, shape{nodes: 3, guarantee: resourcetype.GuaranteeSynchronous})
+	b = w.hosts[1]
+	b.failing = true
+	w.work(w.hosts[0])
+	return w, b
+}
+
+// replicaNeverStoresTheRecord reboots all hosts after b has had its record only in memory.
+func replicaNeverStoresTheRecord() *world {
+	w, _ := failingFromTheStart()
+	w.only()
+	w.heal(false)
+	return w
+}
+
+func TestReplicaWaitsForItsStateDirectory(t *testing.T) {
+	w, b := failingFromTheStart()
+	w.wantPrimary(t, w.hosts[0])
+	wantStatus(t, b, false, v1alpha1.InstanceReasonRecordNotStored, "state directory")
+	b.failing = false
+	w.settle(3 * time.Second)
+	if !b.machine.Status().InSync {
+		t.Errorf("after its disk has recovered, b reports %+v", b.machine.Status())
+	}
+	if w := replicaNeverStoresTheRecord(); w.violation != "" {
+		t.Error(w.violation)
+	}
+}
+
+// creatorLosesItsData keeps the first promotion from being recorded, and then reinstalls the primary's host.
+func creatorLosesItsData() *world {
+	w := newWorld(1, shape{nodes: 2, witness: true, guarantee: resourcetype.GuaranteeSynchronous})
+	a := w.hosts[0]
+	w.assign(a)
+	for end := w.now + 4*time.Second; w.now < end && a.machine.phase != confirming; {
+		w.settle(tick)
+	}
+	for end := w.now + 2*time.Second; w.now < end; w.step() {
+		w.network = nil
+	}
+	w.only(w.hosts[1])
+	a.db = database{}
+	a.loseRecord()
+	w.heal(true) // the operator discards b's copy of the first database
+	return w
+}
+
+func TestNewDataHasNoClientsUntilItIsRecorded(t *testing.T) {
+	if w := creatorLosesItsData(); w.violation != "" {
+		t.Error(w.violation)
+	}
+}
