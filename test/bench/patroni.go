@@ -81,6 +81,7 @@ func (p *patroni) boot(ctx context.Context, host string) error {
 }
 
 func (p *patroni) settle(ctx context.Context) (primary, standby string, err error) {
+	reinitializeAt := time.Now().Add(recovery)
 	err = observe.Wait(ctx, 3*recovery, "Patroni has a leader and two standbys", func(ctx context.Context) (bool, string, error) {
 		time.Sleep(250 * time.Millisecond)
 		out, err := p.request(ctx, "node-a", "/cluster")
@@ -94,9 +95,20 @@ func (p *patroni) settle(ctx context.Context) (primary, standby string, err erro
 			return false, out, err
 		}
 		byRole := map[string]string{}
+		timeline := 0
 		for _, m := range cluster.Members {
-			if (m.State == "running" || m.State == "streaming") && m.Timeline == cluster.Members[0].Timeline {
+			timeline = max(timeline, m.Timeline)
+		}
+		for _, m := range cluster.Members {
+			switch {
+			case (m.State == "running" || m.State == "streaming") && m.Timeline == timeline:
 				byRole[m.Role] = m.Name
+			case m.Role == "replica" && time.Now().After(reinitializeAt):
+				// A former primary does not always rejoin. Its operator would copy it again, which is outside every measurement.
+				reinitializeAt = time.Now().Add(recovery)
+				if _, err := p.request(ctx, m.Name, "/reinitialize", "--data", `{"force":true}`); err != nil {
+					return false, out, err
+				}
 			}
 		}
 		primary, standby = byRole["leader"], byRole["sync_standby"]
