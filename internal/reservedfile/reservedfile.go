@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/durable"
 )
 
 const (
@@ -41,13 +43,13 @@ func Write(path string, content []byte) error { return replace(path, content, fa
 // WriteSync is Write, and returns once the content would survive a power cut.
 func WriteSync(path string, content []byte) error {
 	// If an earlier write ended before its exchange was synced, the spare is still the current file on disk.
-	if err := syncDir(path); err != nil {
+	if err := durable.SyncDir(filepath.Dir(path)); err != nil {
 		return err
 	}
 	if err := replace(path, content, true); err != nil {
 		return err
 	}
-	return syncDir(path)
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 // Remove removes the file and its spare. A missing file is not an error.
@@ -101,12 +103,4 @@ func overwrite(path string, content []byte, sync bool) (err error) {
 		return f.Sync()
 	}
 	return nil
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

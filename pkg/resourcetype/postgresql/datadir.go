@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/pgconf"
 )
 
@@ -120,15 +121,7 @@ func writeFileIn(dir, name, content string, mode fs.FileMode) error {
 	if err := root.Rename(temporary, name); err != nil {
 		return err
 	}
-	return syncDir(filepath.Join(dir, filepath.Dir(name)))
-}
-
-func syncDir(path string) error {
-	dir, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY, 0)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return durable.SyncDir(filepath.Join(dir, filepath.Dir(name)))
 }
 
 // systemID returns the identifier that initdb gave a database and that its copies share. It is the first field of the control file.
@@ -223,7 +216,7 @@ func (s *server) makeWorkDir() error {
 		missing = append([]string{path}, missing...)
 	}
 	for _, path := range missing {
-		if err := errors.Join(makeDir(path, 0o755, 0, 0), syncDir(filepath.Dir(path))); err != nil {
+		if err := errors.Join(makeDir(path, 0o755, 0, 0), durable.SyncDir(filepath.Dir(path))); err != nil {
 			return err
 		}
 	}
@@ -238,7 +231,7 @@ func (s *server) setMark(name string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close(), syncDir(s.workPath("")))
+	return errors.Join(f.Sync(), f.Close(), durable.SyncDir(s.workPath("")))
 }
 
 func (s *server) clearMarks(names ...string) error {
@@ -247,7 +240,7 @@ func (s *server) clearMarks(names ...string) error {
 			return err
 		}
 	}
-	return syncDir(s.workPath(""))
+	return durable.SyncDir(s.workPath(""))
 }
 
 // claim records that Quorate manages the database in dir.
@@ -269,7 +262,7 @@ func (s *server) beginCopy() (string, error) {
 		return "", err
 	}
 	// The old copy goes first and for good: together with a new one, it means that the new one is complete.
-	if err := errors.Join(os.RemoveAll(s.workPath(oldCopy)), os.RemoveAll(s.workPath(trash)), syncDir(s.workPath(""))); err != nil {
+	if err := errors.Join(os.RemoveAll(s.workPath(oldCopy)), os.RemoveAll(s.workPath(trash)), durable.SyncDir(s.workPath(""))); err != nil {
 		return "", err
 	}
 	dir := s.workPath(newCopy)
@@ -291,7 +284,7 @@ func (s *server) installCopy() error {
 	if err := os.Rename(s.workPath(newCopy), dir); err != nil {
 		return err
 	}
-	if err := syncDir(filepath.Dir(dir)); err != nil {
+	if err := durable.SyncDir(filepath.Dir(dir)); err != nil {
 		return err
 	}
 	return os.RemoveAll(s.workPath(oldCopy))
@@ -305,7 +298,7 @@ func (s *server) moveData(name string) error {
 	if err := os.Rename(s.spec.DataDirectory, s.workPath(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := syncDir(filepath.Dir(s.spec.DataDirectory)); err != nil {
+	if err := durable.SyncDir(filepath.Dir(s.spec.DataDirectory)); err != nil {
 		return err
 	}
 	return s.clearMarks(rewindingMark, rewoundMark)

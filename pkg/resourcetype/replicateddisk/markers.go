@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+
+	"github.com/quorate/quorate/internal/durable"
 )
 
 // Names of the markers in Goal.StateDir.
@@ -32,10 +34,12 @@ func (m marker) text() string {
 }
 
 func (m marker) set(text string) error {
-	if err := os.WriteFile(string(m), []byte(text), 0o600); err != nil {
+	file, err := os.OpenFile(string(m), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
 		return err
 	}
-	return errors.Join(syncPath(string(m)), syncPath(filepath.Dir(string(m))))
+	_, err = file.WriteString(text)
+	return errors.Join(err, file.Sync(), file.Close(), durable.SyncDir(filepath.Dir(string(m))))
 }
 
 func (m marker) clear() error {
@@ -45,13 +49,5 @@ func (m marker) clear() error {
 	if err := os.Remove(string(m)); err != nil {
 		return err
 	}
-	return syncPath(filepath.Dir(string(m)))
-}
-
-func syncPath(path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(file.Sync(), file.Close())
+	return durable.SyncDir(filepath.Dir(string(m)))
 }

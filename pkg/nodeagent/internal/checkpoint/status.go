@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
@@ -87,7 +88,7 @@ func (w *worker) publish() {
 	}
 	s.mu.Unlock()
 	if changed && status.State == v1alpha1.CheckpointWaiting {
-		_ = MakeDir(s.dir) // for the file that the message names
+		_ = durable.MakeDir(s.dir) // for the file that the message names
 		w.log().Info("Not starting the resource without its newest checkpoint", "reason", status.Message)
 	}
 	if changed {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
@@ -86,25 +87,10 @@ func (f replicaFile) Store(r protocol.Replica, data []byte) (err error) {
 
 // writePrivate durably writes a file that only root can read, with its directories.
 func writePrivate(file string, raw []byte) error {
-	if err := MakeDir(filepath.Dir(file)); err != nil {
+	if err := durable.MakeDir(filepath.Dir(file)); err != nil {
 		return err
 	}
 	return state.WriteFileSync(file, raw)
-}
-
-// MakeDir durably creates a directory that only root can read, with its parents.
-func MakeDir(dir string) error {
-	if _, err := os.Stat(dir); err == nil {
-		return nil
-	}
-	if err := errors.Join(MakeDir(filepath.Dir(dir)), os.MkdirAll(dir, 0o700)); err != nil {
-		return err
-	}
-	parent, err := os.Open(filepath.Dir(dir))
-	if err != nil {
-		return err
-	}
-	return errors.Join(parent.Sync(), parent.Close())
 }
 
 // backupKind says what a backup holds.

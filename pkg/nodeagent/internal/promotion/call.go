@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/promotion/roles"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -138,7 +138,7 @@ func (s *Service) invoke(ctx context.Context, method roles.Method, t *target) (f
 	if t.kind == nil {
 		return found, fmt.Errorf("this agent does not support promotable resources of type %s", t.inst.Type)
 	}
-	_ = checkpoint.MakeDir(t.goal.StateDir) // a type that needs it reports the error
+	_ = durable.MakeDir(t.goal.StateDir) // a type that needs it reports the error
 	// A deleted Secret must not stop a primary from dropping a replica, or an instance from stopping.
 	needed := method == roles.CallPromote || method == roles.CallReconcile && !t.goal.Promoted
 	if t.inst.Variables, err = s.variables(ctx, &t.inst, needed); err != nil && needed {

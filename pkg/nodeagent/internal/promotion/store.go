@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/reservedfile"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint"
@@ -134,7 +135,7 @@ func readFile[T any](path string, v *T) error {
 func writeFile[T any](path string, v T) error {
 	raw, err := fileformat.Marshal(format, v)
 	if err == nil {
-		err = checkpoint.MakeDir(filepath.Dir(path))
+		err = durable.MakeDir(filepath.Dir(path))
 	}
 	if err == nil {
 		err = reservedfile.WriteSync(path, raw)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -58,7 +59,7 @@ func prepareLinks(srv *backend.Server, share *backend.Share) error {
 				return fmt.Errorf("updating the DFS link %q: %w", link, err)
 			}
 		}
-		return syncDir(dir)
+		return durable.SyncDir(dir)
 	})
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
@@ -86,7 +87,7 @@ func (m *member) join(ctx context.Context, srv *backend.Server, id *identity, sh
 	if err := renameio.WriteFile(m.secretsPath(srv), secrets, 0o600, renameio.WithTempDir(srv.StateDir)); err != nil {
 		return fmt.Errorf("saving the machine account: %w", err)
 	}
-	return syncDir(srv.StateDir)
+	return durable.SyncDir(srv.StateDir)
 }
 
 // joinCredentials returns the environment that gives net its user and password. It reads the Secret only now, so that no host

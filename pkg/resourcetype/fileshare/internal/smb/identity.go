@@ -16,6 +16,7 @@ import (
 	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
@@ -166,21 +167,10 @@ func writeDurable[T any](path string, v *T) error {
 	if err := renameio.WriteFile(path, raw, 0o600, renameio.WithTempDir(filepath.Dir(path))); err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
 	}
-	return syncDir(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 func hasContent(path string, content []byte) bool {
 	old, err := os.ReadFile(path)
 	return err == nil && bytes.Equal(old, content)
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err == nil {
-		err = errors.Join(dir.Sync(), dir.Close())
-	}
-	if err != nil {
-		return fmt.Errorf("syncing %s: %w", path, err)
-	}
-	return nil
 }
