@@ -224,11 +224,16 @@ fuzz: ## Fuzz every parser of outside data for a while each (FUZZTIME=30s).
 	@hack/fuzz.sh
 
 .PHONY: bench
-bench: bench-policy bench-quorum bench-failover bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-ui ## Run every benchmark, with figures of other products for comparison.
+bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-ui ## Run every benchmark.
 
 .PHONY: bench-failover
 bench-failover: build controlplane ## Time failovers, moves and restarts in the lab, by phase (N=5 repetitions).
 	@$(SUDO) QUORATE_BIN=$(BIN) KUBEBUILDER_ASSETS=$(KUBEBUILDER_ASSETS) $(BIN)/quorate-lab bench --repetitions $(N)
+
+.PHONY: bench-peers
+bench-peers: build controlplane ## Compare failovers, moves and idle cost with Pacemaker and keepalived (ARGS='--help' lists the flags).
+	@hack/setup.sh pacemaker:/usr/sbin/pacemakerd corosync:/usr/sbin/corosync keepalived:/usr/sbin/keepalived
+	@$(SUDO) QUORATE_BIN=$(BIN) KUBEBUILDER_ASSETS=$(KUBEBUILDER_ASSETS) $(BIN)/quorate-lab bench peers $(ARGS)
 
 .PHONY: bench-mishaps
 bench-mishaps: build controlplane stock-host ## Measure what reboots, firewall reloads and returning networks and storage cost clients (N=5).

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/test/bench/internal/peers"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -65,7 +66,7 @@ func Command() *cobra.Command {
 			return Policy(c.Context(), c.OutOrStdout(), c.ErrOrStderr())
 		},
 	})
-	command.AddCommand(managerCommand())
+	command.AddCommand(managerCommand(), peers.Command())
 	command.AddCommand(onlineCommands(&options)...)
 	flags := command.Flags()
 	flags.StringVar(&options.Up.Name, "name", "bench", "name of the lab")

@@ -48,13 +48,31 @@ type Report struct {
 	LastCount  int64 `json:"lastCount,omitempty"`
 	// LastHost answered last.
 	LastHost string `json:"lastHost,omitempty"`
+	// Handovers are all changes of the host that answers, in order.
+	Handovers []Handover `json:"handovers,omitempty"`
 }
 
-// Event is one line of what a probe tells while it runs: the first good answer, an outage that ended, or at the end the report.
+// Event is one line of what a probe tells while it runs: the first good answer, an outage that ended, a handover, or at the end the
+// report.
 type Event struct {
-	FirstAnswer bool    `json:"firstAnswer,omitempty"`
-	Outage      *Outage `json:"outage,omitempty"`
-	Report      *Report `json:"report,omitempty"`
+	FirstAnswer bool      `json:"firstAnswer,omitempty"`
+	Outage      *Outage   `json:"outage,omitempty"`
+	Handover    *Handover `json:"handover,omitempty"`
+	Report      *Report   `json:"report,omitempty"`
+}
+
+// Handover is a change of the host that answers. Unlike an outage, it is reported even if no request failed.
+type Handover struct {
+	// Last is the previous host's last answer, and First is the next host's first.
+	Last  Visit `json:"last"`
+	First Visit `json:"first"`
+}
+
+// Visit is one good answer.
+type Visit struct {
+	At    protocol.Instant `json:"at"`
+	Host  string           `json:"host"`
+	Count int64            `json:"count"`
 }
 
 // prober is one run.
@@ -99,7 +117,7 @@ func (p *prober) loop(ctx context.Context, tell func(Event)) {
 	send, look := time.NewTicker(p.options.Interval), time.NewTicker(50*time.Millisecond)
 	defer send.Stop()
 	defer look.Stop()
-	answered := false
+	answered, handovers := false, 0
 	for id := 0; ; {
 		select {
 		case <-ctx.Done():
@@ -112,6 +130,10 @@ func (p *prober) loop(ctx context.Context, tell func(Event)) {
 			if !answered && p.hasAnswer() {
 				answered = true
 				tell(Event{FirstAnswer: true})
+			}
+			for _, h := range p.handoversFrom(handovers) {
+				handovers++
+				tell(Event{Handover: &h})
 			}
 			fresh := p.fresh()
 			for _, o := range fresh {
@@ -145,10 +167,22 @@ func (p *prober) ask(id int) {
 	}
 	p.report.Good++
 	p.report.LastCount, p.report.LastHost = max(p.report.LastCount, count), host
+	now := protocol.Now()
 	if len(p.answers) == 0 {
 		p.report.FirstCount = count
+	} else if last := p.answers[len(p.answers)-1]; last.host != host {
+		p.report.Handovers = append(p.report.Handovers, Handover{
+			Last: Visit{At: last.at, Host: last.host, Count: last.count}, First: Visit{At: now, Host: host, Count: count},
+		})
 	}
-	p.answers = append(p.answers, answer{at: protocol.Now(), host: host, count: count})
+	p.answers = append(p.answers, answer{at: now, host: host, count: count})
+}
+
+// handoversFrom returns the handovers after the first n.
+func (p *prober) handoversFrom(n int) []Handover {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.report.Handovers[n:])
 }
 
 // get makes one request and reads who answered and how many visits it counts, if the answer tells.

@@ -1,0 +1,69 @@
+package peers
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/lab"
+	"github.com/quorate/quorate/test/observe"
+)
+
+const group = "shop"
+
+// heartbeat holds the Cluster's heartbeat settings. The zero value selects the defaults.
+type heartbeat struct {
+	Interval  time.Duration
+	Threshold int
+}
+
+func (h heartbeat) String() string {
+	return fmt.Sprintf("`interval: %s`, `threshold: %d`", h.Interval, h.Threshold)
+}
+
+// quorate has an agent on each host, managers on the first two, and an API server on a host of its own.
+type quorate struct {
+	workload  workload
+	heartbeat heartbeat
+	cluster   *observe.Cluster
+}
+
+func (q *quorate) prepare(options *lab.Options, dir string) error {
+	manifests, err := render("quorate.yaml.tmpl", struct {
+		Hosts     []string
+		Heartbeat heartbeat
+		FullStack bool
+	}{hosts, q.heartbeat, q.workload == fullStack})
+	if err != nil {
+		return err
+	}
+	options.Manifests = filepath.Join(dir, "quorate.yaml")
+	return os.WriteFile(options.Manifests, []byte(manifests), 0o600)
+}
+
+func (q *quorate) start(_ context.Context, l *lab.Lab) (err error) {
+	q.cluster, err = observe.New(l.Kubeconfig(), "demo")
+	return err
+}
+
+// rejoin has nothing to do, because the lab starts the agent at boot.
+func (q *quorate) rejoin(context.Context) error { return nil }
+
+func (q *quorate) settle(ctx context.Context) (owner string, err error) {
+	if err := q.cluster.WaitNodes(ctx, timeout, v1alpha1.NodeUp, hosts...); err != nil {
+		return "", err
+	}
+	err = q.cluster.WaitGroup(ctx, timeout, group, "is online", func(g *v1alpha1.ResourceGroup) bool {
+		owner = g.Status.Owner
+		_, moving := g.Annotations[v1alpha1.MoveToAnnotation]
+		return !moving && g.Status.State == v1alpha1.GroupOnline && g.Status.Assignment != nil && g.Status.Assignment.Node == owner
+	})
+	return owner, err
+}
+
+func (q *quorate) move(ctx context.Context, _ string) error {
+	return q.cluster.Annotate(ctx, group, v1alpha1.MoveToAnnotation, victim)
+}
