@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"runtime"
 	"syscall"
 	"time"
 
@@ -70,6 +71,9 @@ func runCommand() *cobra.Command {
 					return nil // the package is installed but not configured
 				}
 				return errors.New("flags --node and --cluster are required: the names of this host's Node and of its Cluster")
+			}
+			if !opts.Profiling {
+				runtime.MemProfileRate = 0 // the table of the heap profile grows to over a megabyte
 			}
 			log, err := logger(host.level)
 			if err != nil {

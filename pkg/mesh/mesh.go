@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/heartbeat"
@@ -122,7 +123,7 @@ func (m *Mesh) Run(ctx context.Context) error {
 	defer m.tasks.Wait()
 	defer m.close()
 	defer cancel()
-	ticker := time.NewTicker(maintainEvery)
+	ticker := tick.NewTicker(maintainEvery)
 	defer ticker.Stop()
 	for {
 		m.maintain(ctx)

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 )
 
@@ -199,7 +200,7 @@ func answers(c *secured, wake chan<- struct{}) error {
 }
 
 func pings(ctx context.Context, c *secured) error {
-	ticker := time.NewTicker(pingEvery)
+	ticker := tick.NewTicker(pingEvery)
 	defer ticker.Stop()
 	for {
 		select {

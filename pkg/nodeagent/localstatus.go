@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -150,7 +151,7 @@ func (a *agent) writeLocalStatus(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-a.changed:
-		case <-time.After(figuresInterval):
+		case <-time.After(tick.Until(figuresInterval)):
 		}
 	}
 }

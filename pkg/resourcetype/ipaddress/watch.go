@@ -12,6 +12,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -163,7 +164,7 @@ func (h *hub) subscribe(stop chan struct{}) (chan netlink.LinkUpdate, error) {
 
 // run ends when the subscription does: at the last watcher's end, or when the kernel had more to tell than the socket holds.
 func (h *hub) run(stop chan struct{}, links chan netlink.LinkUpdate) {
-	guarded := time.NewTicker(guardInterval)
+	guarded := tick.NewTicker(guardInterval)
 	defer guarded.Stop()
 	for {
 		select {

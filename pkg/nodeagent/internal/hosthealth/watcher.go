@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/diskhealth"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
@@ -46,7 +47,7 @@ func (hw *Watcher) Run(ctx context.Context) {
 	go state.Run(ctx)
 	go run.Run(ctx)
 	go logs.Run(ctx)
-	ticker := time.NewTicker(time.Second)
+	ticker := tick.NewTicker(time.Second)
 	defer ticker.Stop()
 	var before []v1alpha1.AgentProblem
 	for {

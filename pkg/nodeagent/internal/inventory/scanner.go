@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -115,7 +116,7 @@ func (s *Scanner) Scanned() bool {
 
 // Run scans until ctx ends.
 func (s *Scanner) Run(ctx context.Context) {
-	ticker := time.NewTicker(scanInterval)
+	ticker := tick.NewTicker(scanInterval)
 	defer ticker.Stop()
 	for {
 		s.scanInterfaces()

@@ -9,6 +9,7 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/vishvananda/netlink"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -39,7 +40,7 @@ func (c *ClientWatcher) Run(ctx context.Context) {
 		c.cfg.Log.Info("Failed to subscribe to interface changes; polling instead", "reason", err.Error())
 		changes = nil
 	}
-	ticker := time.NewTicker(servesInterval)
+	ticker := tick.NewTicker(servesInterval)
 	defer ticker.Stop()
 	for {
 		if s := c.cfg.Settings(); s != nil {

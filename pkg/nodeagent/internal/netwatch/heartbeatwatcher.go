@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -28,7 +29,7 @@ func NewHeartbeatWatcher(cfg HeartbeatConfig) *HeartbeatWatcher { return &Heartb
 
 // Run updates the problems every second until ctx ends.
 func (w *HeartbeatWatcher) Run(ctx context.Context) {
-	ticker := time.NewTicker(time.Second)
+	ticker := tick.NewTicker(time.Second)
 	defer ticker.Stop()
 	quality := &linkQuality{}
 	for {

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
@@ -68,7 +69,7 @@ func NewReachWatcher(cfg ReachConfig) *ReachWatcher { return &ReachWatcher{cfg: 
 // Run checks the networks every second, and at once when a link changes, until ctx ends.
 func (w *ReachWatcher) Run(ctx context.Context) {
 	host := newHostNetwork(ctx, w.cfg.Log)
-	ticker := time.NewTicker(reachInterval)
+	ticker := tick.NewTicker(reachInterval)
 	defer ticker.Stop()
 	w.lookAtAll(ctx, host)
 	for host.wait(ctx, ticker.C) {

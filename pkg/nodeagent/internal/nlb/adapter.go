@@ -10,6 +10,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/balancing"
 	"github.com/quorate/quorate/pkg/kube"
@@ -106,7 +107,7 @@ func (a *Adapter) ObjectChanged(obj kube.Object) {
 
 // Run keeps the hub up to date until ctx ends.
 func (a *Adapter) Run(ctx context.Context) {
-	ticker := time.NewTicker(pollInterval)
+	ticker := tick.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for {
 		a.MembershipChanged()

@@ -9,6 +9,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/mesh"
@@ -78,7 +79,7 @@ func (l *Links) needed() meshKey {
 
 // Run maintains the connections until ctx ends.
 func (l *Links) Run(ctx context.Context) {
-	ticker := time.NewTicker(checkInterval)
+	ticker := tick.NewTicker(checkInterval)
 	defer ticker.Stop()
 	for {
 		if key := l.needed(); key != (meshKey{}) {
@@ -110,7 +111,7 @@ func (l *Links) keep(ctx context.Context, key meshKey) {
 	})
 	go func() {
 		defer cancel()
-		ticker := time.NewTicker(checkInterval)
+		ticker := tick.NewTicker(checkInterval)
 		defer ticker.Stop()
 		defer l.cfg.Problems.Set(v1alpha1.ProblemMeshBlocked, nil)
 		down := downSince{}

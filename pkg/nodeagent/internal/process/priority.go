@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/niceness"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -66,7 +67,7 @@ func KeepPriority(ctx context.Context, priority v1alpha1.AgentPriority, log logr
 	if priority == v1alpha1.PriorityOrdinary {
 		return
 	}
-	ticker := time.NewTicker(favourInterval)
+	ticker := tick.NewTicker(favourInterval)
 	defer ticker.Stop()
 	for {
 		select {

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/guardian"
 	"github.com/quorate/quorate/pkg/niceness"
@@ -117,7 +118,7 @@ func (sv *Supervisor) rest(ctx context.Context, pid int) {
 	if pid > 0 {
 		if held, err := pidfd.Open(pid); err == nil {
 			defer held.Close()
-			short, cancel := context.WithTimeout(ctx, guardianPoll)
+			short, cancel := context.WithTimeout(ctx, tick.Until(guardianPoll))
 			defer cancel()
 			_ = held.Wait(short) // whether it has ended or the time is over: it is looked at again, and its lock is free when it has
 			return

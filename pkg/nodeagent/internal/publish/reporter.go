@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -46,7 +47,7 @@ func NewReporter(cfg ReporterConfig) *Reporter { return &Reporter{cfg: cfg} }
 
 // Run renews the Lease while this node is the reporter, until ctx ends.
 func (r *Reporter) Run(ctx context.Context) {
-	ticker := time.NewTicker(ReporterTick)
+	ticker := tick.NewTicker(ReporterTick)
 	defer ticker.Stop()
 	for {
 		select {
