@@ -1,2 +1,2 @@
-// Package pacemaker implements the commands for migrating from Pacemaker: import and ocf.
+// Package pacemaker implements the commands for migrating from Pacemaker and keepalived: import and ocf.
 package pacemaker

@@ -5,21 +5,21 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/internal/importer/output"
 	importer "github.com/quorate/quorate/pkg/importer/pacemaker"
 )
 
-// importOptions are the flags of `import pacemaker`.
+// importOptions are the flags that all importers have.
 type importOptions struct {
 	*cli.Env
 	output    cli.Output
-	corosync  string
 	addresses []string
 	report    bool
 	offline   bool
@@ -30,8 +30,41 @@ func importCommand(env *cli.Env) *cobra.Command {
 		Use: "import", GroupID: cli.GroupChange, Short: "Convert another cluster manager's configuration to manifests", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
+	c.AddCommand(importPacemakerCommand(env), importKeepalivedCommand(env))
+	return c
+}
+
+func (o *importOptions) addFlags(c *cobra.Command) {
+	f := c.Flags()
+	o.output.AddFlag(c, output.YAML, output.JSON)
+	f.BoolVar(&o.report, "report", false, "print only the report, to standard output (a table, or JSON with -o json)")
+	f.BoolVar(&o.offline, "offline", false, "import every group with desiredState Offline, to migrate beside the running cluster")
+	f.StringArrayVar(&o.addresses, "address", nil, "address of a node, as NODE=ADDRESS/LENGTH (repeatable)")
+}
+
+type importReport interface {
+	Write(io.Writer) error
+	WriteJSON(io.Writer) error
+}
+
+// print writes the manifests to standard output and the report to standard error, or with --report only the report.
+func (o *importOptions) print(c *cobra.Command, objects []runtime.Object, report importReport) error {
+	switch {
+	case o.report && o.output.Format == output.JSON:
+		return report.WriteJSON(c.OutOrStdout())
+	case o.report:
+		return report.Write(c.OutOrStdout())
+	}
+	if err := output.Write(c.OutOrStdout(), objects, o.output.Format); err != nil {
+		return err
+	}
+	return report.Write(c.ErrOrStderr())
+}
+
+func importPacemakerCommand(env *cli.Env) *cobra.Command {
 	o := &importOptions{Env: env}
-	p := &cobra.Command{
+	var corosync string
+	c := &cobra.Command{
 		Use:   "pacemaker CIB",
 		Short: "Convert a Pacemaker CIB to manifests and report what has no equivalent",
 		Long: `Reads a CIB, as printed by "cibadmin --query" (- for standard input), and prints manifests for the
@@ -46,57 +79,39 @@ the Cluster, and -n the namespace of the groups and resources.`,
   kubectl quorate import pacemaker cib.xml --report
   kubectl quorate import pacemaker cib.xml --address alpha=10.20.0.11/24 --address beta=10.20.0.12/24 -n shop -o json`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args[0]) },
+		RunE: func(c *cobra.Command, args []string) error { return o.importPacemaker(c, args[0], corosync) },
 	}
-	f := p.Flags()
-	o.output.AddFlag(p, importer.Formats...)
-	f.BoolVar(&o.report, "report", false, "print only the report, to standard output (a table, or JSON with -o json)")
-	f.BoolVar(&o.offline, "offline", false, "import every group with desiredState Offline, to migrate beside the running cluster")
-	f.StringVar(&o.corosync, "corosync", "", "path of the cluster's corosync.conf")
-	f.StringArrayVar(&o.addresses, "address", nil, "address of a node, as NODE=ADDRESS/LENGTH (repeatable)")
-	c.AddCommand(p)
+	o.addFlags(c)
+	c.Flags().StringVar(&corosync, "corosync", "", "path of the cluster's corosync.conf")
 	return c
 }
 
-func (o *importOptions) run(c *cobra.Command, file string) error {
+const maxCorosyncBytes = 2 << 20
+
+func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync string) error {
 	if err := o.output.Check(); err != nil {
 		return err
 	}
-	options := importer.Options{ClusterName: o.Cluster, Namespace: cmp.Or(o.Namespace, metav1.NamespaceDefault), CorosyncName: o.corosync, Offline: o.offline}
+	options := importer.Options{ClusterName: o.Cluster, Namespace: cmp.Or(o.Namespace, metav1.NamespaceDefault), CorosyncName: corosync, Offline: o.offline}
 	var err error
 	if options.Addresses, err = nodeAddresses(o.addresses); err != nil {
 		return err
 	}
-	if o.corosync != "" {
-		if options.Corosync, err = os.ReadFile(o.corosync); err != nil {
+	files := &localFiles{stdin: c.InOrStdin()}
+	if corosync != "" {
+		if options.Corosync, err = files.Read(corosync, maxCorosyncBytes); err != nil {
 			return fmt.Errorf("reading corosync's configuration: %w", err)
 		}
 	}
-	cib, err := readFileOrInput(c.InOrStdin(), file)
+	cib, err := files.Read(file, importer.MaxBytes)
 	if err != nil {
 		return fmt.Errorf("reading the CIB: %w", err)
 	}
 	result, err := importer.Import(cib, options)
 	if err != nil {
-		return fmt.Errorf("importing %s: %w", file, err)
+		return fmt.Errorf("importing %s: %w", file, cmp.Or(wrongFormat(cib, "pacemaker"), err))
 	}
-	switch {
-	case o.report && o.output.Format == importer.JSON:
-		return result.Report.WriteJSON(c.OutOrStdout())
-	case o.report:
-		return result.Report.Write(c.OutOrStdout())
-	}
-	if err := result.Write(c.OutOrStdout(), o.output.Format); err != nil {
-		return err
-	}
-	return result.Report.Write(c.ErrOrStderr())
-}
-
-func readFileOrInput(in io.Reader, file string) ([]byte, error) {
-	if file == "-" {
-		return io.ReadAll(in)
-	}
-	return os.ReadFile(file)
+	return o.print(c, result.Objects(), &result.Report)
 }
 
 // nodeAddresses reads NODE=ADDRESS/LENGTH.

@@ -1,0 +1,115 @@
+package pacemaker
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// localFiles reads the input of an import from this machine. The name - stands for standard input.
+type localFiles struct {
+	stdin io.Reader
+	// streams keeps what came from pipes, which can be read only once.
+	streams map[string][]byte
+}
+
+// Read refuses a regular file that is too large before reading it, and a stream as soon as it passes the limit.
+func (f *localFiles) Read(name string, limit int) ([]byte, error) {
+	if content, ok := f.streams[name]; ok {
+		return content, nil
+	}
+	tooLarge := fmt.Errorf("%s is larger than the limit of %d MiB", name, limit>>20)
+	in, regular := f.stdin, false
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		in = file
+	}
+	var content bytes.Buffer
+	if file, ok := in.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			if info.Size() > int64(limit) {
+				return nil, tooLarge
+			}
+			content.Grow(int(info.Size()) + bytes.MinRead)
+			regular = name != "-"
+		}
+	}
+	if _, err := content.ReadFrom(io.LimitReader(in, int64(limit)+1)); err != nil {
+		return nil, err
+	}
+	if content.Len() > limit {
+		return nil, tooLarge
+	}
+	if !regular {
+		if f.streams == nil {
+			f.streams = map[string][]byte{}
+		}
+		f.streams[name] = content.Bytes()
+	}
+	return content.Bytes(), nil
+}
+
+// Glob returns only regular files, so that an include cannot wait for a pipe or a device.
+func (*localFiles) Glob(pattern string) ([]string, error) {
+	names, err := filepath.Glob(strings.ReplaceAll(pattern, "[!", "[^"))
+	return slices.DeleteFunc(names, func(name string) bool {
+		info, err := os.Stat(name)
+		return name == "-" || err == nil && !info.Mode().IsRegular()
+	}), err
+}
+
+const exportCIB = "export the CIB as XML with `%s > cib.xml`, then run `kubectl quorate import pacemaker cib.xml`"
+
+// formats are the texts that people give to the wrong importer. The first match counts.
+var formats = []struct {
+	pattern *regexp.Regexp
+	// importer is the subcommand that reads the format, if any does.
+	importer, advice string
+}{
+	{regexp.MustCompile(`<cib[\s>]`), "pacemaker", "this is a Pacemaker CIB: run `kubectl quorate import pacemaker FILE`"},
+	{
+		regexp.MustCompile(`(?m)^\s*(vrrp_instance|vrrp_script|vrrp_sync_group|virtual_server|global_defs)\b`), "keepalived",
+		"this is a keepalived.conf: run `kubectl quorate import keepalived NODE=FILE...`",
+	},
+	{
+		regexp.MustCompile(`(?m)^\s*(totem|nodelist|quorum)\s*\{`), "",
+		"this is a corosync.conf, which belongs after --corosync: " + fmt.Sprintf(exportCIB, "cibadmin --query"),
+	},
+	{
+		regexp.MustCompile(`(?m)^\s*(Cluster Summary:|Stack: |Last updated: |(\* )?Current DC: |Full [Ll]ist of [Rr]esources:)|<(crm_mon|pacemaker-result)[\s>]`), "",
+		"this is the cluster's status (`pcs status`, `crm status` or `crm_mon`), not its configuration: " + fmt.Sprintf(exportCIB, "cibadmin --query"),
+	},
+	{
+		regexp.MustCompile(`(?m)^\s*(Cluster Name:|Corosync Nodes:|Pacemaker Nodes:|Resource: \S+ \(class=|pcs (-f \S+ )?(resource|stonith|constraint) )`), "",
+		"this is the output of `pcs config`: " + fmt.Sprintf(exportCIB, "pcs cluster cib"),
+	},
+	{
+		regexp.MustCompile(`(?m)^(node (\d+: |\$id=)|primitive \S+ \S|property (\$id=|cib-bootstrap-options))`), "",
+		"this is the output of `crm configure show`: " + fmt.Sprintf(exportCIB, "cibadmin --query"),
+	},
+}
+
+// wrongFormat explains why an importer has failed, if its input is in another known format. Otherwise it returns nil.
+func wrongFormat(content []byte, importer string) error {
+	content = bytes.TrimPrefix(content[:min(len(content), 64<<10)], []byte("\ufeff"))
+	for _, format := range formats {
+		if !format.pattern.Match(content) {
+			continue
+		}
+		if format.importer == importer {
+			return nil
+		}
+		return errors.New(format.advice)
+	}
+	return nil
+}

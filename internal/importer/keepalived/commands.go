@@ -1,0 +1,84 @@
+package keepalived
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/importer/keepalived/conf"
+	"github.com/quorate/quorate/internal/importer/report"
+)
+
+// The shell programs of the import are constants. The user's text reaches them only as arguments.
+const (
+	// retryProgram fails when a command has failed so many times in a row.
+	retryProgram = `tries=$1 pause=$2 limit=$3; shift 3; until timeout -k 1 "$limit" "$@"; do tries=$((tries - 1)); [ "$tries" -gt 0 ] || exit 1; sleep "$pause"; done`
+	// negateProgram fails if a command succeeds in time.
+	negateProgram  = `! timeout -k 1 "$@"`
+	processProgram = `least=$1 most=$2; shift 2; n=$(pgrep -c "$@"); [ "$n" -ge "$least" ] && [ "$n" -le "$most" ]`
+	fileProgram    = `! grep -Eqs '^[[:space:]]*[-+]?0*[1-9]' "$1"`
+	onStartProgram = `"$@"; exec sleep infinity`
+	onStopProgram  = `trap '"$@"; exit 0' TERM; sleep infinity & wait`
+)
+
+// maxArguments leaves room for the wrappers and for notify's arguments within the API's limit of 64.
+const maxArguments = 44
+
+const maxArgumentLength = 1024
+
+func shell(name, program string, args ...string) []string {
+	return append([]string{"/bin/sh", "-c", program, name}, args...)
+}
+
+func secondsText(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
+
+// credential matches the usual ways of passing a password on a command line.
+var credential = regexp.MustCompile(`(?i:(pass(word|wd)?|pwd|secret|token|api[-_]?key|auth(orization)?|credentials?)["']?\s*[=:]` +
+	`|\s--?[\w-]*(pass(word|wd)?|pwd|secret|token|key|auth)\s|\bbearer\s|\bsshpass\b)` +
+	`|://[^/\s]*@|\s(-[a-zA-Z]*[uU]|--user)[\s=]*\S+[:%]\S|\b(mysql|mariadb)\w*\s(.*\s)?-p\S|\b(redis|valkey)-cli\s(.*\s)?-a\s` +
+	`|\bldap\w+\s(.*\s)?-w|\b(ipmitool|mosquitto_\w+|sqlcmd)\s(.*\s)?-P|\bsnmp\w+\s(.*\s)?-[cAX]|\bmongo\w*\s(.*\s)?-p`)
+
+// unresolved matches the parameters whose values only the running keepalived knows.
+var unresolved = regexp.MustCompile(`\$\{?_(ENV|RANDOM)\b`)
+
+// usable reports whether words may be copied to a manifest. If not, it reports the statement without quoting them.
+func (im *importer) usable(s *conf.Statement, words []string) bool {
+	line := strings.Join(words, " ")
+	drop := func(what, do string) bool {
+		im.drop(im.read[s], report.NotImported, s, do, "%s", what)
+		return false
+	}
+	switch {
+	case s.HasSecret || credential.MatchString(line):
+		return drop("the command seems to contain a password, which a manifest must not have", "move it into a script file, and import again")
+	case unresolved.MatchString(line):
+		return drop("the value of ${_ENV} or ${_RANDOM} is not known", "write the value into the file, and import again")
+	case len(words) > maxArguments:
+		return drop("the command has too many arguments", "move it into a script file, and import again")
+	case !utf8.ValidString(line) || strings.ContainsFunc(line, func(r rune) bool { return !unicode.IsGraphic(r) }):
+		return drop("the text has control characters, or is not UTF-8", "move it into a script file, and import again")
+	}
+	return true
+}
+
+// command reads a script and the words after it. argv is nil if the script cannot be imported.
+func (im *importer) command(s *conf.Statement) (argv, rest []string) {
+	argv, rest, ok := s.Command()
+	if !ok {
+		im.invalid(s, "a command with balanced quotes")
+		return nil, nil
+	}
+	if !im.usable(s, argv) {
+		return nil, nil
+	}
+	// keepalived gives "</dev/tcp/HOST/PORT" and the like to a shell, which tests whether the file opens.
+	if file, ok := strings.CutPrefix(strings.Join(argv, ""), "<"); ok && strings.HasPrefix(file, "/") {
+		return []string{"/bin/bash", "-c", `: <"$1"`, "open", file}, rest
+	}
+	// env searches the PATH and runs a script without #! in a shell, as keepalived does.
+	return slices.Concat([]string{"/usr/bin/env"}, argv), rest
+}
