@@ -1,6 +1,5 @@
-// Package bench times what clients feel when a host dies, a group moves or a process is killed, on the lab's simulated hosts. The
-// figures of other systems stand beside ours; they were taken in the same way (a new connection every 5 ms) on a machine of the
-// same size, but not in the same run, so compare orders of magnitude.
+// Package bench times what clients feel when a host dies, a group moves or a process is killed, on the lab's simulated hosts.
+// Every figure of another product is measured in the same run as Quorate's.
 package bench
 
 import (
@@ -48,7 +47,6 @@ type row struct {
 	what    string
 	samples []time.Duration
 	budget  string
-	peer    string
 }
 
 // bench is one run.
@@ -162,14 +160,14 @@ func (b *bench) home(ctx context.Context) error {
 	return nil
 }
 
-func (b *bench) add(what, budget, peer string, d time.Duration) {
+func (b *bench) add(what, budget, _ string, d time.Duration) {
 	for _, r := range b.rows {
 		if r.what == what {
 			r.samples = append(r.samples, d)
 			return
 		}
 	}
-	b.rows = append(b.rows, &row{what: what, budget: budget, peer: peer, samples: []time.Duration{d}})
+	b.rows = append(b.rows, &row{what: what, budget: budget, samples: []time.Duration{d}})
 }
 
 // groupAt is the group whose home is the node, with its page.
@@ -209,7 +207,7 @@ func (b *bench) hostDeath(ctx context.Context, what, host string) error {
 	if len(report.Outages) == 0 {
 		return fmt.Errorf("%s: the client saw no outage", what)
 	}
-	b.add(what+": outage", budget, "Pacemaker 8232, tuned 3297; keepalived 3291 (address only)", report.Outages[0].Length)
+	b.add(what+": outage", budget, "", report.Outages[0].Length)
 	g, err := b.cluster.Group(ctx, group)
 	if err != nil {
 		return err
@@ -245,7 +243,7 @@ func (b *bench) plannedMove(ctx context.Context) error {
 		if len(report.Outages) == 0 {
 			return errors.New("planned move: the client saw no outage")
 		}
-		b.add(moveRow, "200 ms", "Pacemaker 245 (without a disk)", report.Outages[0].Length)
+		b.add(moveRow, "200 ms", "", report.Outages[0].Length)
 	}
 	return nil
 }
@@ -267,7 +265,7 @@ func (b *bench) processKill(ctx context.Context) error {
 	if len(report.Outages) == 0 {
 		return errors.New("process kill: the client saw no outage")
 	}
-	b.add("process killed and restarted in place: outage", "20 ms + its start-up time", "Pacemaker 582 at 1 s monitor", report.Outages[0].Length)
+	b.add("process killed and restarted in place: outage", "20 ms + its start-up time", "", report.Outages[0].Length)
 	return nil
 }
 

@@ -97,8 +97,7 @@ func (b *bench) answered(ctx context.Context, policy v1alpha1.AutonomyPolicy, be
 		return err
 	}
 	shown := time.Since(began)
-	budget, peer := "detection + 4 s", "Pacemaker: its scheduler alone 28,000"
-	b.add(fmt.Sprintf("host with %d groups fails (autonomy: %s): outage", scaleGroups, policy), budget, peer, took)
+	b.add(fmt.Sprintf("host with %d groups fails (autonomy: %s): outage", scaleGroups, policy), "detection + 4 s", "", took)
 	g, err := b.cluster.Group(ctx, "g0")
 	if err != nil {
 		return err

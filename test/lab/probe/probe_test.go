@@ -45,3 +45,20 @@ func TestRunRefusesWhatIsNoURL(t *testing.T) {
 		t.Error("no error")
 	}
 }
+
+func TestHandoverWithoutFailedRequest(t *testing.T) {
+	var count atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		n := count.Add(1)
+		fmt.Fprintf(w, `{"count":%d,"host":"node-%c"}`, n, "aab"[min(n-1, 2)])
+	}))
+	defer server.Close()
+	p := &prober{options: Options{URL: server.URL}, client: server.Client()}
+	for id := range 4 {
+		p.ask(id)
+	}
+	got := p.handoversFrom(0)
+	if len(got) != 1 || got[0].Last.Host != "node-a" || got[0].Last.Count != 2 || got[0].First.Host != "node-b" || got[0].First.Count != 3 {
+		t.Errorf("handovers %+v, want one from visit 2 on node-a to visit 3 on node-b", got)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,10 +59,17 @@ func (c *cluster) deploy(ctx context.Context) error {
 	if err := c.move(ctx, owner); err != nil {
 		return err
 	}
-	return observe.Wait(ctx, timeout, "the workload moves to "+victim, func(ctx context.Context) (bool, string, error) {
-		owner, err := c.settle(ctx)
-		return owner == victim, "it is on " + owner, err
+	_, err = c.settleOn(ctx, victim)
+	return err
+}
+
+// settleOn waits until the cluster has settled with one of the given owners. A product's status may lag behind what the client sees.
+func (c *cluster) settleOn(ctx context.Context, owners ...string) (owner string, err error) {
+	err = observe.Wait(ctx, timeout, "the workload runs on "+strings.Join(owners, " or "), func(ctx context.Context) (_ bool, _ string, err error) {
+		owner, err = c.settle(ctx)
+		return slices.Contains(owners, owner), "it is on " + owner, err
 	})
+	return owner, err
 }
 
 // startServer starts the server on a host, unless the product does that.

@@ -50,7 +50,7 @@ func Command() *cobra.Command {
 	flags.StringSliceVar(&o.Products, "products", allNames(), "configurations to measure")
 	flags.StringVar(&o.Workload, "workload", "", `measure only "address" (address only) or "disk" (disk, address and process)`)
 	flags.IntVar(&o.Repetitions, "repetitions", -1, "host deaths and planned moves per product and workload; -1 selects 3 to 50, by product")
-	flags.DurationVar(&o.Idle, "idle", 20*time.Second, "length of each measurement of idle cost; 0 skips them")
+	flags.DurationVar(&o.Idle, "idle", 10*time.Second, "length of each measurement of idle cost; 0 skips them")
 	flags.DurationVar(&o.Load, "load", 10*time.Minute, "length of the test for false failovers under full CPU load; 0 skips it")
 	flags.StringVar(&o.Logs, "logs", "", "directory that receives the logs of every lab")
 	flags.DurationVar(&o.tuned.Interval, "tuned-interval", tunedInterval, "heartbeat.interval of "+quorateTuned)

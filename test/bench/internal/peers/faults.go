@@ -46,12 +46,8 @@ func (c *cluster) timeEvents(ctx context.Context, runs int, record func(event, t
 
 // timeDeath returns the time from the power cut to the first answer of another host.
 func (c *cluster) timeDeath(ctx context.Context, client *lab.Probe, pause time.Duration) (time.Duration, error) {
-	owner, err := c.settle(ctx)
-	if err != nil {
+	if _, err := c.settleOn(ctx, victim); err != nil {
 		return 0, err
-	}
-	if owner != victim {
-		return 0, fmt.Errorf("the workload has moved from %s to %s without a fault", victim, owner)
 	}
 	if err := sleep(ctx, pause); err != nil {
 		return 0, err
@@ -76,12 +72,9 @@ func (c *cluster) powerOn(ctx context.Context) error {
 
 // timeMove returns the time from the old owner's last answer to the new owner's first.
 func (c *cluster) timeMove(ctx context.Context, client *lab.Probe, pause time.Duration) (time.Duration, error) {
-	owner, err := c.settle(ctx)
+	owner, err := c.settleOn(ctx, hosts[:2]...)
 	if err != nil {
 		return 0, err
-	}
-	if owner == victim {
-		return 0, fmt.Errorf("the workload has returned to %s without a request", victim)
 	}
 	if err := sleep(ctx, pause); err != nil {
 		return 0, err

@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/test/lab"
 )
 
-// The heartbeat settings of tuned Quorate.
+// The heartbeat settings of tuned Quorate: the fastest that docs/concepts/quorum.md recommends.
 const (
 	tunedInterval  = 20 * time.Millisecond
-	tunedThreshold = 10
+	tunedThreshold = 8
 )
 
 // Names of the configurations, for --products and in the tables.
@@ -104,8 +104,8 @@ func configurations(tuned heartbeat) []configuration {
 			create: func(w workload) product { return &pacemaker{workload: w} },
 		},
 		{
-			name: pacemakerTuned, settings: "`token: 300`, `token_coefficient: 0`", baseline: quorateTuned, period: 60 * time.Millisecond,
-			runs: map[workload]int{addressOnly: 5, fullStack: 5}, loaded: true,
+			name: pacemakerTuned, settings: "`token: 300`, `token_coefficient: 0`, `knet_ping_timeout: 2000`", baseline: quorateTuned,
+			period: 60 * time.Millisecond, runs: map[workload]int{addressOnly: 5, fullStack: 5}, loaded: true,
 			create: func(w workload) product { return &pacemaker{workload: w, token: 300} },
 		},
 		{

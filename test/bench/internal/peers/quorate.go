@@ -29,6 +29,8 @@ type quorate struct {
 	workload  workload
 	heartbeat heartbeat
 	cluster   *observe.Cluster
+	// generation is the victim's, when the cluster last settled.
+	generation int64
 }
 
 func (q *quorate) prepare(options *lab.Options, dir string) error {
@@ -49,13 +51,27 @@ func (q *quorate) start(_ context.Context, l *lab.Lab) (err error) {
 	return err
 }
 
-// rejoin has nothing to do, because the lab starts the agent at boot.
-func (q *quorate) rejoin(context.Context) error { return nil }
+// rejoin only waits, because the lab starts the agent at boot. Until the generation changes, the state Up may be from before the
+// power cut.
+func (q *quorate) rejoin(ctx context.Context) error {
+	return observe.Wait(ctx, timeout, victim+" has a new generation", func(ctx context.Context) (bool, string, error) {
+		n, err := q.cluster.Node(ctx, victim)
+		if err != nil {
+			return false, "", err
+		}
+		return n.Status.Generation > q.generation, fmt.Sprint("generation ", n.Status.Generation), nil
+	})
+}
 
 func (q *quorate) settle(ctx context.Context) (owner string, err error) {
 	if err := q.cluster.WaitNodes(ctx, timeout, v1alpha1.NodeUp, hosts...); err != nil {
 		return "", err
 	}
+	n, err := q.cluster.Node(ctx, victim)
+	if err != nil {
+		return "", err
+	}
+	q.generation = n.Status.Generation
 	err = q.cluster.WaitGroup(ctx, timeout, group, "is online", func(g *v1alpha1.ResourceGroup) bool {
 		owner = g.Status.Owner
 		_, moving := g.Annotations[v1alpha1.MoveToAnnotation]
