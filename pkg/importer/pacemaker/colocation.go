@@ -2,188 +2,161 @@ package pacemaker
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/quorate/quorate/api/v1alpha1"
 )
 
-// pair says that a resource is to run with, or apart from, another.
+// pair says that resource a is to run with resource b.
 type pair struct {
 	at    *element
-	a, b  string
+	a, b  end
 	score int
+	// influence says that a failure of a may move b.
+	influence bool
 }
 
-// colocations reads all colocation constraints as pairs of resources. In a set the later is placed with the earlier; between sets,
-// each of the later set with each of the earlier.
-func (im *importer) colocations() []pair {
-	var pairs []pair
-	for _, e := range im.c.constraints {
-		if e.name != "rsc_colocation" {
-			continue
-		}
-		score, ok := im.pairScore(e)
-		if !ok {
-			continue
-		}
-		if sets := e.all("resource_set"); len(sets) > 0 {
-			pairs = append(pairs, im.colocatedSets(e, sets, score)...)
-			continue
-		}
-		for _, a := range im.c.expand(e.attrs["rsc"]) {
-			for _, b := range im.c.expand(e.attrs["with-rsc"]) {
-				pairs = append(pairs, pair{e, a, b, score})
+// colocations are the colocation constraints, by the sign of their scores.
+type colocations struct {
+	together []pair
+	apart    []separation
+}
+
+func (im *importer) readColocations() *colocations {
+	all := &colocations{}
+	for _, e := range im.c.constraintsOf("rsc_colocation") {
+		im.readColocation(e, all)
+	}
+	return all
+}
+
+func (im *importer) readColocation(e *element, all *colocations) {
+	score, ok := parseScore(e.take("score"))
+	if !ok && e.get("score") != "" {
+		im.omit(NotImported, e, "fix its score", "the score %q is invalid", e.get("score"))
+		return
+	}
+	influence, attribute := e.takeBool("influence", true), e.take("node-attribute")
+	relate := func(score int) func(a, b end) {
+		return func(a, b end) {
+			switch {
+			case score == 0:
+				im.omit(Note, e, "", "a colocation with the score 0 has no effect")
+			case attribute != "" && attribute != "#uname":
+				im.unsupported(e, score, a, "use Node.spec.faultDomain and preferredFaultDomain for sites",
+					"the constraint colocates resources by the node attribute %q, not by node", attribute)
+			case score > 0:
+				all.together = append(all.together, pair{e, a, b, score, influence})
+			default:
+				all.apart = append(all.apart, separation{e, []end{a, b}, score})
 			}
 		}
 	}
-	return pairs
-}
-
-// pairScore is the score of a colocation; false, with a report, for one that has no equivalent.
-func (im *importer) pairScore(e *element) (int, bool) {
-	score, ok := parseScore(e.attrs["score"])
-	switch sets := e.all("resource_set"); {
-	case e.attrs["score-attribute"] != "" || e.attrs["score-attribute-mangle"] != "":
-		im.report.add(NotImported, e, "write the score into the constraint and import again", "its score is a node attribute")
-	case e.attrs["score"] != "" && !ok:
-		im.report.add(NotImported, e, "fix its score", "the score %q is invalid", e.attrs["score"])
-	case e.attrs["node-attribute"] != "" && e.attrs["node-attribute"] != "#uname":
-		im.report.add(NotImported, e, "use Node.spec.faultDomain for nodes that fail together",
-			"the constraint colocates resources by the node attribute %q, not by node", e.attrs["node-attribute"])
-	case hasRole(e, "rsc-role") || hasRole(e, "with-rsc-role") || slices.ContainsFunc(sets, func(s *element) bool { return hasRole(s, "role") }):
-		im.report.add(NotImported, e, "put the resources that follow the promoted instance into the group that replaces it",
-			"the constraint refers to roles of a promotable clone: constraints on roles are not imported")
-	case e.attrs["score"] == "" && len(sets) == 0:
-		return infinity, true // the default of the command line tools; the schema wants a score
-	default:
-		return score, true
+	sets := e.all("resource_set")
+	if len(sets) == 0 {
+		im.cross(e, im.expand(e, e.take("rsc"), e.takeRole("rsc-role")), im.expand(e, e.take("with-rsc"), e.takeRole("with-rsc-role")), relate(score))
+		return
 	}
-	return 0, false
-}
-
-func hasRole(e *element, name string) bool {
-	role := e.attrs[name]
-	return role != "" && !strings.EqualFold(role, "Started") && !strings.EqualFold(role, "Stopped")
-}
-
-func (im *importer) colocatedSets(e *element, sets []*element, score int) []pair {
-	var pairs []pair
-	var before []string
+	// Within a set, each resource follows the one before it. Between sets, the earlier set follows the later one.
+	var followers []end
 	for _, set := range sets {
-		var members []string
-		own := score
-		if s, ok := parseScore(set.attrs["score"]); ok {
+		members, own := im.members(e, set, set.takeRole("role")), score
+		if s, ok := parseScore(set.get("score")); ok {
 			own = s
 		}
-		for _, ref := range set.all("resource_ref") {
-			members = append(members, im.c.expand(ref.attrs["id"])...)
-		}
-		if truth(set.attrs["sequential"], true) {
-			for i := 1; i < len(members); i++ {
-				pairs = append(pairs, pair{e, members[i], members[i-1], own})
+		first, last := members, members
+		if set.takeBool("sequential", true) && len(members) > 0 {
+			first, last = members[:1], members[len(members)-1:]
+			if own < 0 && attribute == "" && len(members) > 1 {
+				all.apart = append(all.apart, separation{e, members, own})
+			} else {
+				chain(members, set.takeOneOf("ordering", "group", "listed") == "listed", relate(own))
 			}
 		}
-		for _, a := range members {
-			for _, b := range before {
-				pairs = append(pairs, pair{e, a, b, own})
-			}
-		}
-		before = members
+		im.cross(e, followers, last, relate(score))
+		followers = first
 	}
-	return pairs
+	im.cite(e)
 }
 
-// antiAffinity turns negative colocations into classes. Whether classes are required or preferred is one setting of the Cluster, so
-// that where both kinds are used the stronger wins and the weaker are left out.
-func (im *importer) antiAffinity(pairs []pair) {
-	required := slices.ContainsFunc(pairs, func(p pair) bool { return p.score == -infinity })
-	classes := map[*element]map[*unit]bool{}
-	for _, p := range pairs {
-		if p.score >= 0 {
-			continue
+// chain relates each resource to the one before it, or with reverse to the one after it.
+func chain(members []end, reverse bool, relate func(a, b end)) {
+	for i := 1; i < len(members); i++ {
+		if reverse {
+			relate(members[i-1], members[i])
+		} else {
+			relate(members[i], members[i-1])
 		}
-		a, b := im.unit(p.at, p.a), im.unit(p.at, p.b)
-		switch {
-		case a == nil || b == nil:
-			continue
-		case a == b:
-			im.report.add(NotImported, p.at, "remove one of the constraints", "%s and %s must run apart, but another constraint colocates them", p.a, p.b)
-			continue
-		case required && p.score > -infinity:
-			im.report.add(NotImported, p.at, "give them an anti-affinity class if they may be forced apart, or set Cluster.spec.antiAffinity to Preferred",
-				"optional anti-colocation (score %d) of %s and %s: other constraints are mandatory (-INFINITY), "+
-					"and a Cluster cannot mix the two kinds", p.score, p.a, p.b)
-			continue
-		case p.score > -infinity:
-			im.report.add(Note, p.at, "", "the score %d became a preference: groups that share a class avoid each other where capacity allows", p.score)
-		}
-		if classes[p.at] == nil {
-			classes[p.at] = map[*unit]bool{}
-		}
-		classes[p.at][a], classes[p.at][b] = true, true
-	}
-	im.required = required
-	for _, e := range im.c.constraints {
-		im.addClass(e, classes[e], pairs)
 	}
 }
 
-// addClass gives the units of one constraint a class. A chain of three of whom the first and the last may meet needs one class a pair.
-func (im *importer) addClass(e *element, units map[*unit]bool, pairs []pair) {
-	if len(units) == 0 {
+// unsupported reports a colocation that has no equivalent. A mandatory one keeps its dependent resource Offline.
+func (im *importer) unsupported(e *element, score int, dependent end, do, why string, args ...any) {
+	if score == infinity || score == -infinity {
+		im.lose(e, []end{dependent}, do, why, args...)
+	} else {
+		im.omit(NotImported, e, do, why, args...)
+	}
+}
+
+// colocate expresses a positive colocation by the ResourceGroup that both resources are in, or by an affinity.
+func (im *importer) colocate(p pair) {
+	mandatory := p.score == infinity
+	if mandatory {
+		im.requireAll(p.at, p.a, p.b)
+	}
+	if !im.standing(p.at, mandatory, p.a, p.b) {
 		return
 	}
-	name := className(e.id())
-	if len(units) == 2 || im.everyPair(e, units, pairs) {
-		for _, u := range im.units {
-			if units[u] {
-				u.addClass(im, e, name)
-			}
-		}
-		return
-	}
-	number := 0
-	for _, p := range pairs {
-		if p.at != e {
-			continue
-		}
-		a, b := im.unit(e, p.a), im.unit(e, p.b)
-		if a == nil || b == nil || a == b {
-			continue
-		}
-		number++
-		numbered := className(e.id() + "." + itoa(number))
-		a.addClass(im, e, numbered)
-		b.addClass(im, e, numbered)
-	}
-}
-
-func (im *importer) everyPair(e *element, units map[*unit]bool, pairs []pair) bool {
-	found := map[[2]*unit]bool{}
-	for _, p := range pairs {
-		if p.at == e {
-			a, b := im.unit(e, p.a), im.unit(e, p.b)
-			found[[2]*unit{a, b}], found[[2]*unit{b, a}] = true, true
-		}
-	}
-	for a := range units {
-		for b := range units {
-			if a != b && !found[[2]*unit{a, b}] {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// maxClasses is the bound of antiAffinityClasses.
-const maxClasses = 16
-
-func (u *unit) addClass(im *importer, e *element, name string) {
-	switch {
-	case slices.Contains(u.classes, name):
-	case len(u.classes) == maxClasses:
-		im.report.add(NotImported, e, "use one class for several constraints",
-			"group %s would have more than %d anti-affinity classes", u.name, maxClasses)
+	a, b := p.a.unit(), p.b.unit()
+	switch alike := p.a.onOneNode() && p.b.onOneNode() || p.a.everywhere() && p.b.everywhere(); {
+	case a == b && alike:
+		im.report.add(Note, p.at, "", "%s and %s (score %s) are in one ResourceGroup, %s: they start and fail over together", p.a.id, p.b.id, scoreText(p.score), a.name)
+	case a == b && p.a.onOneNode() && p.b.role == "":
+		im.omit(Note, p.at, "", "%s runs with the promoted instance of %s, because both are in ResourceGroup %s", p.a.id, p.b.id, a.name)
+	case a == b, p.b.role != "" && p.b.resource.shape != promotable:
+		im.unsupported(p.at, p.score, p.a, "", "%s cannot be colocated with %s in these roles", p.a.id, p.b.id)
+	case mandatory && !a.meets(b):
+		im.lose(p.at, []end{p.a}, "give them a common possible owner", "no node may run both %s and %s", p.a.id, p.b.id)
+	case p.a.onOneNode():
+		im.follow(p)
+	case mandatory && p.a.role == "" && !p.b.onOneNode():
+		a.restrict(b)
+		im.alter(p.at, "", "the instances of %s run only on nodes that may run %s, but also where %s has failed", p.a.id, p.b.id, p.b.id)
 	default:
-		u.classes = append(u.classes, name)
+		im.unsupported(p.at, p.score, p.a, "set possibleOwners of its resources", "the instances of clone %s cannot follow %s", p.a.id, p.b.id)
+	}
+}
+
+// follow gives the group of one resource an affinity with the group of another.
+func (im *importer) follow(p pair) {
+	a, b := p.a.unit(), p.b.unit()
+	affinity := v1alpha1.GroupAffinity{Group: b.name, Policy: v1alpha1.AffinityPreferred}
+	if p.b.resource.shape == promotable && p.b.role != rolePromoted {
+		affinity.With = v1alpha1.AffinityWithInstance
+	}
+	if p.b.role == roleUnpromoted { // with an instance, and apart from the promoted one
+		im.separate(separation{p.at, []end{p.a, {id: p.b.id, resource: p.b.resource, role: rolePromoted}}, -p.score})
+	}
+	if p.score == infinity {
+		affinity.Policy = v1alpha1.AffinityRequired
+	}
+	a.links = append(a.links, link{at: p.at, restricted: p.a, to: b, affinity: &affinity, score: p.score})
+}
+
+// addAffinity applies a link that closes no cycle.
+func (im *importer) addAffinity(u *unit, l link) {
+	i := slices.IndexFunc(u.affinity, func(a v1alpha1.GroupAffinity) bool { return a.Group == l.affinity.Group })
+	switch {
+	case i >= 0 && u.affinity[i] != *l.affinity, i < 0 && len(u.affinity) == maxDependencies:
+		im.unsupported(l.at, l.score, l.restricted, "remove other colocations",
+			"group %s already has a different affinity with %s, or %d affinities", u.name, l.to.name, maxDependencies)
+		return
+	case i < 0:
+		u.affinity = append(u.affinity, *l.affinity)
+	}
+	if l.score == infinity {
+		im.report.add(Changed, l.at, "", "group %s has a required affinity with %s: if %s cannot follow, it keeps running where it is", u.name, l.to.name, l.restricted.id)
+	} else {
+		im.report.add(Changed, l.at, "", "the score %d became a preferred affinity of group %s with %s, which ranks above preferredOwners", l.score, u.name, l.to.name)
 	}
 }

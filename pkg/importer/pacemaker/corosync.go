@@ -8,12 +8,12 @@ import (
 
 // corosync is a corosync.conf: sections of settings, by corosync.conf(5).
 type corosync struct {
-	settings []setting
+	settings []corosyncSetting
 	nodes    []map[string]string
 }
 
-// setting is one value under the path of its sections, such as quorum.two_node.
-type setting struct {
+// corosyncSetting is one value under the path of its sections, such as quorum.two_node.
+type corosyncSetting struct {
 	path, value string
 	line        int
 }
@@ -38,7 +38,7 @@ func (c *corosync) at(path string) *element {
 	}
 	for i := len(c.settings) - 1; i >= 0; i-- {
 		if c.settings[i].path == path {
-			return &element{name: "corosync.conf", attrs: map[string]string{"id": path}, line: c.settings[i].line}
+			return &element{name: "corosync.conf", attrs: []attribute{{name: "id", value: path}}, line: c.settings[i].line}
 		}
 	}
 	return nil
@@ -93,7 +93,7 @@ func (c *corosync) set(open []string, text string, line int) error {
 		return wrong(line, "neither a section nor a setting (`name: value`): %q", bounded(text, 60))
 	}
 	value = strings.TrimSpace(value)
-	c.settings = append(c.settings, setting{strings.Join(append(slices.Clone(open), name), "."), value, line})
+	c.settings = append(c.settings, corosyncSetting{strings.Join(append(slices.Clone(open), name), "."), value, line})
 	if slices.Equal(open, []string{"nodelist", "node"}) {
 		c.nodes[len(c.nodes)-1][name] = value
 	}

@@ -2,12 +2,11 @@ package pacemaker
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -18,15 +17,28 @@ const (
 	// MaxBytes is the size of the largest CIB that Import accepts.
 	MaxBytes = 256 << 20
 	maxDepth = 64
+	// maxElements bounds the memory that the configuration section takes.
+	maxElements = 500_000
 )
 
 // element is one XML element with its line.
 type element struct {
 	name     string
-	attrs    map[string]string
+	attrs    []attribute
 	children []*element
 	line     int
+	// known is set once the importer has recognised the element in this place.
+	known bool
 }
+
+// attribute is one XML attribute. The text inside an element is kept as an attribute named textAttribute.
+type attribute struct {
+	name, value string
+	// consumed is set once the value is in the manifests or in the report.
+	consumed bool
+}
+
+const textAttribute = "#text"
 
 // SyntaxError says where the text is not what it should be.
 type SyntaxError struct {
@@ -51,40 +63,69 @@ func parseElements(data []byte) (*element, error) {
 	d.CharsetReader = func(charset string, _ io.Reader) (io.Reader, error) {
 		return nil, fmt.Errorf("the encoding %q is not UTF-8: convert the file first, for instance with iconv", charset)
 	}
-	var root *element
-	var open []*element
+	var doc document
 	for {
 		token, err := d.Token()
 		line, _ := d.InputPos()
 		switch {
 		case errors.Is(err, io.EOF):
-			return complete(root, line)
+			return complete(doc.root, line)
 		case err != nil:
 			return nil, syntaxError(err, line)
 		}
 		switch t := token.(type) {
 		case xml.StartElement:
-			if len(open) == maxDepth {
-				return nil, wrong(line, "elements are nested more than %d deep", maxDepth)
-			}
-			e := newElement(&t, line)
-			inStatus := len(open) > 1 && open[1].name == "status"
-			if err := e.legible(); err != nil && !inStatus {
+			if err := doc.start(newElement(&t, line)); err != nil {
 				return nil, err
 			}
-			switch {
-			case inStatus:
-			case len(open) > 0:
-				open[len(open)-1].children = append(open[len(open)-1].children, e)
-			case root != nil:
-				return nil, wrong(line, "a second document element <%s> follows <%s>", e.name, root.name)
-			default:
-				root = e
-			}
-			open = append(open, e)
+		case xml.CharData:
+			doc.text(t)
 		case xml.EndElement:
-			open = open[:len(open)-1]
+			doc.open = doc.open[:len(doc.open)-1]
 		}
+	}
+}
+
+// document is an element tree under construction.
+type document struct {
+	root  *element
+	open  []*element
+	count int
+}
+
+func (d *document) inStatus() bool { return len(d.open) > 1 && d.open[1].name == "status" }
+
+func (d *document) start(e *element) error {
+	if len(d.open) == maxDepth {
+		return wrong(e.line, "elements are nested more than %d deep", maxDepth)
+	}
+	if !d.inStatus() {
+		if err := e.legible(); err != nil {
+			return err
+		}
+		switch d.count++; {
+		case d.count > maxElements:
+			return wrong(e.line, "the configuration has more than %d elements, which is the limit", maxElements)
+		case len(d.open) > 0:
+			parent := d.open[len(d.open)-1]
+			parent.children = append(parent.children, e)
+		case d.root != nil:
+			return wrong(e.line, "a second document element <%s> follows <%s>", e.name, d.root.name)
+		default:
+			d.root = e
+		}
+	}
+	d.open = append(d.open, e)
+	return nil
+}
+
+// text keeps the beginning of an element's text. No element of a CIB has text, so it ends up in the report.
+func (d *document) text(data []byte) {
+	if data = bytes.TrimSpace(data); len(data) == 0 || len(d.open) == 0 || d.inStatus() {
+		return
+	}
+	if e := d.open[len(d.open)-1]; e.attribute(textAttribute) == nil {
+		e.attrs = append(e.attrs, attribute{name: textAttribute, value: string(data[:min(len(data), 200)])})
 	}
 }
 
@@ -97,18 +138,18 @@ func complete(root *element, line int) (*element, error) {
 }
 
 func newElement(start *xml.StartElement, line int) *element {
-	e := &element{name: start.Name.Local, attrs: make(map[string]string, len(start.Attr)), line: line}
+	e := &element{name: start.Name.Local, attrs: make([]attribute, 0, len(start.Attr)), line: line}
 	for _, a := range start.Attr {
-		e.attrs[a.Name.Local] = a.Value
+		e.attrs = append(e.attrs, attribute{name: a.Name.Local, value: a.Value})
 	}
 	return e
 }
 
 // legible refuses attributes with a character that no manifest can have.
 func (e *element) legible() error {
-	for _, name := range slices.Sorted(maps.Keys(e.attrs)) {
-		if r, found := illegible(e.attrs[name]); found {
-			return wrong(e.line, "<%s id=%q>: the attribute %q has the character %U, which is not allowed in a manifest: remove it", e.name, e.id(), name, r)
+	for _, a := range e.attrs {
+		if r, found := illegible(a.value); found {
+			return wrong(e.line, "<%s id=%q>: the attribute %q has the character %U, which is not allowed in a manifest: remove it", e.name, e.id(), a.name, r)
 		}
 	}
 	return nil
@@ -146,24 +187,66 @@ func syntaxError(err error, line int) error {
 }
 
 // id is the element's id, or the id that it refers to.
-func (e *element) id() string {
-	if id := e.attrs["id"]; id != "" {
-		return id
+func (e *element) id() string { return cmp.Or(e.get("id"), e.get("id-ref")) }
+
+func (e *element) attribute(name string) *attribute {
+	for i := range e.attrs {
+		if e.attrs[i].name == name {
+			return &e.attrs[i]
+		}
 	}
-	return e.attrs["id-ref"]
+	return nil
 }
 
-// child returns the first child of a name, or nil.
+// get returns the value of an attribute without consuming it.
+func (e *element) get(name string) string {
+	if a := e.attribute(name); a != nil {
+		return a.value
+	}
+	return ""
+}
+
+// take returns the value of an attribute and consumes it. The caller must carry the value over, or report it.
+func (e *element) take(name string) string {
+	a := e.attribute(name)
+	if a == nil {
+		return ""
+	}
+	a.consumed = true
+	return a.value
+}
+
+// takeBool consumes a boolean attribute. An invalid value stays for the report, and counts as otherwise.
+func (e *element) takeBool(name string, otherwise bool) bool {
+	if isBool(e.get(name)) {
+		e.take(name)
+	}
+	return truth(e.get(name), otherwise)
+}
+
+// takeOneOf consumes an attribute if it has one of the values, in any case, and returns that value. Otherwise it returns "".
+func (e *element) takeOneOf(name string, values ...string) string {
+	for _, v := range values {
+		if strings.EqualFold(e.get(name), v) {
+			e.take(name)
+			return v
+		}
+	}
+	return ""
+}
+
+// child returns the first child of a name and marks it as known, or returns nil.
 func (e *element) child(name string) *element {
 	for _, c := range e.children {
 		if c.name == name {
+			c.known = true
 			return c
 		}
 	}
 	return nil
 }
 
-// all returns the children of a name.
+// all returns the children of a name and marks them as known.
 func (e *element) all(name string) []*element {
 	if e == nil {
 		return nil
@@ -171,16 +254,17 @@ func (e *element) all(name string) []*element {
 	var found []*element
 	for _, c := range e.children {
 		if c.name == name {
+			c.known = true
 			found = append(found, c)
 		}
 	}
 	return found
 }
 
-// require returns the value of an attribute that must be there.
+// require consumes an attribute that must be there.
 func (e *element) require(name string) (string, error) {
-	if v := e.attrs[name]; v != "" {
+	if v := e.take(name); v != "" {
 		return v, nil
 	}
-	return "", wrong(e.line, "<%s id=%q> has no attribute %q", e.name, e.attrs["id"], name)
+	return "", wrong(e.line, "<%s id=%q> has no attribute %q", e.name, e.get("id"), name)
 }

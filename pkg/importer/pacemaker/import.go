@@ -1,6 +1,7 @@
 package pacemaker
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/importer/naming"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
 )
@@ -36,9 +38,20 @@ type Result struct {
 	Nodes     []*v1alpha1.Node
 	Groups    []*v1alpha1.ResourceGroup
 	Resources []*v1alpha1.Resource
-	// Secrets have the credentials of fencing devices.
+	// Secrets have the credentials of fencing devices and OCF resources.
 	Secrets []*corev1.Secret
 	Report  Report
+	// Origins has the Resource or Node that each imported primitive became, or became part of, by the primitive's id.
+	Origins map[string]runtime.Object
+	// Losses are the resources, guest nodes and mandatory constraints that are not imported in full. Fencing devices are not listed.
+	Losses []Loss
+}
+
+// Loss is an element of the CIB that is not imported in full. The report explains it.
+type Loss struct {
+	Element, ID string
+	// Partial is true if the element is imported, but with a different meaning.
+	Partial bool
 }
 
 // Objects are all objects in the order in which to apply them.
@@ -50,13 +63,12 @@ func (r *Result) Objects() []runtime.Object {
 	for _, n := range r.Nodes {
 		objects = append(objects, n)
 	}
+	members := map[string][]runtime.Object{}
+	for _, res := range r.Resources {
+		members[res.Spec.GroupName] = append(members[res.Spec.GroupName], res)
+	}
 	for _, g := range r.Groups {
-		objects = append(objects, g)
-		for _, res := range r.Resources {
-			if res.Spec.GroupName == g.Name {
-				objects = append(objects, res)
-			}
-		}
+		objects = append(append(objects, g), members[g.Name]...)
 	}
 	return objects
 }
@@ -75,18 +87,37 @@ type importer struct {
 	corosync *corosync
 	report   *reporter
 	result   *Result
-	units    []*unit
-	home     map[*resource]*unit
-	required bool
+	// name is the name of the Cluster.
+	name  string
+	units []*unit
 
 	nodeNames, groupNames, resourceNames *names
-	networks                             []*network
+	deviceNames                          naming.Set
+	ticketGroups                         map[string]string
+	classes                              classes
+	// replicated counts the ReplicatedDisks.
+	replicated int
+
+	networks []*network
+	// placeholder is the last placeholder address, and virtualIPs are those that it must avoid.
+	placeholder netip.Addr
+	virtualIPs  map[string]bool
+
+	// requirements are by provider.
+	requirements map[*primitive][]*requirement
+	holds        []hold
+	// losses are indexes into Result.Losses, and quoted are the elements that the report shows in full.
+	losses map[*element]int
+	quoted map[*element]bool
 }
 
 // Import reads a CIB. An error is a *SyntaxError with the line, unless it is about corosync.conf, which it then names.
 func Import(cib []byte, opts Options) (*Result, error) {
 	im := &importer{
-		opts: opts, result: &Result{}, nodeNames: newNames("Node"), groupNames: newNames("ResourceGroup"), resourceNames: newNames("Resource"),
+		opts: opts, result: &Result{Origins: map[string]runtime.Object{}},
+		nodeNames: newNames("Node"), groupNames: newNames("ResourceGroup"), resourceNames: newNames("Resource"),
+		ticketGroups: map[string]string{}, classes: classes{taken: map[string]bool{}, count: map[string]int{}},
+		requirements: map[*primitive][]*requirement{}, losses: map[*element]int{}, quoted: map[*element]bool{},
 	}
 	im.report = &reporter{}
 	var err error
@@ -105,17 +136,8 @@ func Import(cib []byte, opts Options) (*Result, error) {
 	if im.opts.Namespace == "" {
 		im.opts.Namespace = "default"
 	}
-	pairs := im.colocations()
-	im.divide(pairs)
-	im.antiAffinity(pairs)
-	im.locate()
-	im.orders()
-	im.makeNodes()
-	im.makeFencing()
-	im.makeCluster()
-	im.makeGroups()
-	im.reportGuesses()
-	im.allow()
+	im.name = im.clusterName()
+	im.translate()
 	im.check()
 	if opts.Offline {
 		for _, g := range im.result.Groups {
@@ -124,6 +146,42 @@ func Import(cib []byte, opts Options) (*Result, error) {
 	}
 	im.result.Report = im.report.sorted()
 	return im.result, nil
+}
+
+// translate makes the objects. doc.go explains the order of the steps.
+func (im *importer) translate() {
+	im.classify()
+	im.readTargetRoles()
+	locations, colocations := im.locate(), im.readColocations()
+	im.makeNodes()
+	im.makeFencing()
+
+	im.divide(colocations.together)
+	for _, u := range im.units {
+		im.convert(u)
+	}
+	im.nameUnits()
+
+	im.settleLocations(locations)
+	for _, p := range colocations.together {
+		im.colocate(p)
+	}
+	for _, s := range colocations.apart {
+		im.separate(s)
+	}
+	im.orders()
+	im.tickets()
+	im.linkUnits()
+	im.linkResources()
+	im.holdHomeless()
+	im.spreadOffline()
+
+	for _, u := range im.units {
+		im.makeGroup(u)
+	}
+	im.makeCluster()
+	im.settleDropped()
+	im.sweep(im.c.root)
 }
 
 // check validates what was made as the controllers will, so that nothing that they refuse comes as a surprise.
@@ -142,10 +200,7 @@ func (im *importer) check() {
 
 // clusterName is the name of the Cluster.
 func (im *importer) clusterName() string {
-	name := im.opts.ClusterName
-	if name == "" {
-		name = im.c.properties.value("cluster-name")
-	}
+	name := cmp.Or(im.opts.ClusterName, im.c.properties.take("cluster-name"))
 	if name == "" && im.corosync != nil {
 		name = im.corosync.value("totem.cluster_name")
 	}

@@ -1,228 +1,241 @@
 package pacemaker
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/api/v1alpha1"
 )
 
-// scores are location scores by node name. A node that is missing may not run the resource.
-type scores map[string]int
-
-// locate adds up the location constraints of every resource, and of the resources of every unit.
-func (im *importer) locate() {
-	symmetric := truth(im.c.properties.value("symmetric-cluster"), true)
-	for r := range im.home {
-		r.scores = scores{}
-		for _, n := range im.c.nodes {
-			if symmetric {
-				r.scores[n.name] = 0
-			}
-		}
-	}
-	for _, e := range im.c.constraints {
-		if e.name == "rsc_location" {
-			im.location(e)
-		}
-	}
-	for _, u := range im.units {
-		im.addUp(u)
-	}
+// placement is what the location constraints say about one resource.
+type placement struct {
+	// nodes are by node index.
+	nodes []nodeScore
+	// optIn limits the resource to the nodes that a constraint names, and exclusive to those with exclusive discovery.
+	optIn, exclusive bool
+	selector         []v1alpha1.LabelRequirement
+	// scores describes the constraints without rules, for the report.
+	scores []string
 }
 
-// addUp makes the unit's scores of those of its resources. A node that one of them may not use is none for all, whatever the others say:
-// what a resource has below zero, a colocation does not make good.
-func (im *importer) addUp(u *unit) {
-	u.scores = scores{}
+// nodeScore is the sum of a resource's location constraints for one node.
+type nodeScore struct {
+	// promotion is the score for the promoted role.
+	score, promotion int
+	// deselected means that the selector excludes the node.
+	named, exclusive, deselected bool
+}
+
+// lists reports whether the scores allow the node. A score below zero never does, as in Pacemaker.
+func (p *placement) lists(n *node) bool {
+	s := p.nodes[n.index]
+	return s.score >= 0 && s.promotion > -infinity && (s.named || !p.optIn) && (s.exclusive || !p.exclusive)
+}
+
+func (p *placement) allows(n *node) bool { return p.lists(n) && !p.nodes[n.index].deselected }
+
+// target is a resource that a location constraint applies to.
+type target struct {
+	end
+	// submatches are those of the constraint's rsc-pattern.
+	submatches []string
+}
+
+// location is a location constraint.
+type location struct {
+	at        *element
+	targets   []target
+	exclusive bool
+}
+
+// locate adds up the location constraints of every resource.
+func (im *importer) locate() []location {
+	optIn := !im.c.properties.takeBool("symmetric-cluster", true)
+	if optIn {
+		im.tell(Note, im.c.properties.find("symmetric-cluster"), "", "groups run only where a constraint allows it: it became possibleOwners")
+	}
+	for _, r := range im.c.resources {
+		r.placement = placement{nodes: make([]nodeScore, len(im.c.nodes)), optIn: optIn}
+	}
 	for _, n := range im.c.nodes {
-		total, plain := 0, 0
-		for _, r := range u.resources {
-			score, ok := r.scores[n.name]
-			if !ok || score < 0 || r.exclusive != nil && !r.exclusive[n.name] {
-				score = -infinity
-			}
-			total, plain = addScores(total, score), addScores(plain, r.scores[n.name])
+		im.baseScore(n)
+	}
+	var all []location
+	for _, e := range im.c.constraintsOf("rsc_location") {
+		l := location{at: e, targets: im.locationTargets(e), exclusive: e.takeOneOf("resource-discovery", "exclusive", "always") == "exclusive"}
+		rules := e.all("rule")
+		for _, rule := range rules {
+			im.locationRule(&l, rule)
 		}
-		u.scores[n.name] = total
-		if total < 0 && plain >= 0 && len(u.resources) > 1 {
-			im.report.add(Changed, u.main().at, "remove the score, or add the node to possibleOwners",
-				"one of the resources of %s has a negative score on %s: none of them runs there, although their scores add up to %s", u.name, n.name, scoreText(plain))
+		if len(rules) == 0 {
+			im.locationScore(&l)
+		}
+		all = append(all, l)
+	}
+	return all
+}
+
+// baseScore adds a node's own score to that of every resource.
+func (im *importer) baseScore(n *node) {
+	score, ok := parseScore(n.at.get("score"))
+	if !ok || n.at.name != "node" {
+		return
+	}
+	im.report.add(Note, n.at, "", "score=%s counts as a location score of every resource", n.at.take("score"))
+	for _, r := range im.c.resources {
+		r.placement.nodes[n.index].score = score
+	}
+}
+
+// settleLocations reports the location constraints of resources that were not imported.
+func (im *importer) settleLocations(all []location) {
+	for _, l := range all {
+		if len(l.targets) > 0 && !slices.ContainsFunc(l.targets, func(t target) bool { return t.unit().main != nil }) {
+			im.omit(Note, l.at, "", "the constraint has no effect: %s does not become a Resource", l.targets[0].id)
 		}
 	}
 }
 
-// location applies one constraint to all that it speaks of.
-func (im *importer) location(e *element) {
-	targets := im.locationTargets(e)
-	for _, rule := range e.all("rule") {
-		im.locationRule(e, rule, targets)
+// restricted are the targets that a lost constraint would have to keep Offline.
+func (l *location) restricted() []end {
+	var ends []end
+	for _, t := range l.targets {
+		if !t.isFencer() && t.primitives()[0].fate != connection {
+			ends = append(ends, t.end)
+		}
 	}
-	if len(e.all("rule")) > 0 {
-		return
-	}
-	score, ok := parseScore(e.attrs["score"])
-	if e.attrs["role"] != "" && !strings.EqualFold(e.attrs["role"], "Started") {
-		im.noRoles(e)
-		return
-	}
-	if !ok {
-		im.report.add(NotImported, e, "fix its score", "the score %q is invalid", e.attrs["score"])
-		return
-	}
-	n := im.c.node(e.attrs["node"])
-	if n == nil {
-		im.report.add(Note, e, "", "the constraint refers to node %q, which is not in the CIB, and has no effect", e.attrs["node"])
-		return
-	}
-	for _, r := range targets {
-		r.prefer(n.name, score, e.attrs["resource-discovery"])
+	return ends
+}
+
+// skip reports a location constraint that cannot be imported.
+func (im *importer) skip(l *location, mandatory bool, do, why string, args ...any) {
+	if restricted := l.restricted(); mandatory && len(restricted) > 0 {
+		im.lose(l.at, restricted, do, why, args...)
+	} else {
+		im.omit(NotImported, l.at, do, why, args...)
 	}
 }
 
-func (im *importer) noRoles(e *element) {
-	im.report.add(NotImported, e, "", "the constraint refers to the role %s: constraints on roles are not imported", e.attrs["role"])
+func (im *importer) locationScore(l *location) {
+	e := l.at
+	score, ok := parseScore(e.take("score"))
+	n := im.c.node(e.take("node"))
+	switch {
+	case !ok:
+		im.omit(NotImported, e, "fix its score", "the score %q is invalid", e.get("score"))
+	case n == nil:
+		im.omit(Note, e, "", "the constraint refers to node %q, which is not in the CIB, and has no effect", e.get("node"))
+	default:
+		for _, t := range l.targets {
+			im.score(l, t.end, n, score)
+			p := &t.resource.placement
+			p.scores = append(p.scores, strings.TrimSpace(t.role+" "+t.id)+" on "+n.name+" "+scoreText(score))
+		}
+	}
 }
 
-// locationTargets are the resources that a location constraint speaks of: by name, tag, pattern, or set.
-func (im *importer) locationTargets(e *element) []*resource {
-	var refs []string
-	if rsc := e.attrs["rsc"]; rsc != "" {
-		refs = append(refs, im.c.expand(rsc)...)
+// score adds a constraint's score for one node.
+func (im *importer) score(l *location, t end, n *node, score int) {
+	switch p := &t.resource.placement; {
+	case n.kind == guestNode && (score > 0 || score == 0 && p.optIn):
+		im.skip(l, true, "run an agent in the guest and add it as a Node, or let the resource run on a host",
+			"the constraint places %s on the guest node %s, which is not imported", t.id, n.name)
+	case n.kind == guestNode:
+		im.report.add(Note, l.at, "", "the guest node %s is not imported, so nothing runs on it", n.name)
+	case t.role != rolePromoted:
+		s := &p.nodes[n.index]
+		s.score, s.named, s.exclusive = addScores(s.score, score), true, s.exclusive || l.exclusive
+		p.exclusive = p.exclusive || l.exclusive
+	case t.resource.shape != promotable:
+		im.omit(Note, l.at, "", "%s is never promoted, so the constraint has no effect on it", t.id)
+	default:
+		s := &p.nodes[n.index]
+		if s.promotion = addScores(s.promotion, score); score == -infinity {
+			im.alter(l.at, "", "%s must not be promoted on %s: it has no instance there, because Quorate may promote any instance", t.id, n.name)
+		}
 	}
-	if pattern := e.attrs["rsc-pattern"]; pattern != "" {
-		refs = append(refs, im.matching(e, pattern)...)
+}
+
+// locationTargets are the resources that a location constraint names directly, by a tag, template or pattern, or in sets.
+func (im *importer) locationTargets(e *element) []target {
+	var ends []end
+	role := e.takeRole("role")
+	if rsc := e.take("rsc"); rsc != "" {
+		ends = im.expand(e, rsc, role)
+	} else if pattern := e.take("rsc-pattern"); pattern != "" {
+		return im.matching(e, pattern, role)
 	}
 	for _, set := range e.all("resource_set") {
-		if set.attrs["role"] != "" && !strings.EqualFold(set.attrs["role"], "Started") {
-			im.noRoles(set)
-			continue
-		}
-		for _, ref := range set.all("resource_ref") {
-			refs = append(refs, im.c.expand(ref.attrs["id"])...)
-		}
+		ends = append(ends, im.members(e, set, set.takeRole("role"))...)
 	}
-	var targets []*resource
-	for _, ref := range refs {
-		if im.unit(e, ref) != nil {
-			targets = append(targets, im.c.find(ref))
-		}
+	if len(ends) == 0 && !im.quoted[e] {
+		im.omit(Note, e, "", "the constraint applies to no resource")
+	}
+	targets := make([]target, len(ends))
+	for i := range ends {
+		targets[i].end = ends[i]
 	}
 	return targets
 }
 
-func (im *importer) matching(e *element, pattern string) []string {
-	negated := strings.HasPrefix(pattern, "!")
-	re, err := regexp.Compile(strings.TrimPrefix(pattern, "!"))
+func (im *importer) matching(e *element, pattern, role string) []target {
+	expression, negated := strings.CutPrefix(pattern, "!")
+	re, err := regexp.Compile(expression)
 	if err != nil {
-		im.report.add(NotImported, e, "list the resources individually", "the pattern %q is not supported: %v", pattern, err)
+		im.lose(e, nil, "list the resources individually", "the pattern %q is not supported: %v", pattern, err)
 		return nil
 	}
-	var ids []string
+	var targets []target
 	for _, r := range im.c.resources {
-		if re.MatchString(r.id) != negated {
-			ids = append(ids, r.id)
+		if submatches := re.FindStringSubmatch(r.id); (submatches != nil) != negated {
+			targets = append(targets, target{end{id: r.id, resource: r, role: role}, submatches})
 		}
 	}
-	return ids
+	im.omit(Note, e, "", "the pattern %q was matched once (%d resources): it does not apply to groups that you add later", pattern, len(targets))
+	return targets
 }
 
 // locationRule adds the rule's score to every node that it is true of.
-func (im *importer) locationRule(e, rule *element, targets []*resource) {
-	if role := rule.attrs["role"]; role != "" && !strings.EqualFold(role, "Started") {
-		im.noRoles(rule)
+func (im *importer) locationRule(l *location, ref *element) {
+	rule := im.c.resolve(ref)
+	if rule == nil {
+		im.skip(l, true, "fix the reference", "the rule %q does not exist", ref.id())
 		return
 	}
-	for _, n := range im.c.nodes {
-		holds, not := im.c.holds(rule, n)
-		if not != nil {
-			im.report.add(NotImported, rule, not.do, "the rule of location constraint %s cannot be evaluated: %s", e.id(), not.why)
+	ref.take("id-ref")
+	text, attribute := quote(rule), rule.get("score-attribute")
+	score, ok := parseScore(rule.get("score"))
+	if !ok && attribute == "" {
+		im.omit(NotImported, l.at, "fix its score", "the score %q is invalid", rule.get("score"))
+		return
+	}
+	outcome := "was evaluated once, for the nodes and attributes in the CIB"
+	for _, t := range l.targets {
+		if role := rule.get("role"); role != "" {
+			t.role = roleOf(role)
+		}
+		matched, unknown := im.c.evaluate(rule, t)
+		if unknown != nil {
+			// Without a rule that can ban a node, or that alone allows one, the resource would run where Pacemaker does not let it.
+			mandatory := !ok || score == -infinity || score < 0 && t.role != rolePromoted || t.resource.placement.optIn || l.exclusive
+			im.skip(l, mandatory, unknown.do, "the rule %s cannot be evaluated: %s", rule.id(), unknown.why)
+			if rule != ref {
+				im.cite(rule)
+			}
 			return
 		}
-		text := rule.attrs["score"]
-		if attribute := rule.attrs["score-attribute"]; attribute != "" {
-			text, _ = im.c.nodeAttribute(n, attribute)
-		}
-		if !holds {
+		if score == -infinity && t.role != rolePromoted && !l.exclusive && im.selectNodes(rule, t.resource, matched) {
+			outcome = "became a nodeSelector"
 			continue
 		}
-		score, ok := parseScore(text)
-		if !ok && text != "" {
-			im.report.add(NotImported, rule, "fix its score", "the score %q is invalid", text)
-			return
-		}
-		for _, r := range targets {
-			r.prefer(n.name, score, e.attrs["resource-discovery"])
-		}
-	}
-	if len(rule.all("expression")) > 0 && rule.attrs["score-attribute"] != "" || !onlyNames(rule) {
-		im.report.add(Note, rule, "change preferredOwners and possibleOwners when the attributes change",
-			"the rule was evaluated once, with the node attributes in the CIB")
-	}
-}
-
-// onlyNames says that the rule looks at nothing but the nodes' names.
-func onlyNames(rule *element) bool {
-	return !slices.ContainsFunc(rule.children, func(e *element) bool {
-		return e.name == "expression" && !strings.HasPrefix(e.attrs["attribute"], "#") || e.name == "rule" && !onlyNames(e)
-	})
-}
-
-func (c *config) node(name string) *node {
-	i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.name == name })
-	if i < 0 {
-		return nil
-	}
-	return c.nodes[i]
-}
-
-// prefer adds a score for a node. In a cluster that is not symmetric, a node may run the resource only once a constraint names it.
-func (r *resource) prefer(node string, score int, discovery string) {
-	if discovery == "exclusive" {
-		if r.exclusive == nil {
-			r.exclusive = map[string]bool{}
-		}
-		r.exclusive[node] = true
-	}
-	r.scores[node] = addScores(r.scores[node], score)
-}
-
-// allowed are the nodes that may run the unit, by name; nil when all may. Below zero is never, in Pacemaker too.
-func (u *unit) allowed(nodes []*node) []string {
-	names := []string{}
-	for _, n := range nodes {
-		if score, ok := u.scores[n.name]; ok && score >= 0 {
-			names = append(names, n.name)
+		for _, n := range matched {
+			if !ok {
+				value, _ := im.c.nodeAttribute(n, t.substitute(attribute))
+				score, _ = parseScore(value)
+			}
+			im.score(l, t.end, n, score)
 		}
 	}
-	if len(names) == len(nodes) {
-		return nil
-	}
-	return names
-}
-
-// preferred are the nodes with a score above zero, best first, then by name; nil when all nodes that may run it are alike.
-func (u *unit) preferred(nodes []*node) (names []string, tied bool) {
-	var list []string
-	different := false
-	first, seen := 0, false
-	for _, n := range nodes {
-		score, ok := u.scores[n.name]
-		if !ok || score < 0 {
-			continue
-		}
-		if score > 0 {
-			list = append(list, n.name)
-		}
-		different = different || seen && score != first
-		first, seen = score, true
-	}
-	if !different {
-		return nil, false
-	}
-	slices.SortStableFunc(list, func(a, b string) int { return cmp.Compare(u.scores[b], u.scores[a]) })
-	for i := range list[1:] {
-		tied = tied || u.scores[list[i]] == u.scores[list[i+1]]
-	}
-	return list, tied
+	im.report.add(Note, l.at, "", "%s %s", text, outcome)
 }

@@ -27,7 +27,7 @@ const (
 var placeholders = netip.MustParsePrefix("192.0.2.0/24")
 
 // addresses finds the addresses of a node: given, or in corosync.conf, or placeholders.
-func (im *importer) addresses(n *node, index int) []v1alpha1.NodeAddress {
+func (im *importer) addresses(n *node) []v1alpha1.NodeAddress {
 	var list []v1alpha1.NodeAddress
 	if given := im.opts.Addresses[n.name]; len(given) > 0 {
 		for i, p := range given {
@@ -51,13 +51,25 @@ func (im *importer) addresses(n *node, index int) []v1alpha1.NodeAddress {
 	if len(list) > 0 {
 		return list
 	}
-	a := placeholders.Addr()
-	for range index%250 + 1 {
-		a = a.Next()
-	}
+	a := im.nextPlaceholder()
 	im.report.add(Todo, n.at, "import again with --corosync corosync.conf or --address "+n.name+"=ADDRESS/LENGTH, or write it into the Node",
 		"the CIB has no address of node %s: the manifest has the placeholder %s", n.name, a)
 	return []v1alpha1.NodeAddress{im.onNetwork("lan", netip.PrefixFrom(a, placeholders.Bits()), true)}
+}
+
+// nextPlaceholder returns the next placeholder address that no resource of the CIB has.
+func (im *importer) nextPlaceholder() netip.Addr {
+	if !im.placeholder.IsValid() {
+		im.placeholder, im.virtualIPs = placeholders.Addr(), map[string]bool{}
+		for p := range im.c.primitives() {
+			im.virtualIPs[p.params.value("ip")] = true
+		}
+	}
+	im.placeholder = im.placeholder.Next()
+	for im.virtualIPs[im.placeholder.String()] {
+		im.placeholder = im.placeholder.Next()
+	}
+	return im.placeholder
 }
 
 // onNetwork puts a node's address on the network of a name, which grows by the address's range.
@@ -126,8 +138,6 @@ func (im *importer) serve(e *element, a netip.Addr, length int) (string, netip.P
 		}
 	}
 	if len(im.networks) == maxNetworks {
-		im.report.add(NotImported, e, "add it by hand to one of the Cluster's networks",
-			"the address %s needs another network, but a Cluster has at most %d", a, maxNetworks)
 		return "", netip.Prefix{}, false
 	}
 	if length == 0 {

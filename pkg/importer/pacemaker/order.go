@@ -1,227 +1,184 @@
 package pacemaker
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 )
 
-// orders carries over what is to be started before what: within a group as dependencies of resources, between groups as dependencies
-// of groups.
+// Actions in order constraints.
+const (
+	actionStart   = "start"
+	actionPromote = "promote"
+	actionStop    = "stop"
+	actionDemote  = "demote"
+)
+
+// inverse maps the actions that end a role to those that begin it.
+var inverse = map[string]string{actionStop: actionStart, actionDemote: actionPromote}
+
+// step is one side of an order constraint.
+type step struct {
+	ends   []end
+	action string
+	// any says that one of the resources is enough.
+	any bool
+}
+
+func (e *element) takeAction(name, otherwise string) string {
+	return cmp.Or(e.takeOneOf(name, actionStart, actionPromote, actionStop, actionDemote), otherwise)
+}
+
+// orders carries over the order within groups, and the order constraints.
 func (im *importer) orders() {
-	for _, u := range im.units {
-		for _, r := range u.resources {
-			for i := 1; r.ordered && i < len(r.primitives); i++ {
-				u.need(r.primitives[i].id, r.primitives[i-1].id)
-			}
+	for _, r := range im.c.resources {
+		for i := 1; r.ordered && i < len(r.primitives); i++ {
+			r.primitives[i].needs = append(r.primitives[i].needs, need{r.at, r.primitives[i-1 : i]})
+		}
+		if r.shape == promotable && r.ordered && len(r.primitives) > 1 && r.unit.main != nil {
+			im.alter(r.at, "", "the members of %s are promoted in order, but their instances start in any order", r.id)
 		}
 	}
-	for _, e := range im.c.constraints {
-		switch e.name {
-		case "rsc_order":
-			im.order(e)
-		case "rsc_ticket":
-			im.report.add(NotImported, e, "run each site as a separate cluster", "Quorate does not support multi-site clusters or their tickets (booth)")
-		case "rsc_location", "rsc_colocation":
-		default:
-			im.report.add(NotImported, e, "", "a constraint of the kind <%s> is not supported", e.name)
-		}
+	for _, e := range im.c.constraintsOf("rsc_order") {
+		im.order(e)
 	}
 }
 
 func (im *importer) order(e *element) {
-	kind := strings.ToLower(e.attrs["kind"])
-	if score, ok := parseScore(e.attrs["score"]); ok && kind == "" && score == 0 {
-		kind = "optional"
+	kind := e.takeOneOf("kind", "Mandatory", "Optional", "Serialize")
+	if score, ok := parseScore(e.get("score")); ok && kind == "" && score == 0 {
+		kind = "Optional"
+	} else if score == infinity {
+		e.take("score")
+	}
+	sets := e.all("resource_set")
+	if slices.ContainsFunc(sets, func(set *element) bool { return set.get("kind") == "Mandatory" }) {
+		kind = "Mandatory"
 	}
 	switch kind {
-	case "optional":
-		im.report.add(NotImported, e, "nothing, unless the order matters: then add dependsOn",
+	case "Optional":
+		im.omit(NotImported, e, "nothing, unless the order matters: then add dependsOn",
 			"optional ordering, which applies only when both resources start together, is not supported")
 		return
-	case "serialize":
-		im.report.add(NotImported, e, "nothing, unless the resources must never start at the same time", "serialized ordering is not supported")
+	case "Serialize":
+		im.omit(NotImported, e, "nothing, unless the resources must never start at the same time", "serialized ordering is not supported")
 		return
 	}
-	for _, name := range []string{"first-action", "then-action"} {
-		if action := e.attrs[name]; action != "" && action != "start" {
-			im.report.add(NotImported, e, "", "ordering of the action %q: Quorate orders only starts and, in reverse, stops", action)
-			return
-		}
-	}
-	if !truth(e.attrs["symmetrical"], true) {
-		im.report.add(Changed, e, "", "the constraint orders only starts: Quorate also stops in the reverse order")
-	}
-	if sets := e.all("resource_set"); len(sets) > 0 {
+	if len(sets) > 0 {
 		im.orderedSets(e, sets)
 		return
 	}
-	for _, first := range im.c.expand(e.attrs["first"]) {
-		for _, then := range im.c.expand(e.attrs["then"]) {
-			im.before(e, []string{first}, then)
-		}
+	first := step{ends: im.expand(e, e.take("first"), ""), action: e.takeAction("first-action", actionStart)}
+	then := step{ends: im.expand(e, e.take("then"), ""), action: e.takeAction("then-action", first.action)}
+	if first.any = !truth(e.get("require-all"), true); first.any {
+		im.report.add(Note, e, "", "require-all=%s: one online instance or resource is enough", e.take("require-all"))
 	}
+	im.orderSteps(e, first, then)
 }
 
 func (im *importer) orderedSets(e *element, sets []*element) {
-	var before []string
-	anyOfBefore := false
+	var before step
 	for _, set := range sets {
-		if action := set.attrs["action"]; action != "" && action != "start" {
-			im.report.add(NotImported, set, "", "ordering of the action %q: Quorate orders only starts", action)
-			return
-		}
-		var members []string
-		for _, ref := range set.all("resource_ref") {
-			members = append(members, im.c.expand(ref.attrs["id"])...)
-		}
-		sequential := truth(set.attrs["sequential"], true)
-		for i, then := range members {
-			switch {
-			case sequential && i > 0:
-				im.before(e, []string{members[i-1]}, then)
-			case anyOfBefore && len(before) > 1:
-				im.before(e, before, then)
-			default:
-				for _, first := range before {
-					im.before(e, []string{first}, then)
-				}
+		members, action := im.members(e, set, ""), set.takeAction("action", actionStart)
+		heads, tails := members, members
+		all := set.takeBool("require-all", true)
+		if set.takeBool("sequential", true) && len(members) > 0 {
+			chain(members, false, func(then, first end) {
+				im.orderSteps(e, step{ends: []end{first}, action: action}, step{ends: []end{then}, action: action})
+			})
+			if heads = members[:1]; all {
+				tails = members[len(members)-1:]
 			}
 		}
-		before = members
-		if sequential && len(members) > 0 {
-			before = members[len(members)-1:]
+		if len(before.ends) > 0 {
+			im.orderSteps(e, before, step{ends: heads, action: action})
 		}
-		anyOfBefore = !truth(set.attrs["require-all"], true)
+		before = step{ends: tails, action: action, any: !all}
 	}
+	im.cite(e)
 }
 
-// before says that one of first comes before then.
-func (im *importer) before(e *element, first []string, then string) {
-	b := im.unit(e, then)
-	if b == nil {
+// orderSteps carries over that one step comes before another.
+func (im *importer) orderSteps(e *element, first, then step) {
+	symmetrical := e.takeBool("symmetrical", true)
+	if symmetrical && inverse[first.action] != "" && inverse[then.action] != "" {
+		first, then = step{ends: then.ends, action: inverse[then.action]}, step{ends: first.ends, action: inverse[first.action]}
+	}
+	if inverse[first.action] != "" || inverse[then.action] != "" {
+		im.lose(e, then.ends, "", "%s before %s: Quorate orders only starts and promotions and, in reverse, stops", first.action, then.action)
 		return
 	}
-	var inside []string
-	for _, name := range first {
-		a := im.unit(e, name)
-		switch {
-		case a == nil:
-			return
-		case a == b:
-			inside = append(inside, name)
-		case len(first) > 1:
-			im.report.add(NotImported, e, "make it depend on one of them, or put all into one ResourceGroup",
-				"%s needs one of several groups (require-all=false): a group requires all of its dependencies", then)
-			return
-		default:
-			im.groupDepends(e, b, a)
-			return
-		}
+	if !symmetrical {
+		im.report.add(Changed, e, "", "the constraint orders only starts: Quorate also stops in the reverse order")
 	}
-	heads, tails := im.edges(then, true), []string{}
-	for _, name := range inside {
-		tails = append(tails, im.edges(name, false)...)
-	}
-	for _, head := range heads {
-		if len(first) > 1 {
-			im.dependsOnAny(e, b, head, tails)
-			continue
+	if first.any && len(first.ends) > 1 {
+		for _, dependent := range then.ends {
+			im.afterAny(e, dependent, first.ends)
 		}
-		for _, tail := range tails {
-			im.resourceDepends(e, b, head, tail)
-		}
+		return
 	}
+	im.cross(e, then.ends, first.ends, func(dependent, provider end) {
+		im.requireAll(e, dependent, provider)
+		if im.standing(e, true, dependent, provider) && im.orderable(e, dependent, then.action, provider, first.action) {
+			im.after(e, dependent, provider)
+		}
+	})
 }
 
-// edges are the primitives that stand for a resource in an order: all of it that waits for nothing else of it (to start after
-// something), or on which nothing else of it waits (to start something after).
-func (im *importer) edges(ref string, starts bool) []string {
-	r := im.c.find(ref)
-	var all []string
-	for _, p := range r.primitives {
-		if p.id == ref {
-			return []string{p.id}
-		}
-		all = append(all, p.id)
-	}
+// orderable reports whether a dependency can express the order of two actions, and reports the constraint if not.
+func (im *importer) orderable(e *element, then end, thenAction string, first end, firstAction string) bool {
+	instances, _ := first.resource.number("clone-min")
 	switch {
-	case !r.ordered:
-		return all
-	case starts:
-		return all[:1]
+	case firstAction == actionPromote && first.resource.shape != promotable, thenAction == actionPromote && then.resource.shape != promotable:
+		im.lose(e, []end{then}, "fix the constraint", "the constraint orders the promotion of a resource that is not promotable")
+	case thenAction == actionStart && then.resource.shape == promotable:
+		im.lose(e, []end{then}, "add dependsOn if it is enough that the promotion waits",
+			"the instances of %s cannot wait for %s: dependsOn delays only the promotion", then.id, first.id)
+	case instances > 1:
+		im.lose(e, []end{then}, "add dependsOn if one instance is enough", "%s waits for %d instances of %s (clone-min)", then.id, instances, first.id)
+	case firstAction == actionStart && first.resource.shape == promotable:
+		im.report.add(Changed, e, "", "%s waits until %s is promoted, not only started", then.id, first.id)
+		return true
 	default:
-		return all[len(all)-1:]
-	}
-}
-
-func (u *unit) need(then, first string) {
-	if !slices.Contains(u.needs[then], first) {
-		u.needs[then] = append(u.needs[then], first)
-	}
-}
-
-// reaches says that from depends on to, directly or not.
-func reaches(from, to string, next func(string) []string) bool {
-	seen, queue := map[string]bool{from: true}, []string{from}
-	for len(queue) > 0 {
-		at := queue[0]
-		queue = queue[1:]
-		if at == to {
-			return true
-		}
-		for _, n := range next(at) {
-			if !seen[n] {
-				seen[n] = true
-				queue = append(queue, n)
-			}
-		}
+		return true
 	}
 	return false
 }
 
-func (im *importer) resourceDepends(e *element, u *unit, then, first string) {
-	if reaches(first, then, u.providers) {
-		im.report.add(NotImported, e, "decide which of them comes first", "%s after %s would create a dependency cycle", then, first)
+// after makes one resource depend on another: directly within a ResourceGroup, and otherwise through their groups.
+func (im *importer) after(e *element, then, first end) {
+	u := then.unit()
+	if u != first.unit() {
+		u.links = append(u.links, link{at: e, restricted: then, to: first.unit()})
+		if u.balanced && first.unit().balanced && truth(then.resource.options.value("interleave"), false) {
+			im.alter(e, "put both into one ResourceGroup if the instance on the same node must start first",
+				"an instance of %s waits for an instance of %s on any node, not on its own (interleave)", then.id, first.id)
+		}
 		return
 	}
-	u.need(then, first)
-}
-
-func (im *importer) dependsOnAny(e *element, u *unit, then string, first []string) {
-	for _, one := range first {
-		if reaches(one, then, u.providers) {
-			im.report.add(NotImported, e, "decide which of them comes first", "%s after %s would create a dependency cycle", then, one)
-			return
+	for _, head := range then.heads() {
+		for _, tail := range first.tails() {
+			head.needs = append(head.needs, need{e, []*primitive{tail}})
 		}
 	}
-	u.anyOf[then] = append(u.anyOf[then], first)
 }
 
-// providers are all that a primitive depends on, alternatives included.
-func (u *unit) providers(id string) []string {
-	all := slices.Clone(u.needs[id])
-	for _, alternatives := range u.anyOf[id] {
-		all = append(all, alternatives...)
-	}
-	return all
-}
-
-func (im *importer) groupDepends(e *element, then, first *unit) {
-	next := func(name string) []string {
-		i := slices.IndexFunc(im.units, func(u *unit) bool { return u.name == name })
-		return im.units[i].dependsOn
+// afterAny makes a resource depend on any one of several, which is possible only within a ResourceGroup.
+func (im *importer) afterAny(e *element, then end, alternatives []end) {
+	var tails []*primitive
+	possible := len(alternatives) <= maxDependencies && then.resource.shape != promotable
+	for _, first := range alternatives {
+		tails = append(tails, first.tails()...)
+		possible = possible && first.unit() == then.unit() && len(first.tails()) == 1 && first.tails()[0].fate == kept
 	}
 	switch {
-	case slices.Contains(then.dependsOn, first.name):
-	case reaches(first.name, then.name, next):
-		im.report.add(NotImported, e, "decide which of them comes first", "group %s after group %s would create a dependency cycle", then.name, first.name)
-	case len(then.dependsOn) == maxDependencies:
-		im.report.add(NotImported, e, "make it depend on one group that depends on the others",
-			"group %s would depend on more than %d groups", then.name, maxDependencies)
+	case !im.standing(e, true, then):
+	case !possible:
+		im.lose(e, []end{then}, "make it depend on one of them, or put all into one ResourceGroup",
+			"%s needs one of several resources outside its group (require-all=false): a group requires all of its dependencies", then.id)
 	default:
-		then.dependsOn = append(then.dependsOn, first.name)
+		for _, head := range then.heads() {
+			im.require(e, head, tails...)
+			head.needs = append(head.needs, need{e, tails})
+		}
 	}
 }
-
-// maxDependencies is the bound of dependsOn, of groups and of resources.
-const maxDependencies = 16

@@ -1,9 +1,89 @@
 package pacemaker
 
-import "strings"
+import (
+	"cmp"
+	"slices"
 
-func (c *config) readResources(configuration *element) error {
-	for _, section := range configuration.all("resources") {
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+// kind tells top-level resources apart.
+type kind string
+
+const (
+	kindPrimitive kind = "primitive"
+	kindGroup     kind = "group"
+	kindClone     kind = "clone"
+	kindBundle    kind = "bundle"
+)
+
+const classStonith = "stonith"
+
+// resource is a top-level resource with its primitives.
+type resource struct {
+	id   string
+	kind kind
+	at   *element
+	// options are the meta-attributes of a clone, and members are those of a group, which may be inside the clone.
+	options, members nvs
+	primitives       []*primitive
+	// ordered says that each primitive starts after the one before it, and collocated that it runs with it.
+	ordered, collocated bool
+	shape               shape
+	placement           placement
+	unit                *unit
+}
+
+// fate is what becomes of a primitive.
+type fate int
+
+const (
+	undecided  fate = iota
+	kept            // a Resource
+	folded          // part of another primitive's Resource
+	fencer          // a fencing device of Nodes
+	connection      // a Node
+	dropped
+)
+
+// primitive is one resource agent with its parameters.
+type primitive struct {
+	id, class, provider, agent string
+	at                         *element
+	parent                     *resource
+	params, meta, utilization  nvs
+	// inherited is the number of params, at their end, that come from a group or clone.
+	inherited int
+	// conditional are the sets of parameters that have rules, and startRules the conditional sets that decide whether it starts.
+	conditional, startRules []*element
+	operations              []*element
+
+	fate fate
+	made *v1alpha1.Resource
+	into *primitive // what a folded primitive is part of
+	// stopped is the CIB's wish, and held is the import's decision to keep the primitive Offline.
+	stopped, held bool
+	// needs are the primitives of the same unit that start first.
+	needs []need
+}
+
+// spec is the agent as people write it.
+func (p *primitive) spec() string {
+	if p.provider != "" {
+		return p.class + ":" + p.provider + ":" + p.agent
+	}
+	return p.class + ":" + p.agent
+}
+
+// is reports whether the primitive uses one of these agents of the provider heartbeat.
+func (p *primitive) is(agents ...string) bool {
+	return p.class == "ocf" && p.provider == "heartbeat" && slices.Contains(agents, p.agent)
+}
+
+func (p *primitive) imported() bool { return p.fate == kept || p.fate == folded }
+
+func (c *config) readResources() error {
+	for _, section := range c.root.all("resources") {
 		for _, e := range section.children {
 			if e.name == "template" {
 				continue
@@ -12,9 +92,8 @@ func (c *config) readResources(configuration *element) error {
 			if err != nil {
 				return err
 			}
-			if r != nil {
-				c.resources = append(c.resources, r)
-			}
+			c.resources = append(c.resources, r)
+			c.ends[r.id] = end{id: r.id, resource: r}
 		}
 	}
 	return nil
@@ -25,58 +104,70 @@ func (c *config) readResource(e *element) (*resource, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &resource{id: id, at: e, meta: c.sets(e, "meta_attributes")}
+	e.known = true
+	r := &resource{id: id, at: e}
 	switch e.name {
 	case "primitive":
-		r.kind = kindPrimitive
-		err = c.readPrimitives(r, []*element{e})
+		r.kind, err = kindPrimitive, c.readPrimitives(r, []*element{e})
 	case "group":
-		r.kind, r.ordered = kindGroup, truth(r.meta.value("ordered"), true)
-		err = c.readPrimitives(r, e.all("primitive"))
-		if !truth(r.meta.value("collocated"), true) {
-			c.report.add(Changed, r.meta.at("collocated", e), "split it into several ResourceGroups if its members must be able to run apart",
-				"group %s does not colocate its members: a ResourceGroup always does", id)
-		}
+		r.kind, err = kindGroup, c.readGroup(r, e)
 	case "clone", "master":
 		r.kind, err = kindClone, c.readClone(r, e)
 	case "bundle":
-		r.kind = kindBundle
+		if r.kind = kindBundle; e.child("primitive") != nil {
+			return r, c.readPrimitives(r, e.all("primitive"))
+		}
+		r.primitives = []*primitive{{id: id, at: e, parent: r}} // stands for the container
 	default:
 		return nil, wrong(e.line, "<%s> is not a resource: expected primitive, group, clone, master, bundle or template", e.name)
 	}
 	return r, err
 }
 
-func (c *config) readClone(r *resource, e *element) error {
-	r.promotable = e.name == "master" || truth(r.meta.value("promotable"), false)
-	group := e.child("group")
-	if group == nil {
-		if e.child("primitive") == nil {
-			return wrong(e.line, "<%s id=%q> has neither a primitive nor a group in it", e.name, r.id)
-		}
-		return c.readPrimitives(r, e.all("primitive"))
+func (c *config) readGroup(r *resource, group *element, outer ...*element) error {
+	r.members = c.pairs(group, "meta_attributes")
+	r.ordered, r.collocated = r.members.takeBool("ordered", true), r.members.takeBool("collocated", true)
+	if id := group.get("id"); id != "" {
+		c.ends[id] = end{id: id, resource: r}
 	}
-	inner := c.sets(group, "meta_attributes")
-	r.inner, r.ordered = group.attrs["id"], truth(inner.value("ordered"), true)
-	r.meta = inner.under(r.meta)
-	return c.readPrimitives(r, group.all("primitive"))
+	return c.readPrimitives(r, group.all("primitive"), append([]*element{group}, outer...)...)
 }
 
-// readPrimitives reads the members; what they do not say themselves they have from the group or clone, then from rsc_defaults.
-func (c *config) readPrimitives(r *resource, members []*element) error {
+func (c *config) readClone(r *resource, e *element) error {
+	r.options = c.pairs(e, "meta_attributes").under(c.rscDefaults)
+	if group := e.child("group"); group != nil {
+		return c.readGroup(r, group, e)
+	}
+	member := e.child("primitive")
+	if member == nil {
+		return wrong(e.line, "<%s id=%q> has neither a primitive nor a group in it", e.name, r.id)
+	}
+	return c.readPrimitives(r, []*element{member}, e)
+}
+
+// readPrimitives reads the members. They inherit what they do not set from their parents, innermost first, and then from rsc_defaults.
+func (c *config) readPrimitives(r *resource, members []*element, parents ...*element) error {
 	if len(members) == 0 {
 		return wrong(r.at.line, "<%s id=%q> has no primitive in it", r.at.name, r.id)
+	}
+	var parent primitive
+	for _, e := range parents {
+		c.mergeSets(&parent, e)
 	}
 	for _, e := range members {
 		p, err := c.readPrimitive(e)
 		if err != nil {
 			return err
 		}
-		if r.at != e {
-			p.meta = p.meta.under(r.meta)
-		}
-		p.meta = p.meta.under(c.rscDefaults)
+		own := len(p.params)
+		p.startRules = slices.Concat(p.startRules, parent.startRules, c.startRules)
+		p.parent, p.params, p.meta = r, p.params.under(parent.params), p.meta.under(parent.meta).under(c.rscDefaults)
+		p.inherited, p.conditional = len(p.params)-own, append(p.conditional, parent.conditional...)
 		r.primitives = append(r.primitives, p)
+		c.ends[p.id] = end{id: p.id, resource: r, member: p}
+		if template := e.get("template"); template != "" {
+			c.users[template] = append(c.users[template], c.ends[p.id])
+		}
 	}
 	return nil
 }
@@ -86,14 +177,19 @@ func (c *config) readPrimitive(e *element) (*primitive, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &primitive{id: id, at: e}
+	p, definition := &primitive{id: id, at: e}, e
 	c.merge(p, e)
-	if name := e.attrs["template"]; name != "" {
-		t := c.byID[name]
-		if t == nil || t.name != "template" {
+	if name := e.take("template"); name != "" {
+		definition = c.byID[name]
+		if definition == nil || definition.name != "template" {
 			return nil, wrong(e.line, "primitive %q uses the template %q, which does not exist", id, name)
 		}
-		c.merge(p, t)
+		definition.known = true
+		c.merge(p, definition)
+	}
+	p.class, p.agent = definition.take("class"), definition.take("type")
+	if p.class == "ocf" {
+		p.provider = definition.take("provider")
 	}
 	if p.class == "" || p.agent == "" {
 		return nil, wrong(e.line, "primitive %q has no attribute %q", id, map[bool]string{true: "class", false: "type"}[p.class == ""])
@@ -101,34 +197,32 @@ func (c *config) readPrimitive(e *element) (*primitive, error) {
 	return p, nil
 }
 
-// merge adds what an element says and nothing before it has said.
-func (c *config) merge(p *primitive, e *element) {
-	if p.class == "" {
-		p.class, p.provider, p.agent = e.attrs["class"], e.attrs["provider"], e.attrs["type"]
-	}
-	p.params = p.params.under(c.sets(e, "instance_attributes"))
-	p.meta = p.meta.under(c.sets(e, "meta_attributes"))
-	p.utilization = p.utilization.under(c.sets(e, "utilization"))
-	for _, list := range e.all("operations") {
-		if ref := c.byID[list.attrs["id-ref"]]; ref != nil {
-			list = ref
-		}
-		p.operations = append(p.operations, list.all("op")...)
-	}
+func (c *config) mergeSets(p *primitive, e *element) {
+	params, conditional := c.sets(e, "instance_attributes")
+	p.params, p.conditional = p.params.under(params), append(p.conditional, conditional...)
+	meta, conditional := c.sets(e, "meta_attributes")
+	p.meta, p.startRules = p.meta.under(meta), append(p.startRules, decidingStart(conditional)...)
 }
 
-// find returns the top-level resource with an id: its own, that of the group in a clone, or that of one of its primitives.
-func (c *config) find(id string) *resource {
-	id, _, _ = strings.Cut(id, ":") // an instance of a clone
-	for _, r := range c.resources {
-		if r.id == id || r.inner == id && id != "" {
-			return r
+// merge adds the settings of a primitive or template that p does not have yet.
+func (c *config) merge(p *primitive, e *element) {
+	c.mergeSets(p, e)
+	p.utilization = p.utilization.under(c.pairs(e, "utilization"))
+	own := map[string]bool{}
+	key := func(op *element) string { return op.get("name") + " " + cmp.Or(roleOf(op.get("role")), roleStarted) }
+	for _, op := range p.operations {
+		own[key(op)] = true
+	}
+	for _, ref := range e.all("operations") {
+		list := c.resolve(ref)
+		if list == nil {
+			continue
 		}
-		for _, p := range r.primitives {
-			if p.id == id {
-				return r
+		ref.take("id-ref")
+		for _, op := range list.children {
+			if op.name == "op" && !own[key(op)] {
+				p.operations = append(p.operations, op)
 			}
 		}
 	}
-	return nil
 }

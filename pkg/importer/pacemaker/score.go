@@ -60,3 +60,5 @@ func truth(s string, otherwise bool) bool {
 	}
 	return otherwise
 }
+
+func isBool(s string) bool { return truth(s, true) == truth(s, false) }

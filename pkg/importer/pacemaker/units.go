@@ -2,21 +2,29 @@ package pacemaker
 
 import (
 	"slices"
-	"strconv"
-	"strings"
+
+	"github.com/quorate/quorate/api/v1alpha1"
 )
 
-// unit is what becomes one ResourceGroup: resources that always run together.
+// unit is a future ResourceGroup: the resources that mandatory colocations tie together.
 type unit struct {
-	name      string
+	// resources begin with the one that the others follow.
 	resources []*resource
-	clone     bool
-	scores    scores
-	classes   []string
+	// eligible says, by node index, whether all resources may run there.
+	eligible   []bool
+	balanced   bool
+	promotable bool
+	// leader is the unit that this one was merged into.
+	leader *unit
+
+	// main is the resource that the ResourceGroup is named for. Both are empty if nothing is imported.
+	main     *resource
+	name     string
+	classes  []string
+	affinity []v1alpha1.GroupAffinity
+	// links are the dependencies and required affinities, before cycles are removed.
+	links     []link
 	dependsOn []string
-	// needs are, by primitive, the primitives of the unit that it depends on.
-	needs map[string][]string
-	anyOf map[string][][]string
 }
 
 // primitives are all primitives of the unit, in their order.
@@ -28,104 +36,112 @@ func (u *unit) primitives() []*primitive {
 	return all
 }
 
-func (u *unit) main() *resource { return u.resources[0] }
-
-// divide makes the units: one a resource, and one of all that colocations of INFINITY tie together.
-func (im *importer) divide(pairs []pair) {
-	home := map[*resource]*unit{}
-	for _, r := range im.c.resources {
-		if im.hasNoGroup(r) {
-			continue
-		}
-		u := &unit{name: r.id, resources: []*resource{r}, clone: r.kind == kindClone, needs: map[string][]string{}, anyOf: map[string][][]string{}}
-		home[r] = u
-		im.units = append(im.units, u)
+func (u *unit) root() *unit {
+	root := u
+	for root.leader != nil {
+		root = root.leader
 	}
-	for _, p := range pairs {
-		if p.score <= 0 {
-			continue
-		}
-		a, b := home[im.c.find(p.a)], home[im.c.find(p.b)]
-		switch {
-		case a == nil || b == nil || a == b:
-		case p.score < infinity:
-			im.report.add(NotImported, p.at, "put both into one ResourceGroup if they belong together, or give both the same preferredOwners",
-				"optional colocation (score %d) of %s with %s: Quorate supports only mandatory colocation", p.score, p.a, p.b)
-		case a.clone || b.clone:
-			im.report.add(Changed, p.at, "nothing, if the clone runs on all nodes; else give "+p.a+" the possibleOwners of the clone's group",
-				"%s runs where an instance of a clone (%s) runs: a ResourceGroup of mode LoadBalanced cannot be colocated with other groups", p.a, p.b)
-		default:
-			im.report.add(Note, p.at, "", "%s and %s became one ResourceGroup: if one of them cannot run, both fail over", p.a, p.b)
-			b.resources = append(b.resources, a.resources...)
-			for _, r := range a.resources {
-				home[r] = b
-			}
-			im.units = slices.DeleteFunc(im.units, func(u *unit) bool { return u == a })
-		}
+	for u != root {
+		u, u.leader = u.leader, root
 	}
-	im.home = home
+	return root
 }
 
-// hasNoGroup reports resources that become no group, and fencing devices, which become something else.
-func (im *importer) hasNoGroup(r *resource) bool {
-	switch {
-	case r.kind == kindBundle:
-		im.report.add(NotImported, r.at, "write a resource of type Container (docs/resources/containers.md), or run the container with its own supervisor",
-			"bundle %s is a container with its own address and replicas", r.id)
-	case r.promotable:
-		im.report.add(NotImported, r.at, "write a promotable resource (docs/concepts/promotable-groups.md)",
-			"clone %s has instances with roles (promotable): these are not imported", r.id)
-	case r.kind == kindClone && slices.ContainsFunc(r.primitives, watchesNodes):
-		im.report.add(NotImported, r.at, "nothing, if it only monitors networks, disks or peers: the agents do that",
-			"clone %s (%s) sets node attributes for use in rules: Quorate has no such attributes", r.id, r.primitives[0].spec())
-	case r.primitives[0].class == "stonith":
-		return true
-	case r.kind == kindClone && r.number("clone-max") == 1:
-		return false
-	case r.sharesAddress():
-		return false
-	case r.kind == kindClone && truth(r.meta.value("globally-unique"), false):
-		im.report.add(NotImported, r.at, "create one ResourceGroup for each instance", "the instances of clone %s differ from each other (globally-unique)", r.id)
-	case r.kind == kindClone && r.number("clone-node-max") > 1:
-		im.report.add(NotImported, r.at, "create one ResourceGroup for each instance", "clone %s runs several instances on one node", r.id)
-	case slices.ContainsFunc(r.primitives, func(p *primitive) bool { return p.agent == "remote" && p.provider == "pacemaker" }):
-		im.report.add(NotImported, r.at, "run an agent on the host and add it as a Node, or omit it", "%s is a remote node", r.id)
-	default:
-		return false
+// allowed are the nodes that may run the unit.
+func (u *unit) allowed(nodes []*node) []*node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return !u.eligible[n.index] })
+}
+
+// within reports whether every node that is eligible for u is eligible for the other unit.
+func (u *unit) within(other *unit) bool {
+	for i, ok := range u.eligible {
+		if ok && !other.eligible[i] {
+			return false
+		}
 	}
 	return true
 }
 
-// watchesNodes says that the agent serves nobody: it sets attributes of its node, or tells of the cluster.
-func watchesNodes(p *primitive) bool {
-	return p.provider == "pacemaker" && slices.Contains([]string{"ping", "pingd", "SysInfo", "HealthCPU", "HealthIOWait", "HealthSMART", "ClusterMon", "ifspeed", "attribute"}, p.agent)
-}
-
-// balanced says that the unit becomes a group of mode LoadBalanced.
-func (u *unit) balanced() bool { return u.clone && u.main().number("clone-max") != 1 }
-
-// sharesAddress says that the instances of a clone answer an address together, which is all that they differ in.
-func (r *resource) sharesAddress() bool {
-	return r.kind == kindClone && truth(r.meta.value("globally-unique"), false) &&
-		!slices.ContainsFunc(r.primitives, func(p *primitive) bool { return p.spec() != "ocf:heartbeat:IPaddr2" })
-}
-
-func (r *resource) number(name string) int {
-	n, err := strconv.Atoi(strings.TrimSpace(r.meta.value(name)))
-	if err != nil {
-		return 0
+func (u *unit) meets(other *unit) bool {
+	for i, ok := range u.eligible {
+		if ok && other.eligible[i] {
+			return true
+		}
 	}
-	return n
+	return false
 }
 
-// unit returns the unit of a resource that a constraint names, or nil. What is not there is reported; what was reported itself is not.
-func (im *importer) unit(e *element, ref string) *unit {
-	r := im.c.find(ref)
-	if r == nil {
-		im.report.add(NotImported, e, "fix or remove the constraint", "the constraint refers to %q, which is not a resource", ref)
-		return nil
+// restrict removes the nodes that are not eligible for the other unit.
+func (u *unit) restrict(other *unit) {
+	for i, ok := range other.eligible {
+		u.eligible[i] = u.eligible[i] && ok
 	}
-	return im.home[r]
 }
 
-func itoa(n int) string { return strconv.Itoa(n) }
+// onOneNode reports whether the end means a single node: that of an ordinary resource, or of a promoted instance.
+func (e end) onOneNode() bool {
+	return e.resource.shape == single && e.role == "" || e.resource.shape == promotable && e.role == rolePromoted
+}
+
+func (e end) everywhere() bool { return e.resource.shape == balanced && e.role == "" }
+
+func (e end) placeable() bool {
+	return slices.ContainsFunc(e.resource.primitives, func(p *primitive) bool { return p.fate == undecided })
+}
+
+// divide makes one unit of each resource, and merges those that mandatory colocations tie together.
+func (im *importer) divide(pairs []pair) {
+	pairs = slices.DeleteFunc(slices.Clone(pairs), func(p pair) bool { return p.score < infinity || !p.a.placeable() || !p.b.placeable() })
+	for _, p := range pairs {
+		if p.a.everywhere() && p.b.onOneNode() && !p.a.resource.sharesAddress() {
+			p.a.resource.shape = single
+			im.report.add(Note, p.at, "", "clone %s can run only on the node of %s: its group has mode Failover", p.a.id, p.b.id)
+		}
+	}
+	for _, r := range im.c.resources {
+		r.unit = &unit{resources: []*resource{r}, balanced: r.shape == balanced, promotable: r.shape == promotable}
+		for _, n := range im.c.nodes {
+			r.unit.eligible = append(r.unit.eligible, r.placement.allows(n))
+		}
+	}
+	for _, p := range pairs {
+		if a, b := p.a.unit().root(), p.b.unit().root(); a != b && mergeable(p, a, b) {
+			a.leader, b.promotable = b, a.promotable || b.promotable
+			b.restrict(a)
+		}
+	}
+	for _, r := range im.c.resources {
+		if root := r.unit.root(); root == r.unit {
+			im.units = append(im.units, root)
+		} else {
+			r.unit, root.resources = root, append(root.resources, r)
+		}
+	}
+}
+
+// mergeable reports whether one ResourceGroup can express that a runs with b. A merge must not cost a clone any of its instances.
+func mergeable(p pair, a, b *unit) bool {
+	switch {
+	case !p.influence || !a.meets(b):
+		return false
+	case p.a.onOneNode() && p.b.onOneNode():
+		return (!a.promotable || a.within(b)) && (!b.promotable || b.within(a))
+	default:
+		return p.a.everywhere() && p.b.everywhere() && b.within(a)
+	}
+}
+
+// nameUnits names the units of which something is imported, and forgets the others.
+func (im *importer) nameUnits() {
+	im.units = slices.DeleteFunc(im.units, func(u *unit) bool {
+		i := slices.IndexFunc(u.resources, func(r *resource) bool { return end{resource: r}.imported() })
+		if i >= 0 {
+			u.main = u.resources[i]
+			if u.main.primitives[0].isDRBD() && i+1 < len(u.resources) { // name the group for its service, not for its disk
+				u.main = u.resources[i+1]
+			}
+			u.name = im.groupNames.of(im.report, u.main.at, u.main.id)
+		}
+		return i < 0
+	})
+}

@@ -32,6 +32,7 @@
       <rsc_location id="l4" rsc="iscsi-2-ip" node="san-b" score="25"/>
       <rsc_location id="l5" rsc="ipmi-a" node="san-b" score="0"/>
       <rsc_location id="l6" rsc="pdu1" node="san-a" score="0"/>
+      <rsc_location id="l7" rsc="pdu2" node="san-a" score="0"/>
     </constraints>
     <fencing-topology>
       <fencing-level id="fl1" target="san-a" index="1" devices="ipmi-a"/>
