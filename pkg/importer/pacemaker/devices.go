@@ -50,7 +50,8 @@ type device struct {
 	secrets    map[string]string
 	secretRef  *v1alpha1.SecretReference
 	timeout    time.Duration
-	inUse      bool
+	// usedBy are the nodes whose fencing has the device.
+	usedBy map[*node]bool
 }
 
 func (d *device) fences(n *node) bool {
@@ -74,7 +75,7 @@ func (im *importer) device(p *primitive) *device {
 	case len(p.conditional) > 0:
 		im.drop(p, "write spec.fencing of its Nodes by hand", "the parameters of the fencing device %s depend on rules", p.id)
 	default:
-		d := &device{primitive: p, secrets: map[string]string{}}
+		d := &device{primitive: p, secrets: map[string]string{}, usedBy: map[*node]bool{}}
 		im.readParameters(d)
 		im.readHosts(d)
 		return d
@@ -178,12 +179,12 @@ func (im *importer) fencingOption(d *device, p *nv) {
 
 // deviceFor returns the device as one node's fencing uses it.
 func (im *importer) deviceFor(d *device, n *node) v1alpha1.FencingDevice {
-	if !d.inUse && len(d.secrets) > 0 {
+	if len(d.usedBy) == 0 && len(d.secrets) > 0 {
 		name := im.name + "-fencing-" + im.deviceNames.Take(d.id)
 		im.addSecret(d.primitive, v1alpha1.SystemNamespace, name, d.secrets, "config/rbac/fencing_secrets.yaml")
 		d.secretRef = &v1alpha1.SecretReference{Namespace: v1alpha1.SystemNamespace, Name: name}
 	}
-	d.inUse = true
+	d.usedBy[n] = true
 	parameters := slices.Clone(d.parameters)
 	if d.argument != "" {
 		parameters = append(parameters, v1alpha1.NameValue{Name: d.argument, Value: cmp.Or(d.hosts[n], n.name)})

@@ -70,12 +70,21 @@ func (im *importer) makeFencing() {
 		}
 	}
 	for _, d := range devices {
-		if !d.inUse {
-			im.drop(d.primitive, "add it to spec.fencing of the Nodes that it fences", "no node uses the fencing device %s", d.id)
-			continue
-		}
-		im.settlePrimitive(d.primitive)
+		im.settleDevice(d)
 	}
+}
+
+func (im *importer) settleDevice(d *device) {
+	if len(d.usedBy) == 0 {
+		im.drop(d.primitive, "add it to spec.fencing of the Nodes that it fences", "no node uses the fencing device %s", d.id)
+		return
+	}
+	for _, n := range im.c.nodes {
+		if plug, listed := d.hosts[n]; listed && !d.usedBy[n] {
+			im.report.add(Note, d.at, "", "device %s lists node %s (plug %s), but is in none of that node's imported levels", d.id, n.name, plain(cmp.Or(plug, n.name)))
+		}
+	}
+	im.settlePrimitive(d.primitive)
 }
 
 func (im *importer) levels() []level {
