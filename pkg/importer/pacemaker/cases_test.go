@@ -38,6 +38,10 @@ var cases = map[string]string{
 		ResourceGroup/f spec.dependsOn = [{"name":"g"}]
 		ResourceGroup/h spec.desiredState = "Offline"
 		Todo connected h is imported Offline: the mandatory constraint connected
+		Resource/drbd spec.ocf.promotable = {"failover":"Manual"}
+		ResourceGroup/three-copies spec.desiredState = "Offline"
+		Node/n1 spec.fencing = [{"driver":"fence_ipmilan","level":1}]
+		Todo 2 node n2 has no fencing device
 		ResourceGroup/site spec.dependsOn = [{"name":"ticket-east"}]
 		ResourceGroup/ticket-east spec.desiredState = "Offline"`,
 	"stopped-partner": `

@@ -13,7 +13,7 @@ import (
 var (
 	fenceDriver    = regexp.MustCompile(`^fence_[a-z0-9_]{1,57}$`)
 	fenceParameter = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,62}$`)
-	// oneHost matches the agents that control the one host at their address, and so take no plug.
+	// oneHost matches the agents that control the one host at their address, and so take no plug unless port_as_ip is set.
 	oneHost = regexp.MustCompile(`^fence_(alom|amt|amt_ws|drac|dummy|idrac|ilo[2-5]?(_ssh)?|ilo_mp|imm|ipmilan|ipmilanplus|redfish|rsa|rsb)$`)
 )
 
@@ -122,7 +122,7 @@ func (im *importer) readHosts(d *device) {
 // readArgument decides which parameter gets the node's name or plug. As in Pacemaker, a value that the CIB gives it wins.
 func (d *device) readArgument() {
 	name := d.params.value("pcmk_host_argument")
-	if name == "" && oneHost.MatchString(d.agent) {
+	if name == "" && oneHost.MatchString(d.agent) && !d.has("port_as_ip") {
 		return
 	}
 	name = cmp.Or(newNamesOf[name], name, "plug")

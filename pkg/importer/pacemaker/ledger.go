@@ -79,7 +79,7 @@ func quote(e *element) string {
 
 func (e *element) show(a *attribute) string {
 	// An alert's recipient is often a URL with a token in it.
-	if a.name == "value" && (e.name == "recipient" || isSecret(cmp.Or(e.get("name"), e.get("attribute")), a.value)) {
+	if (a.name == "value" || a.name == textAttribute) && (e.name == "recipient" || isSecret(cmp.Or(e.get("name"), e.get("attribute"), e.name), a.value)) {
 		return a.name + "=" + hidden
 	}
 	return setting(a.name, a.value)

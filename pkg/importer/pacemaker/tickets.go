@@ -34,6 +34,9 @@ func (im *importer) requireTicket(e *element, dependent end) {
 	if !im.dependOnGroup(dependent.unit(), im.ticketGroup(e), e, dependent) {
 		return
 	}
+	if u := dependent.unit(); len(u.resources) > 1 || dependent.member != nil && dependent.member != u.resources[0].primitives[0] {
+		im.report.add(Changed, e, "", "all of group %s waits for the ticket, not only %s", u.name, dependent.id)
+	}
 	// Pacemaker demotes a resource without roles by stopping it.
 	policy, promoted := cmp.Or(e.get("loss-policy"), actionStop), dependent.role == rolePromoted
 	if policy != actionDemote && (policy != actionStop || promoted) {

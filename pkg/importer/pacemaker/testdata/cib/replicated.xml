@@ -1,4 +1,4 @@
-<!-- What has no equivalent: DRBD with roles, a bundle, remote nodes, tickets, rules on the time. -->
+<!-- DRBD with roles, a remote node and a ticket; and what has no equivalent: a bundle, rules on the time, ACLs. -->
 <cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="3" num_updates="0" admin_epoch="0">
   <configuration>
     <crm_config>
@@ -53,6 +53,7 @@
         </rule>
       </rsc_location>
       <rsc_ticket id="site-ticket" rsc="mysql" ticket="site-a" loss-policy="fence"/>
+      <rsc_location id="two-copies" rsc="drbd-clone" node="remote1" score="-INFINITY"/>
       <rsc_location id="nobody" rsc="ghost" node="beta" score="10"/>
     </constraints>
     <acls><acl_role id="observer"><acl_permission id="observer-read" kind="read" xpath="/cib"/></acl_role></acls>

@@ -22,6 +22,10 @@
       <primitive id="h" class="ocf" provider="heartbeat" type="Dummy"/>
       <primitive id="dlm" class="ocf" provider="pacemaker" type="controld"/>
       <primitive id="site" class="ocf" provider="heartbeat" type="Dummy"/>
+      <master id="three-copies"><primitive id="drbd" class="ocf" provider="linbit" type="drbd"/></master>
+      <primitive id="ipmi" class="stonith" type="fence_ipmilan">
+        <instance_attributes id="ipmi-inst"><nvpair id="ipmi-hosts" name="pcmk_host_list" value="n1"/></instance_attributes>
+      </primitive>
     </resources>
     <constraints>
       <rsc_order id="off-a" first="off" then="a"/>
