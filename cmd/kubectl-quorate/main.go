@@ -8,10 +8,8 @@ package main
 import (
 	"context"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -31,10 +29,9 @@ import (
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := cli.Execute(ctx, command(filepath.Base(os.Args[0]), cli.NewEnv()))
-	stop()
-	os.Exit(code)
+	env := cli.NewEnv()
+	root := command(filepath.Base(os.Args[0]), env)
+	os.Exit(env.Interruptible(root.ErrOrStderr(), func(ctx context.Context) int { return cli.Execute(ctx, root) }))
 }
 
 // command builds the command tree. name is the name under which the binary was called.

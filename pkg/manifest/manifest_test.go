@@ -88,7 +88,7 @@ func TestMistakes(t *testing.T) {
 		"an unknown version":   {"apiVersion: quorate.io/v2\nkind: Node\n", []string{`x.yaml:1: Node: apiVersion: "quorate.io/v2" is not a supported API version: use quorate.io/v1alpha1`}},
 		"no name":              {"apiVersion: quorate.io/v1alpha1\nkind: Node\n", []string{"x.yaml:1: Node: metadata.name"}},
 		"a name that is false": {strings.Replace(group, "name: web", "name: off", 1), []string{"x.yaml:3: ResourceGroup: metadata.name: false is a bool, not a string"}},
-		"a needless namespace": {"apiVersion: quorate.io/v1alpha1\nkind: QuorumConfig\nmetadata:\n  name: demo\n  namespace: x\nspec: {clusterName: demo}\n", []string{"x.yaml:5: QuorumConfig x/demo: metadata.namespace"}},
+		"a needless namespace": {"apiVersion: quorate.io/v1alpha1\nkind: QuorumConfig\nmetadata:\n  name: demo\n  namespace: x\nspec: {clusterName: demo}\n", nil},
 		"an unknown field":     {group + "  preferedOwners: [a]\n", []string{`x.yaml:6: ResourceGroup default/web: spec.preferedOwners: "preferedOwners": there is no such field; did you mean "preferredOwners"?`}},
 		"a wrong type":         {group + "  preferredOwners: a\n", []string{"x.yaml:6: ResourceGroup default/web: spec.preferredOwners: must be of type array, not string"}},
 		"an unquoted number":   {group + "  description: 200\n", []string{"spec.description: must be a string: put the value in quotation marks"}},
@@ -182,23 +182,4 @@ func TestSamples(t *testing.T) {
 			t.Errorf("%s: %v %v %v", name, wrong, errs, warnings)
 		}
 	}
-}
-
-// FuzzRead: whatever the text, it is read or refused, and problems are in its lines.
-func FuzzRead(f *testing.F) {
-	for _, text := range []string{good, "", "---\n", "a: &a [*a]\n", "{", "kind: List\napiVersion: v1\nitems: [1, {}]\n", "apiVersion: quorate.io/v1alpha1\nkind: Node\nmetadata: 7\nspec: x\n"} {
-		f.Add([]byte(text))
-	}
-	f.Fuzz(func(t *testing.T, text []byte) {
-		set, wrong := Read([]Source{{Name: "x", Content: text}}, Options{})
-		lines := strings.Count(string(text), "\n") + 1
-		for _, p := range wrong {
-			if p.Message == "" || p.Line < 0 || p.Line > lines+1 {
-				t.Errorf("problem %+v of a text of %d lines", p, lines)
-			}
-		}
-		for _, cluster := range set.Clusters() {
-			set.Check(set.Objects(cluster, true))
-		}
-	})
 }

@@ -1,6 +1,8 @@
 package manifest
 
 import (
+	"bytes"
+	"encoding/json"
 	"strconv"
 	"strings"
 
@@ -11,11 +13,92 @@ import (
 	"github.com/quorate/quorate/pkg/nearest"
 )
 
+// tree returns the document's nodes with their lines, counted from its start. It parses the text again, so it is called only for a
+// document with aliases or problems.
+func (d *document) tree() (*yaml.Node, error) {
+	d.parse.Do(func() {
+		d.lines = countLines(d.text)
+		if d.json {
+			p := &jsonPositions{text: d.text, decoder: json.NewDecoder(bytes.NewReader(d.text)), line: 1}
+			p.decoder.UseNumber()
+			d.root, d.rootErr = p.node()
+			return
+		}
+		d.root = &yaml.Node{}
+		d.rootErr = yaml.Unmarshal(d.text, d.root)
+	})
+	return d.root, d.rootErr
+}
+
+// fileLine converts a line of the tree. YAML also counts some Unicode characters as line ends, so it may exceed the document.
+func (d *document) fileLine(line int) int { return d.line + min(max(line-1, 0), d.lines) }
+
+// jsonPositions builds the tree of a JSON value. The YAML parser refuses some of JSON's escapes.
+type jsonPositions struct {
+	text    []byte
+	decoder *json.Decoder
+	// line is the line at offset.
+	line   int
+	offset int64
+}
+
+func (p *jsonPositions) node() (*yaml.Node, error) {
+	token, err := p.decoder.Token()
+	if err != nil {
+		return nil, err
+	}
+	p.line += countLines(p.text[p.offset:p.decoder.InputOffset()])
+	p.offset = p.decoder.InputOffset()
+	node := &yaml.Node{Kind: yaml.ScalarNode, Line: p.line}
+	switch token {
+	case json.Delim('{'):
+		node.Kind = yaml.MappingNode
+	case json.Delim('['):
+		node.Kind = yaml.SequenceNode
+	default:
+		node.Value, _ = token.(string)
+		return node, nil
+	}
+	for p.decoder.More() {
+		c, err := p.node()
+		if err != nil {
+			return nil, err
+		}
+		node.Content = append(node.Content, c)
+	}
+	_, err = p.decoder.Token()
+	return node, err
+}
+
+// located is an object with its place in a document.
+type located struct {
+	*document
+	// prefix is the path of the object in the document: that of an item of a List.
+	prefix string
+	object map[string]any
+}
+
+// lineOf returns the line of a field in the file.
+func (l located) lineOf(field string) int {
+	root, err := l.tree()
+	if err != nil {
+		return l.line
+	}
+	return l.fileLine(lineOf(root, l.prefix+field))
+}
+
+func (l located) problemAt(object, field, message string) Problem {
+	field = strings.TrimPrefix(field, "<nil>")
+	field = strings.TrimPrefix(strings.TrimPrefix(field, "<root>"), ".")
+	return Problem{File: l.file.Name, Line: l.lineOf(field), Object: object, Field: field, Message: message}
+}
+
+func (l located) report(object, field, message string) {
+	l.file.problems = append(l.file.problems, l.problemAt(object, field, message))
+}
+
 // lineOf is the line of the field in the document, or of the innermost part of its path that is there.
 func lineOf(root *yaml.Node, path string) int {
-	if root == nil {
-		return 0
-	}
 	node, line := root, root.Line
 	if node.Kind == yaml.DocumentNode && len(node.Content) > 0 {
 		node = node.Content[0]

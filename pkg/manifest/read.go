@@ -1,28 +1,14 @@
 package manifest
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
-	"errors"
-	"fmt"
-	"io"
-	"maps"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-
-	"go.yaml.in/yaml/v3"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-	utiljson "k8s.io/apimachinery/pkg/util/json"
-	"k8s.io/apimachinery/pkg/util/validation"
-	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
-	sigsyaml "sigs.k8s.io/yaml"
-
-	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/pkg/nearest"
+	"sync"
+	"sync/atomic"
 )
 
 // Source is a text with manifests in YAML or JSON.
@@ -30,6 +16,9 @@ type Source struct {
 	// Name is that of the file, for messages.
 	Name    string
 	Content []byte
+	// Discovered says that the file was found in a directory, and may have another purpose. If nothing in it is meant for this API,
+	// it is skipped even though it is no valid manifest.
+	Discovered bool
 }
 
 // Problem is one thing that is wrong with a manifest.
@@ -60,218 +49,135 @@ type Options struct {
 	Old func(kind, namespace, name string) map[string]any
 }
 
-// document is one object of a source.
-type document struct {
-	file string
-	root *yaml.Node
-	// prefix is the path of the object in the document: that of an item of a List.
-	prefix string
-	object map[string]any
-}
-
 // Read reads all sources, and returns the objects of this API with everything that is wrong. Objects of other APIs are left out.
+// If the sources exceed a limit, that is the only problem, and the set is empty.
 func Read(sources []Source, opts Options) (*Set, []Problem) {
-	if opts.Namespace == "" {
-		opts.Namespace = "default"
-	}
-	set := &Set{entries: map[name]*entry{}, opts: opts}
-	for _, s := range sources {
-		before := len(set.problems)
-		set.readSource(s)
-		slices.SortStableFunc(set.problems[before:], func(a, b Problem) int { return cmp.Compare(a.Line, b.Line) })
-	}
-	return set, set.problems
-}
-
-// normalize converts a text to UTF-8 with LF line endings and no byte order mark. YAML also allows UTF-16, CRLF and CR,
-// but the reader that splits documents does not.
-func normalize(content []byte) ([]byte, error) {
-	content, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), content)
-	if err != nil || bytes.IndexByte(content, '\r') < 0 {
-		return content, err
-	}
-	return bytes.ReplaceAll(bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n")), nil
-}
-
-// readSource divides a source into documents.
-func (s *Set) readSource(source Source) {
-	content, err := normalize(source.Content)
-	if err != nil {
-		s.problem(Problem{File: source.Name, Message: "cannot decode the text: save the file as UTF-8: " + err.Error()})
-		return
-	}
-	source.Content = content
-	reader := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(source.Content)))
-	offset, before := 0, 0
-	for {
-		text, err := reader.Read()
-		if errors.Is(err, io.EOF) {
-			return
-		}
-		if err != nil {
-			s.problem(Problem{File: source.Name, Line: before + 1, Message: err.Error()})
-			return
-		}
-		// The reader leaves out the separators, so where a document begins is looked up.
-		body := bytes.TrimRight(text, "\n")
-		if at := bytes.Index(source.Content[offset:], body); at >= 0 {
-			before += bytes.Count(source.Content[offset:offset+at], []byte("\n"))
-			s.readDocument(source.Name, before, text)
-			before += bytes.Count(body, []byte("\n"))
-			offset += at + len(body)
-			continue
-		}
-		s.readDocument(source.Name, before, text)
-	}
-}
-
-var yamlLine = regexp.MustCompile(`line (\d+)`)
-
-// readDocument reads one document that begins after so many lines.
-func (s *Set) readDocument(file string, before int, text []byte) {
-	if len(bytes.TrimSpace(text)) == 0 {
-		return
-	}
-	raw, err := sigsyaml.YAMLToJSONStrict(text)
-	if err != nil {
-		p := Problem{File: file, Line: before + 1, Message: "invalid YAML: " + strings.TrimPrefix(err.Error(), "error converting YAML to JSON: ")}
-		if m := yamlLine.FindStringSubmatch(p.Message); m != nil {
-			if n, err := strconv.Atoi(m[1]); err == nil {
-				p.Line = before + n
-				p.Message = strings.Replace(p.Message, m[0], "line "+strconv.Itoa(p.Line), 1)
-			}
-		}
-		s.problem(p)
-		return
-	}
-	var content any
-	if err := utiljson.Unmarshal(raw, &content); err != nil {
-		s.problem(Problem{File: file, Line: before + 1, Message: err.Error()})
-		return
-	}
-	root := &yaml.Node{}
-	if err := yaml.Unmarshal(text, root); err != nil {
-		root = nil // its lines are not told
-	}
-	shift(root, before)
-	d := document{file: file, root: root}
-	switch object := content.(type) {
-	case nil:
-	case map[string]any:
-		d.object = object
-		s.readObject(d)
-	default:
-		s.problem(Problem{File: file, Line: before + 1, Message: "not a Kubernetes object: it has no apiVersion and kind"})
-	}
-}
-
-// shift adds the lines before the document to the positions in it.
-func shift(node *yaml.Node, lines int) {
-	if node == nil {
-		return
-	}
-	node.Line += lines
-	for _, c := range node.Content {
-		shift(c, lines)
-	}
-}
-
-// readObject reads an object, or the items of a List.
-func (s *Set) readObject(d document) {
-	version, _ := d.object["apiVersion"].(string)
-	kindName, _ := d.object["kind"].(string)
-	items, list := d.object["items"].([]any)
-	switch {
-	case version == "" || kindName == "":
-		s.report(d, "", "", "not a Kubernetes object: apiVersion and kind are required")
-	case list && strings.HasSuffix(kindName, "List"):
-		for i, item := range items {
-			if object, ok := item.(map[string]any); ok {
-				s.readObject(document{file: d.file, root: d.root, prefix: fmt.Sprintf("%sitems[%d].", d.prefix, i), object: object})
-			} else {
-				s.report(d, "", fmt.Sprintf("items[%d]", i), "the list item is not an object")
-			}
-		}
-	case !strings.HasPrefix(version, v1alpha1.SchemeGroupVersion.Group+"/"):
-	case version != v1alpha1.SchemeGroupVersion.String():
-		s.report(d, kindName, "apiVersion", fmt.Sprintf("%q is not a supported API version: use %s", version, v1alpha1.SchemeGroupVersion))
-	default:
-		s.readOurs(d, kindName)
-	}
-}
-
-// readOurs reads an object of this API.
-func (s *Set) readOurs(d document, kindName string) {
+	opts.Namespace = cmp.Or(opts.Namespace, "default")
+	set := &Set{entries: map[name]*entry{}}
 	all, err := kinds()
 	if err != nil {
-		s.problem(Problem{Message: err.Error()})
-		return
+		return set, []Problem{{Message: err.Error()}}
 	}
-	k := all[kindName]
-	if k == nil {
-		s.report(d, kindName, "kind", fmt.Sprintf("there is no kind %q in %s%s", kindName, v1alpha1.SchemeGroupVersion, nearest.Hint(kindName, slices.Collect(maps.Keys(all)))))
-		return
+	files, refusal := decodeAll(sources)
+	if refusal != nil {
+		return set, []Problem{*refusal}
 	}
-	n, ok := s.nameOf(d, k)
-	if !ok {
-		return
+	r := &reader{Set: set, kinds: all, opts: opts}
+	for _, f := range files {
+		r.readFile(f)
 	}
-	if earlier := s.entries[n]; earlier != nil {
-		s.report(d, n.String(), "metadata.name", fmt.Sprintf("the object is already defined at %s:%d", earlier.file, lineOf(earlier.root, earlier.prefix+"metadata.name")))
-		return
+	inParallel(r.pending, (*entry).admit)
+	for _, e := range r.pending {
+		e.file.problems = append(e.file.problems, e.problems...)
+		set.warnings = append(set.warnings, e.warnings...)
 	}
-	s.entries[n] = &entry{document: d, name: n}
-	var old map[string]any
-	if s.opts.Old != nil {
-		old = s.opts.Old(n.kind, n.namespace, n.name)
-	}
-	for _, e := range k.admit(d.object, old) {
-		s.report(d, n.String(), e.Field, schemaMessage(e))
-	}
-	if err := s.convert(s.entries[n]); err != nil {
-		s.report(d, n.String(), "", err.Error())
-	}
-}
-
-// nameOf is the name of the object; false means that it has none that can be used.
-func (s *Set) nameOf(d document, k *kind) (n name, ok bool) {
-	meta, _ := d.object["metadata"].(map[string]any)
-	n = name{kind: k.name}
-	n.name, _ = meta["name"].(string)
-	if other, found := meta["name"]; found && n.name == "" && other != "" {
-		s.report(d, k.name, "metadata.name", fmt.Sprintf("%v is a %T, not a string: put it in quotation marks", other, other))
-		return n, false
-	}
-	n.namespace, _ = meta["namespace"].(string)
-	switch {
-	case k.namespaced && n.namespace == "":
-		n.namespace = s.opts.Namespace
-		if meta != nil {
-			meta["namespace"] = n.namespace
+	var problems []Problem
+	seen := map[Problem]bool{}
+	for _, f := range files {
+		slices.SortStableFunc(f.problems, func(a, b Problem) int { return cmp.Compare(a.Line, b.Line) })
+		for _, p := range f.problems {
+			if !seen[p] {
+				seen[p] = true
+				problems = append(problems, p)
+			}
 		}
-	case !k.namespaced && n.namespace != "":
-		s.report(d, n.String(), "metadata.namespace", "a "+k.name+" is cluster-scoped: remove the namespace")
 	}
-	if n.name == "" {
-		s.report(d, k.name, "metadata.name", "the object needs a name")
-		return n, false
-	}
-	if bad := validation.IsDNS1123Subdomain(n.name); len(bad) > 0 {
-		why, _, _ := strings.Cut(bad[0], " (e.g.")
-		s.report(d, n.String(), "metadata.name", fmt.Sprintf("%q: %s", n.name, why))
-		return n, false
-	}
-	return n, true
+	return set, problems
 }
 
-func (s *Set) problem(p Problem) {
-	if !slices.Contains(s.problems, p) {
-		s.problems = append(s.problems, p)
+// decodeAll checks all sources against the limits, and only then decodes their documents.
+func decodeAll(sources []Source) (files []*file, refusal *Problem) {
+	var (
+		documents []*document
+		used      budget
+		total     int64
+	)
+	for _, source := range sources {
+		total += int64(len(source.Content))
+		if err := CheckSize(int64(len(source.Content)), total); err != nil {
+			return nil, &Problem{File: source.Name, Message: err.Error()}
+		}
+		f := &file{Source: source}
+		files = append(files, f)
+		if err := f.normalize(); err != nil {
+			f.documents = []*document{{file: f, failure: &Problem{File: f.Name, Message: err.Error()}}}
+			continue
+		}
+		for d := range f.split() {
+			if refusal := used.charge(d); refusal != nil {
+				return nil, refusal
+			}
+			f.documents = append(f.documents, d)
+		}
+		documents = append(documents, f.documents...)
 	}
+	inParallel(documents, (*document).decode)
+	return files, nil
 }
 
-func (s *Set) report(d document, object, field, message string) {
-	field = strings.TrimPrefix(field, "<nil>")
-	field = strings.TrimPrefix(strings.TrimPrefix(field, "<root>"), ".")
-	s.problem(Problem{File: d.file, Line: lineOf(d.root, d.prefix+field), Object: object, Field: field, Message: message})
+// inParallel calls do for each item, on all processors.
+func inParallel[T any](items []T, do func(T)) {
+	var (
+		workers sync.WaitGroup
+		taken   atomic.Int64
+	)
+	for range min(runtime.GOMAXPROCS(0), len(items)) {
+		workers.Go(func() {
+			for i := taken.Add(1); i <= int64(len(items)); i = taken.Add(1) {
+				do(items[i-1])
+			}
+		})
+	}
+	workers.Wait()
+}
+
+// reader finds the objects in decoded documents.
+type reader struct {
+	*Set
+	kinds map[string]*kind
+	opts  Options
+	// pending are the objects that await validation, in the order of the sources.
+	pending []*entry
+	// ours counts the objects that are meant for this API, whether valid or not.
+	ours int
+}
+
+// mentionsAPI recognises a manifest of this API in a text that cannot be parsed.
+var mentionsAPI = regexp.MustCompile(`quorate\.io\\?/v\d`)
+
+func (r *reader) readFile(f *file) {
+	ours, others := r.ours, r.counts.Skipped
+	var broken bool
+	for _, d := range f.documents {
+		r.readDocument(d)
+		broken = broken || d.failure != nil || d.lost != nil
+	}
+	if f.Discovered && r.ours == ours && !(broken && mentionsAPI.Match(withoutNUL(f.Content))) {
+		f.problems = nil
+		if r.counts.Skipped == others {
+			r.counts.SkippedFiles++
+		}
+		return
+	}
+	r.warnings = append(r.warnings, f.warnings...)
+}
+
+// withoutNUL makes the ASCII characters of UTF-16 and UTF-32 searchable.
+func withoutNUL(text []byte) []byte {
+	return slices.DeleteFunc(slices.Clone(text), func(c byte) bool { return c == 0 })
+}
+
+func (r *reader) readDocument(d *document) {
+	for _, p := range []*Problem{d.failure, d.lost} {
+		if p != nil {
+			d.file.problems = append(d.file.problems, *p)
+		}
+	}
+	switch object := d.content.(type) {
+	case nil:
+	case map[string]any:
+		r.readObject(located{document: d, object: object})
+	default:
+		d.file.problems = append(d.file.problems, d.problem(d.line, "not a Kubernetes object: it has no apiVersion and kind"))
+	}
 }

@@ -1,8 +1,8 @@
 package manifest
 
 import (
-	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -11,13 +11,14 @@ import (
 	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
-	schemacel "k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/listtype"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/pruning"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	celconfig "k8s.io/apiserver/pkg/apis/cel"
+	"k8s.io/kube-openapi/pkg/validation/spec"
+	"k8s.io/kube-openapi/pkg/validation/strfmt"
+	"k8s.io/kube-openapi/pkg/validation/validate"
 	"sigs.k8s.io/yaml"
 
 	"github.com/quorate/quorate/config/crd"
@@ -28,9 +29,8 @@ type kind struct {
 	name       string
 	namespaced bool
 	structural *schema.Structural
-	basic      validation.SchemaValidator
-	// rules are the rules in CEL; they are compiled when they are first used.
-	rules func() *schemacel.Validator
+	basic      validation.SchemaCreateValidator
+	rules      *rules
 }
 
 // kinds returns all kinds of the API, by name. The definitions are part of the program, so an error is a mistake in its build.
@@ -71,46 +71,56 @@ func load(file string) (*kind, error) {
 	if k.structural, err = schema.NewStructural(&internal); err != nil {
 		return nil, err
 	}
-	if k.basic, _, err = validation.NewSchemaValidator(&internal); err != nil {
+	_, openAPI, err := validation.NewSchemaValidator(&internal)
+	if err != nil {
 		return nil, err
 	}
-	k.rules = sync.OnceValue(func() *schemacel.Validator {
-		return schemacel.NewValidator(k.structural, true, celconfig.PerCallLimit)
-	})
+	k.basic = createValidator{prebuilt(openAPI, "")}
+	k.rules = newRules(k.structural)
 	return k, nil
 }
 
-// admit does to the object what the API server does when it is made, or when it takes the place of old: unknown fields are found, and
-// defaults filled in, then everything is checked.
-func (k *kind) admit(object, old map[string]any) field.ErrorList {
-	errs := k.prune(object)
-	defaulting.PruneNonNullableNullsWithoutDefaults(object, k.structural)
-	defaulting.Default(object, k.structural)
-	basic := validation.ValidateCustomResource(nil, object, k.basic)
-	errs = append(errs, basic...)
-	errs = append(errs, listtype.ValidateListSetsAndMaps(nil, k.structural, object)...)
-	if !slices.ContainsFunc(basic, blocking) {
-		var before any
-		if old != nil {
-			before = old
-		}
-		found, _ := k.rules().Validate(context.Background(), nil, k.structural, object, before, celconfig.RuntimeCELCostBudget)
-		errs = append(errs, found...)
+// prebuilt returns the API server's validator for the schema at a path, with those of its properties built in advance. By default it
+// builds them again for every object.
+func prebuilt(s *spec.Schema, path string) *validate.SchemaValidator {
+	properties := map[string]*validate.SchemaValidator{}
+	for name, property := range s.Properties {
+		properties[name] = prebuilt(&property, strings.TrimPrefix(path+"."+name, "."))
 	}
-	return errs
+	return validate.NewSchemaValidator(s, nil, path, strfmt.Default, func(o *validate.SchemaValidatorOptions) {
+		o.NewValidatorForField = func(name string, s *spec.Schema, root any, path string, formats strfmt.Registry, opts ...validate.Option) validate.ValueValidator {
+			if v := properties[name]; v != nil {
+				return v
+			}
+			return validate.NewSchemaValidator(s, root, path, formats, opts...)
+		}
+	})
 }
 
-// schemaMessage describes a schema violation. The validator's own text for a wrong type names the type where the value belongs.
-func schemaMessage(e *field.Error) string {
-	_, types, _ := strings.Cut(e.Detail, " in body must be of type ")
-	want, _, _ := strings.Cut(types, ":")
-	switch got := e.BadValue; {
-	case want == "string" && (got == "integer" || got == "number" || got == "boolean"):
-		return "must be a string: put the value in quotation marks"
-	case slices.Contains([]string{"string", "integer", "number", "boolean", "array", "object"}, want):
-		return fmt.Sprintf("must be of type %s, not %v", want, got)
+type createValidator struct{ schema *validate.SchemaValidator }
+
+func (v createValidator) Validate(object any, _ ...validation.ValidationOption) *validate.Result {
+	return v.schema.Validate(object)
+}
+
+// admit does to the object what the API server does when it is created, or when it replaces old: it finds unknown fields, fills in
+// defaults, and then checks everything but the status, which the API server ignores in a request.
+func (k *kind) admit(object, old map[string]any) field.ErrorList {
+	errs := append(k.checkMetadata(object), k.prune(object)...)
+	defaulting.PruneNonNullableNullsWithoutDefaults(object, k.structural)
+	defaulting.Default(object, k.structural)
+	request := maps.Clone(object)
+	delete(request, "status")
+	basic := validation.ValidateCustomResource(nil, request, k.basic)
+	errs = append(errs, withoutConsequences(basic, basic)...)
+	errs = append(errs, listtype.ValidateListSetsAndMaps(nil, k.structural, request)...)
+	if slices.ContainsFunc(basic, blocking) {
+		return errs
 	}
-	return strings.TrimPrefix(e.ErrorBody(), "Invalid value: ")
+	if status, found := old["status"]; found {
+		request["status"] = status
+	}
+	return append(errs, withoutConsequences(k.rules.validate(request, old), basic)...)
 }
 
 // blocking says that the error keeps the rules from being tried, as in the API server: what they read may have another type, or be too
@@ -123,7 +133,11 @@ func (k *kind) prune(object map[string]any) field.ErrorList {
 	var errs field.ErrorList
 	for _, unknown := range pruning.PruneWithOptions(object, k.structural, true, schema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true}) {
 		parent, name := splitPath(unknown)
-		errs = append(errs, field.Invalid(field.NewPath(unknown), name, "there is no such field"+hintField(k.structural, parent, name)))
+		message := noSuchField
+		if len(errs) < maxProblems {
+			message += hintField(k.structural, parent, name)
+		}
+		errs = append(errs, field.Invalid(field.NewPath(unknown), name, message))
 	}
 	return errs
 }

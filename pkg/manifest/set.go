@@ -5,15 +5,11 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
-
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nearest"
 	"github.com/quorate/quorate/pkg/snapshot"
-	"github.com/quorate/quorate/pkg/validation"
 )
 
 // name names an object.
@@ -21,41 +17,26 @@ type name struct{ kind, namespace, name string }
 
 func (n name) String() string { return n.kind + " " + path.Join(n.namespace, n.name) }
 
-// entry is an object that was read, with where it stands.
-type entry struct {
-	document
-	name
-	typed any
-}
-
 // Set is the objects of some manifests.
 type Set struct {
 	entries  map[name]*entry
-	problems []Problem
-	opts     Options
+	warnings []Problem
+	counts   Counts
 }
 
-// convert makes the object one of the API's types. What the definitions accept can be converted, so an error is told only if nothing
-// else was wrong with the object.
-func (s *Set) convert(e *entry) error {
-	typed := map[string]func() any{
-		"Cluster": func() any { return &v1alpha1.Cluster{} }, "Node": func() any { return &v1alpha1.Node{} },
-		"QuorumConfig": func() any { return &v1alpha1.QuorumConfig{} }, "ResourceGroup": func() any { return &v1alpha1.ResourceGroup{} },
-		"Resource": func() any { return &v1alpha1.Resource{} },
-	}[e.kind]
-	if typed == nil {
-		return fmt.Errorf("this version does not support kind %s", e.kind)
-	}
-	object := typed()
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(e.object, object); err != nil {
-		if slices.ContainsFunc(s.problems, func(p Problem) bool { return p.File == e.file && p.Object == e.name.String() }) {
-			return nil
-		}
-		return err
-	}
-	e.typed = object
-	return nil
+// Counts says how much of the input was checked.
+type Counts struct {
+	// Checked is the number of objects of this API, and Skipped that of other APIs.
+	Checked, Skipped int
+	// SkippedFiles is the number of discovered sources without any Kubernetes object.
+	SkippedFiles int
 }
+
+// Counts returns how much of the input was checked.
+func (s *Set) Counts() Counts { return s.counts }
+
+// Warnings returns the places where kubectl would accept the text, but apply something else than it shows.
+func (s *Set) Warnings() []Problem { return s.warnings }
 
 // Raw returns an object as it was read, with its defaults; nil when there is none.
 func (s *Set) Raw(kind, namespace, object string) map[string]any {
@@ -68,7 +49,7 @@ func (s *Set) Raw(kind, namespace, object string) map[string]any {
 // Locate is where a field of an object stands.
 func (s *Set) Locate(kind, namespace, object, field string) (file string, line int) {
 	if e := s.entries[name{kind, namespace, object}]; e != nil {
-		return e.file, lineOf(e.root, e.prefix+field)
+		return e.file.Name, e.lineOf(field)
 	}
 	return "", 0
 }
@@ -112,7 +93,7 @@ func (s *Set) Strays(known []string) []Problem {
 			continue
 		}
 		strays = append(strays, Problem{
-			File: e.file, Line: lineOf(e.root, e.prefix+"spec.clusterName"), Object: e.name.String(), Field: "spec.clusterName",
+			File: e.file.Name, Line: e.lineOf("spec.clusterName"), Object: e.name.String(), Field: "spec.clusterName",
 			Message: fmt.Sprintf("there is no Cluster %q%s", cluster, nearest.Hint(cluster, known)),
 		})
 	}
@@ -176,66 +157,4 @@ func (s *Set) Objects(cluster string, orphans bool) *snapshot.Objects {
 	o.Fresh = true
 	o.Sort()
 	return o
-}
-
-// Check applies the rules over several objects, and returns what is wrong and what is only odd.
-func (s *Set) Check(o *snapshot.Objects) (errs, warnings []Problem) {
-	for _, f := range validation.Check(o).All() {
-		if s.missesUnreadable(f) {
-			continue
-		}
-		p := s.Problem(f)
-		p.Message += s.hint(o, f)
-		if f.Warning {
-			warnings = append(warnings, p)
-		} else {
-			errs = append(errs, p)
-		}
-	}
-	slices.SortStableFunc(errs, byPlace)
-	slices.SortStableFunc(warnings, byPlace)
-	return errs, warnings
-}
-
-// missesUnreadable reports whether the finding calls an object missing that is in the manifests, with a schema error of its own.
-func (s *Set) missesUnreadable(f validation.Finding) bool {
-	for n, e := range s.entries {
-		if e.typed == nil && n.namespace == f.Namespace && strings.Contains(f.Message, fmt.Sprintf("has no %s %q", n.kind, n.name)) {
-			return true
-		}
-	}
-	return false
-}
-
-// Problem is a finding of validation with its place in the manifests.
-func (s *Set) Problem(f validation.Finding) Problem {
-	p := Problem{Object: name{string(f.Kind), f.Namespace, f.Name}.String(), Field: f.Field, Message: f.Message}
-	p.File, p.Line = s.Locate(string(f.Kind), f.Namespace, f.Name, f.Field)
-	return p
-}
-
-// hint says which name may have been meant by one that is not there.
-func (s *Set) hint(o *snapshot.Objects, f validation.Finding) string {
-	var known []string
-	switch f.Reason {
-	case v1alpha1.GroupReasonUnknownNode: // and a resource's, which is the same word
-		for _, n := range o.Nodes {
-			known = append(known, n.Name)
-		}
-	case v1alpha1.ResourceReasonGroupNotFound:
-		for _, g := range o.Groups {
-			if g.Namespace == f.Namespace {
-				known = append(known, g.Name)
-			}
-		}
-	default:
-		return ""
-	}
-	_, after, found := strings.Cut(f.Message, `"`)
-	if unknown, _, closed := strings.Cut(after, `"`); found && closed {
-		if near := nearest.To(unknown, known); near != "" && near != unknown {
-			return fmt.Sprintf("; did you mean %q?", near)
-		}
-	}
-	return ""
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/manifest"
+	"github.com/quorate/quorate/pkg/nearest"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/whatif"
 )
@@ -66,23 +67,23 @@ object and field:
 Checks across objects need a Cluster in the manifests. Without one, the command checks each object
 alone and prints a warning. -n sets the namespace for objects that do not specify one.
 
+Objects of other APIs are skipped, and so are unrelated files in a directory. A kustomization is not
+applied: pipe its output to check the result.
+
 Exit codes:
   0  no errors
   1  errors were found, or warnings with --strict
   2  the manifests could not be read`,
 		Example: `  kubectl quorate lint clusters/
   kubectl quorate lint -o github clusters/ shop.yaml
+  kubectl kustomize overlays/prod | kubectl quorate lint -
   helm template charts/shop | kubectl quorate lint -`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := o.output.Check(); err != nil {
 				return err
 			}
-			remarks, err := o.lint(c.InOrStdin(), args)
-			if err != nil {
-				return err
-			}
-			return o.report(c.OutOrStdout(), remarks)
+			return o.run(c, args)
 		},
 	}
 	f := c.Flags()
@@ -91,16 +92,37 @@ Exit codes:
 	return c
 }
 
-// lint reads the manifests and checks every cluster in them, or the one of --cluster.
-func (o *lintOptions) lint(stdin io.Reader, paths []string) ([]finding, error) {
-	sources, err := load.ReadFiles(paths, stdin)
+// run reads the manifests, checks them and reports.
+func (o *lintOptions) run(c *cobra.Command, paths []string) error {
+	files, err := load.ReadPaths(paths, c.InOrStdin())
 	if err != nil {
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "flag -f: "))
+		return errors.New(strings.TrimPrefix(err.Error(), "flag -f: "))
 	}
-	set, found := manifest.Read(sources, manifest.Options{Namespace: o.Namespace})
-	remarks := findingsOf(found, severityError)
+	for _, note := range files.Notes {
+		c.PrintErrln("note:", note)
+	}
+	set, found := manifest.Read(files.Sources, manifest.Options{Namespace: o.Namespace})
+	remarks, err := o.lint(set, found)
+	if err != nil {
+		return err
+	}
+	counts := set.Counts()
+	counts.SkippedFiles += files.Skipped
+	return o.report(c.OutOrStdout(), remarks, counts)
+}
+
+// lint checks every cluster in the manifests, or the one of --cluster. found is what is wrong with single objects.
+func (o *lintOptions) lint(set *manifest.Set, found []manifest.Problem) ([]finding, error) {
+	remarks := append(findingsOf(found, severityError), findingsOf(set.Warnings(), severityWarning)...)
 	clusters := set.Clusters()
-	if len(clusters) == 0 {
+	switch {
+	case len(found) > 0 && set.Counts().Checked == 0:
+		return remarks, nil
+	case o.Cluster != "" && !slices.Contains(clusters, o.Cluster):
+		return append(remarks, finding{
+			Severity: severityError, Message: fmt.Sprintf("flag --cluster: there is no Cluster %q in the manifests%s", o.Cluster, nearest.Hint(o.Cluster, clusters)),
+		}), nil
+	case len(clusters) == 0:
 		return append(remarks, finding{
 			Severity: severityWarning, Message: "the manifests contain no Cluster, so references between objects were not checked",
 		}), nil
@@ -110,27 +132,31 @@ func (o *lintOptions) lint(stdin io.Reader, paths []string) ([]finding, error) {
 		if o.Cluster != "" && name != o.Cluster {
 			continue
 		}
-		objects := set.Objects(name, len(clusters) == 1)
-		errs, warnings := set.Check(objects)
-		remarks = append(append(remarks, findingsOf(errs, severityError)...), findingsOf(warnings, severityWarning)...)
-		remarks = append(remarks, reserved(set, objects)...)
-		if objects.Quorum == nil {
-			file, line := set.Locate("Cluster", "", name, "metadata.name")
-			remarks = append(remarks, finding{
-				Severity: severityWarning, File: file, Line: line, Object: "Cluster " + name,
-				Message: "no QuorumConfig has this name; the cluster cannot form without one",
-			})
-		}
-		if len(found)+len(errs) > 0 || len(objects.Nodes) == 0 {
-			continue // what would be placed cannot be told of half a cluster
-		}
-		homeless, err := unplaceable(set, objects, o.Now())
+		ofCluster, err := o.lintCluster(set, set.Objects(name, len(clusters) == 1), len(found) == 0)
 		if err != nil {
 			return nil, err
 		}
-		remarks = append(remarks, homeless...)
+		remarks = append(remarks, ofCluster...)
 	}
 	return remarks, nil
+}
+
+// lintCluster applies the rules over several objects. valid says that no single object has an error.
+func (o *lintOptions) lintCluster(set *manifest.Set, objects *snapshot.Objects, valid bool) ([]finding, error) {
+	errs, warnings := set.Check(objects)
+	remarks := slices.Concat(findingsOf(errs, severityError), findingsOf(warnings, severityWarning), reserved(set, objects))
+	if set.Raw("QuorumConfig", "", objects.Name) == nil {
+		file, line := set.Locate("Cluster", "", objects.Name, "metadata.name")
+		remarks = append(remarks, finding{
+			Severity: severityWarning, File: file, Line: line, Object: "Cluster " + objects.Name,
+			Message: "no QuorumConfig has this name; the cluster cannot form without one",
+		})
+	}
+	if !valid || len(errs) > 0 || len(objects.Nodes) == 0 {
+		return remarks, nil // what would be placed cannot be told of half a cluster
+	}
+	homeless, err := unplaceable(set, objects, o.Now())
+	return append(remarks, homeless...), err
 }
 
 func findingsOf(found []manifest.Problem, severity string) []finding {
@@ -179,12 +205,15 @@ func unplaceable(set *manifest.Set, o *snapshot.Objects, now time.Time) ([]findi
 	if err != nil {
 		return nil, err
 	}
+	started := map[string]bool{}
+	for _, g := range o.Groups {
+		started[snapshot.Key(g).String()] = startsAlone(g)
+	}
 	var remarks []finding
 	for _, key := range slices.Sorted(maps.Keys(step.Unplaced)) {
 		namespace, name, _ := strings.Cut(key, "/")
 		u := step.Unplaced[key]
-		i := slices.IndexFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return snapshot.Key(g).String() == key })
-		if i < 0 || !startsAlone(o.Groups[i]) {
+		if !started[key] {
 			continue
 		}
 		file, line := set.Locate("ResourceGroup", namespace, name, "metadata.name")
@@ -202,7 +231,7 @@ func startsAlone(g *v1alpha1.ResourceGroup) bool {
 }
 
 // report writes what was found, and says by the error whether it is a mistake.
-func (o *lintOptions) report(out io.Writer, remarks []finding) error {
+func (o *lintOptions) report(out io.Writer, remarks []finding, counts manifest.Counts) error {
 	errs, warnings := 0, 0
 	for i := range remarks {
 		if remarks[i].Severity == severityError {
@@ -227,7 +256,11 @@ func (o *lintOptions) report(out io.Writer, remarks []finding) error {
 		for i := range remarks {
 			text.WriteString(remarks[i].text() + "\n")
 		}
-		fmt.Fprintf(&text, "errors: %d, warnings: %d\n", errs, warnings)
+		fmt.Fprintf(&text, "errors: %d, warnings: %d, objects checked: %d, skipped: %d", errs, warnings, counts.Checked, counts.Skipped)
+		if counts.SkippedFiles > 0 {
+			fmt.Fprintf(&text, ", files skipped: %d", counts.SkippedFiles)
+		}
+		text.WriteString("\n")
 	}
 	if err == nil {
 		_, err = io.WriteString(out, text.String())

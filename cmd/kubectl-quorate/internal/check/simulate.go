@@ -167,11 +167,10 @@ func (o *simulateOptions) parse(c *cobra.Command, objects *snapshot.Objects) ([]
 }
 
 func (o *simulateOptions) readApplied(c *cobra.Command, objects *snapshot.Objects, e *whatif.Event) (*manifest.Set, load.Problems) {
-	sources, err := load.ReadFiles([]string{e.File}, c.InOrStdin())
+	set, found, err := load.ReadManifests(c, []string{e.File}, manifest.Options{Namespace: o.Namespace, Old: o.Existing(objects)})
 	if err != nil {
 		return nil, load.Problems{fmt.Sprintf("event %q: %s", e.Text, strings.TrimPrefix(err.Error(), "flag -f: "))}
 	}
-	set, found := manifest.Read(sources, manifest.Options{Namespace: o.Namespace, Old: o.Existing(objects)})
 	var wrong load.Problems
 	for _, p := range found {
 		wrong = append(wrong, fmt.Sprintf("event %q: %s", e.Text, p))

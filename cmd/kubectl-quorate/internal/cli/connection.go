@@ -57,6 +57,7 @@ func (env *Env) RESTConfig() (*rest.Config, error) {
 	if env.waiting != nil {
 		config.Wrap(env.waiting.wrap)
 	}
+	config.Wrap(env.changes.wrap)
 	config.QPS = -1 // an interactive command needs no client-side rate limit
 	return config, nil
 }

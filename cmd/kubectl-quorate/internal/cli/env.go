@@ -23,6 +23,8 @@ type Env struct {
 	connection *genericclioptions.ConfigFlags
 	// waiting is nil until NewRoot provides a stream for it.
 	waiting *waitNotice
+	// changes is shared by all copies of the Env.
+	changes *changeRecord
 }
 
 // NewEnv returns an Env with the default kubeconfig and the system clock.
@@ -31,7 +33,7 @@ func NewEnv() *Env {
 	connection.ClusterName = nil // --cluster selects a Quorate Cluster, not a kubeconfig entry
 	connection.Namespace = nil   // unlike kubectl's, our --namespace does not default to the context's namespace
 	connection.CacheDir = nil    // no command caches discovery on disk
-	return &Env{Now: time.Now, connection: connection}
+	return &Env{Now: time.Now, connection: connection, changes: &changeRecord{}}
 }
 
 // WithCluster returns a copy that selects another Cluster.

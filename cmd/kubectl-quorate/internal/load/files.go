@@ -1,11 +1,6 @@
 package load
 
 import (
-	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -20,11 +15,10 @@ import (
 // ReadSaved returns the clusters in manifests that were saved from an API server, with their statuses.
 // It rejects only unreadable input, because a misconfiguration may be what the user is looking for.
 func (in *Source) ReadSaved(c *cobra.Command) ([]*snapshot.Objects, error) {
-	sources, err := ReadFiles(in.files, c.InOrStdin())
+	set, found, err := ReadManifests(c, in.files, manifest.Options{Namespace: in.Namespace})
 	if err != nil {
 		return nil, err
 	}
-	set, found := manifest.Read(sources, manifest.Options{Namespace: in.Namespace})
 	if len(found) > 0 {
 		return nil, problemsOf(found)
 	}
@@ -54,63 +48,18 @@ func (in *Source) SavedOrphans() []overview.Finding {
 	return in.search(cli.Ref{Namespace: in.Namespace}).Orphans()
 }
 
-// ReadFiles reads files, the manifests below directories, and standard input; each once, however often it is named.
-func ReadFiles(paths []string, stdin io.Reader) ([]manifest.Source, error) {
-	var sources []manifest.Source
-	seen := map[string]bool{}
-	for _, path := range paths {
-		if path == "-" {
-			if seen[path] {
-				continue
-			}
-			seen[path] = true
-			content, err := io.ReadAll(stdin)
-			if err != nil {
-				return nil, fmt.Errorf("reading standard input: %w", err)
-			}
-			sources = append(sources, manifest.Source{Name: "-", Content: content})
-			continue
-		}
-		files, err := manifestsIn(path)
-		if err != nil {
-			return nil, err
-		}
-		for _, file := range files {
-			if seen[filepath.Clean(file)] {
-				continue
-			}
-			seen[filepath.Clean(file)] = true
-			content, err := os.ReadFile(file)
-			if err != nil {
-				return nil, fmt.Errorf("reading manifests: %w", err)
-			}
-			sources = append(sources, manifest.Source{Name: file, Content: content})
-		}
-	}
-	return sources, nil
-}
-
-// manifestsIn is the file itself, or all manifests below a directory.
-func manifestsIn(path string) ([]string, error) {
-	info, err := os.Stat(path)
+// ReadManifests reads the manifests at the paths. It prints what they leave out, and where kubectl would read them differently.
+func ReadManifests(c *cobra.Command, paths []string, opts manifest.Options) (*manifest.Set, []manifest.Problem, error) {
+	files, err := ReadPaths(paths, c.InOrStdin())
 	if err != nil {
-		return nil, fmt.Errorf("flag -f: %w", err)
+		return nil, nil, err
 	}
-	if !info.IsDir() {
-		return []string{path}, nil
+	for _, note := range files.Notes {
+		c.PrintErrln("note:", note)
 	}
-	var files []string
-	err = filepath.WalkDir(path, func(file string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(file)) && entry.Name() != "kustomization.yaml" {
-			files = append(files, file)
-		}
-		return err
-	})
-	if err != nil {
-		return nil, fmt.Errorf("flag -f: %w", err)
+	set, found := manifest.Read(files.Sources, opts)
+	for _, w := range set.Warnings() {
+		c.PrintErrln("warning:", w)
 	}
-	if len(files) == 0 {
-		return nil, fmt.Errorf("flag -f: there is no .yaml, .yml or .json file below %s", path)
-	}
-	return files, nil
+	return set, found, nil
 }

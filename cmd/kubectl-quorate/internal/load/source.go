@@ -53,12 +53,11 @@ func (in *Source) Read(c *cobra.Command) (*snapshot.Objects, error) {
 	if in.Live() {
 		return in.ReadLive(c.Context())
 	}
-	sources, err := ReadFiles(in.files, c.InOrStdin())
+	set, found, err := ReadManifests(c, in.files, manifest.Options{Namespace: in.Namespace})
 	if err != nil {
 		return nil, Problems{err.Error()}
 	}
-	var found []manifest.Problem
-	in.set, found = manifest.Read(sources, manifest.Options{Namespace: in.Namespace})
+	in.set = set
 	in.searchManifests(in.set)
 	clusters := in.set.Clusters()
 	if len(clusters) > 0 {
@@ -87,9 +86,10 @@ func (in *Source) Read(c *cobra.Command) (*snapshot.Objects, error) {
 
 func problemsOf(found []manifest.Problem) Problems {
 	out := make(Problems, 0, len(found))
+	seen := map[manifest.Problem]bool{}
 	for _, p := range found {
-		if text := p.String(); !slices.Contains(out, text) {
-			out = append(out, text)
+		if !seen[p] {
+			seen[p], out = true, append(out, p.String())
 		}
 	}
 	return out

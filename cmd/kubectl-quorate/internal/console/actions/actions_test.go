@@ -59,11 +59,11 @@ func demo(t testing.TB, samples ...string) *snapshot.Objects {
 	for i := range paths {
 		paths[i] = "../../../../../config/samples/" + paths[i]
 	}
-	sources, err := load.ReadFiles(paths, nil)
+	files, err := load.ReadPaths(paths, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	set, problems := manifest.Read(sources, manifest.Options{})
+	set, problems := manifest.Read(files.Sources, manifest.Options{})
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -139,25 +138,23 @@ func (d *draft) parse(base client.Object) client.Object {
 	return edited
 }
 
-// secondDocument matches content after a separator, which the YAML library would silently ignore.
-var secondDocument = regexp.MustCompile(`(?ms)^\s*[^#\s-].*^(---|\.\.\.)\s+\S`)
-
 func parseSpec(text string) (document, error) {
 	if len(text) > maxYAML {
 		return nil, fmt.Errorf("the YAML is larger than %d KiB: edit this object with kubectl", maxYAML>>10)
 	}
-	if secondDocument.MatchString(text) {
+	documents, err := manifest.Decode([]byte(text))
+	if err != nil {
+		return nil, err
+	}
+	if len(documents) > 1 {
 		return nil, errors.New("the YAML has several documents: enter only the fields below spec")
 	}
-	raw, err := yaml.YAMLToJSONStrict([]byte(text))
-	if err != nil {
-		return nil, fmt.Errorf("invalid YAML: %s", strings.TrimPrefix(err.Error(), "yaml: "))
+	for _, value := range documents {
+		if spec, ok := value.(document); ok {
+			return spec, nil
+		}
 	}
-	var spec document
-	if utiljson.Unmarshal(raw, &spec) != nil || spec == nil {
-		return nil, errors.New("the YAML must be a mapping with the fields below spec")
-	}
-	return spec, nil
+	return nil, errors.New("the YAML must be a mapping with the fields below spec")
 }
 
 // overlay stores the controls that the user has changed in the spec from the YAML.
