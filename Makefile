@@ -224,7 +224,7 @@ fuzz: ## Fuzz every parser of outside data for a while each (FUZZTIME=30s).
 	@hack/fuzz.sh
 
 .PHONY: bench
-bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-ui ## Run every benchmark.
+bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-ui bench-lint ## Run every benchmark.
 
 .PHONY: bench-failover
 bench-failover: build controlplane ## Time failovers, moves and restarts in the lab, by phase (N=5 repetitions).
@@ -254,6 +254,10 @@ bench-manager: build controlplane ## Measure the time and memory of a manager, a
 .PHONY: bench-ui
 bench-ui: build controlplane browser ## Measure the web console in Chromium with 64 nodes and 10,000 groups: updates, load time and memory.
 	@go run ./test/bench/console
+
+.PHONY: bench-lint
+bench-lint: build ## Measure lint, simulate and explain with 1,000 and 10,000 groups, and the refusal of input over the limits.
+	@QUORATE_BIN=$(BIN) go run ./test/bench/lint
 
 .PHONY: bench-nlb
 bench-nlb: build controlplane ## Measure an address that three hosts share: shares, a host's death, throughput, compared with HAProxy (N=5).
