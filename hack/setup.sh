@@ -29,6 +29,7 @@ tests=(
   "ipmitool:/usr/bin/ipmitool"
   "openipmi:/usr/bin/ipmi_sim"
   "pacemaker-cli-utils:/usr/sbin/crm_simulate" # to compare placements with
+  "keepalived:/usr/sbin/keepalived" # to compare the import's parser with
   "bind9:/usr/sbin/named" # network names; tests run a server of their own, on addresses of their own
   "nftables:/usr/sbin/nft /sbin/nft" # tests take rules away, as an operator may
   # services for the cluster to run; none of these packages starts one by itself

@@ -56,7 +56,7 @@ var syntax = map[string]string{
 	"$IF=@lb2\n$IF a\n$IF=@lb1\n$IF b":                          "b",
 	"$E=\na $E b\n$E":                                           "a|b",
 	`a "x${_HASH}" ${_ENV HOME} b`:                              "a|x#|${_ENV|HOME}|b",
-	"$M= \\\n a $N { \\\n# c\n@lb2 b \\\n}\n$N=1\n$M\n$N=2\n$M": "a|1;a|2",
+	"$M= \\\n a $N { \\\n@lb2 b \\\n}\n$N=1\n$M\n$N=2\n$M": "a|1;a|2",
 	"$I=i $N \\\nj\n$O= \\\n$N=1 \\\n$I \\\nk\n$O":              "i|1;j;k",
 	"~SEQ(N, 3) a$N":                                            "a1;a2;a3",
 	"~SEQ(N, 3, 2) ~SEQ(M, $N, $N) a${N}${M}":                   "a33;a22",

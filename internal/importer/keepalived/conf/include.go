@@ -38,15 +38,12 @@ func (p *parser) physicalLine(raw string) error {
 	if strings.Contains(raw, "\r") {
 		return p.at.Errorf("a line ends with a carriage return alone: convert the line ends to LF")
 	}
-	switch line := stripComment(raw); {
-	case raw == "":
-		p.defining = "" // an empty line ends a multi-line definition, but a comment does not
+	line := stripComment(raw)
+	if line == "" {
+		p.defining = "" // in keepalived's VRRP process, an empty line or a comment ends a multi-line definition
 		return nil
-	case line == "":
-		return nil
-	default:
-		return p.line(line)
 	}
+	return p.line(line)
 }
 
 var includeLine = regexp.MustCompile(`^include[rmwba]?[ \t]+(.*)$`)
