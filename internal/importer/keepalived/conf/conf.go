@@ -18,6 +18,8 @@ const (
 	// maxSteps limits the total number of lines, substitutions and alternatives in include patterns.
 	maxSteps = 200_000
 	maxFiles = 1000
+	// maxStatements also limits the length of the report.
+	maxStatements = 20_000
 	// maxDepth limits the nesting of blocks and of includes.
 	maxDepth = 16
 	// maxExpansionDepth limits the nesting of loops and parameters.
@@ -115,8 +117,8 @@ type parser struct {
 	open []*Statement
 	last *Statement
 
-	includeDepth, expansionDepth                         int
-	patterns, filesRead, bytesRead, bytesExpanded, steps int
+	includeDepth, expansionDepth                                int
+	patterns, filesRead, bytesRead, bytesExpanded, steps, added int
 }
 
 // step counts one unit of work, so that no input can take long.
@@ -149,6 +151,9 @@ func (p *parser) statements(line string) error {
 	}
 	p.add(line[start:], sensitive)
 	p.usedSecret = false
+	if p.added > maxStatements {
+		return p.at.Errorf("the configuration has more than %d statements", maxStatements)
+	}
 	return nil
 }
 
@@ -164,6 +169,7 @@ func (p *parser) add(text string, sensitive bool) {
 	if len(words) == 0 {
 		return
 	}
+	p.added++
 	p.last = &Statement{Position: p.at, Keyword: words[0], Args: slices.Clip(words[1:]), Text: text, Sensitive: sensitive || p.usedSecret, HasSecret: p.usedSecret}
 	parent := p.open[len(p.open)-1]
 	parent.Block = append(parent.Block, p.last)
