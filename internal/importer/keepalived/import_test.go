@@ -34,7 +34,7 @@ func tryImport(withAddresses bool, texts ...string) (*Result, error) {
 }
 
 // linted returns the manifests and the report of a result, which must pass lint.
-func linted(t *testing.T, r *Result) string {
+func linted(t testing.TB, r *Result) string {
 	t.Helper()
 	var text bytes.Buffer
 	if err := output.Write(&text, r.Manifests(), output.YAML); err != nil {
@@ -248,6 +248,12 @@ func TestSecretsStayOut(t *testing.T) {
 }
 
 func FuzzImport(f *testing.F) {
+	// Compile the schemas first: the fuzzer takes a slow first run for a hang.
+	first, err := tryImport(false, sample(f))
+	if err != nil {
+		f.Fatal(err)
+	}
+	linted(f, first)
 	f.Add(sample(f), false)
 	f.Add(balancing("10.20.0.12 80", "TCP_CHECK { }"), true)
 	f.Add(cases["interfaces, processes and files"].first, false)
