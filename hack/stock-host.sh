@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
+# Usage: hack/stock-host.sh [pacemaker]
 # Builds the Debian root file system that `quorate-lab up --systemd` boots, and links it as bin/stock-host. The first build takes about two
 # minutes; the result is kept in the tool cache. The lab adds each host's own configuration in an overlay (test/lab/internal/stockhost).
+# With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync, the OCF agents and nginx.
 . "$(dirname "$0")/env.sh"
 
 suite=bookworm
@@ -8,18 +10,29 @@ packages=(
   systemd systemd-sysv dbus libpam-systemd iproute2 iputils-ping nftables netbase procps psmisc curl ca-certificates
   e2fsprogs xfsprogs postgresql rsync firewalld network-manager
 )
+name=stock-host
+disabled=(firewalld NetworkManager NetworkManager-wait-online NetworkManager-dispatcher)
+case "${1:-}" in
+  "") ;;
+  pacemaker)
+    name=stock-host-pacemaker
+    packages+=(pacemaker pacemaker-cli-utils corosync nginx kmod) # the OCF agent Filesystem needs kmod
+    disabled+=(pacemaker corosync nginx)
+    ;;
+  *) fail "unknown variant $1: use pacemaker, or no argument" ;;
+esac
 options=(
   --mode=root --variant=minbase --include="${packages[*]}"
   --dpkgopt=force-unsafe-io --dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*/*'
   --essential-hook='mkdir -p "$1/etc/postgresql-common/createcluster.d"'
   --essential-hook='echo "create_main_cluster = false" >"$1/etc/postgresql-common/createcluster.d/quorate.conf"'
-  --customize-hook='chroot "$1" systemctl disable firewalld NetworkManager NetworkManager-wait-online NetworkManager-dispatcher'
+  --customize-hook='chroot "$1" systemctl disable '"${disabled[*]}"
   --customize-hook='chroot "$1" systemctl enable systemd-networkd nftables'
   # mmdebstrap copies this machine's resolver and package sources, which a lab host must not use.
   --customize-hook=': >"$1/etc/resolv.conf"; rm -f "$1"/etc/apt/sources.list "$1"/etc/apt/sources.list.d/*'
 )
 key="$(printf '%s\n' "$suite" "$(uname -m)" "${options[@]}" | sha256sum | cut -c1-16)"
-out="$TOOL_CACHE/$key/stock-host"
+out="$TOOL_CACHE/$key/$name"
 
 if [ ! -d "$out" ]; then
   "$ROOT/hack/setup.sh" mmdebstrap:/usr/bin/mmdebstrap debian-archive-keyring:/usr/share/keyrings/debian-archive-keyring.gpg
@@ -40,4 +53,4 @@ if [ ! -d "$out" ]; then
   [ -d "$out" ] || "${as_root[@]}" mv -T "$work/root" "$out"
 fi
 mkdir -p "$BIN"
-ln -sfn "$out" "$BIN/stock-host"
+ln -sfn "$out" "$BIN/$name"

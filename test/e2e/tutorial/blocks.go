@@ -12,7 +12,8 @@ type Step struct {
 }
 
 // Steps returns the commands of a page's shell code blocks. It leaves out ```console blocks, which a test of the command line
-// compares word for word. A command is one line, a here-document that ends with EOF, or a loop that ends with done.
+// compares word for word. A command is one line, a here-document that ends with EOF, a loop that ends with done, a function, or
+// lines that are joined with &&. Comments are left out.
 func Steps(page string) []Step {
 	var steps []Step
 	section, fence, indent, until := "", "", "", ""
@@ -31,7 +32,9 @@ func Steps(page string) []Step {
 			if line == until {
 				until = ""
 			}
-		case (fence == "```" || fence == "```sh") && text != "":
+		case len(steps) > 0 && strings.HasSuffix(steps[len(steps)-1].Command, "&&"):
+			steps[len(steps)-1].Command += "\n" + strings.TrimPrefix(line, indent)
+		case (fence == "```" || fence == "```sh") && text != "" && !strings.HasPrefix(text, "#"):
 			steps = append(steps, Step{Section: section, Line: i + 1, Command: strings.TrimPrefix(line, indent)})
 			until = lastLine(text)
 		}
@@ -46,6 +49,8 @@ func lastLine(first string) string {
 		return "EOF"
 	case strings.HasSuffix(first, "; do"):
 		return "done"
+	case strings.HasSuffix(first, "() {"):
+		return "}"
 	}
 	return ""
 }

@@ -99,21 +99,21 @@ func TestRecipes(t *testing.T) {
 	}
 }
 
-func startRecipesLab(t *testing.T) *shell {
+func startRecipesLab(t *testing.T) *Shell {
 	t.Helper()
 	bin := filepath.Join(checkout(t), "bin")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 10*time.Minute)
 	t.Cleanup(cancel)
-	s, err := newShell(ctx, checkout(t), fmt.Sprintf("PATH=%s:%s/controlplane:%s", bin, bin, os.Getenv("PATH")))
+	s, err := NewShell(ctx, checkout(t), fmt.Sprintf("PATH=%s:%s/controlplane:%s", bin, bin, os.Getenv("PATH")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			out, _, _ := s.run("kubectl quorate status; kubectl get quorate -A")
+			out, _, _ := s.Run("kubectl quorate status; kubectl get quorate -A")
 			t.Log(out)
 		}
-		_ = s.end() // the lab is taken down below either way
+		_ = s.End() // the lab is taken down below either way
 		if l, err := lab.Attach(context.WithoutCancel(ctx), recipesLab); err == nil {
 			if err := l.Down(context.WithoutCancel(ctx)); err != nil {
 				t.Error(err)

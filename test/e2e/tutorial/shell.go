@@ -14,16 +14,16 @@ import (
 // endMark ends what a command has printed, with its exit code. No command of a tutorial prints it.
 const endMark = "--- the command has ended with"
 
-// shell is one interactive session: variables and background jobs stay from line to line.
-type shell struct {
+// Shell is one interactive session: variables and background jobs stay from line to line.
+type Shell struct {
 	command *exec.Cmd
 	in      io.WriteCloser
 	out     *bufio.Reader
 }
 
-// newShell begins a session in a folder; env is added to the present environment. The session ends with its context.
-func newShell(ctx context.Context, dir string, env ...string) (*shell, error) {
-	s := &shell{command: exec.CommandContext(ctx, "bash", "--noprofile", "--norc")}
+// NewShell begins a session in a folder; env is added to the present environment. The session ends with its context.
+func NewShell(ctx context.Context, dir string, env ...string) (*Shell, error) {
+	s := &Shell{command: exec.CommandContext(ctx, "bash", "--noprofile", "--norc")}
 	s.command.Dir, s.command.Env = dir, append(os.Environ(), env...)
 	out, write, err := os.Pipe()
 	if err != nil {
@@ -37,8 +37,8 @@ func newShell(ctx context.Context, dir string, env ...string) (*shell, error) {
 	return s, s.command.Start()
 }
 
-// run types a line, waits until it has ended, and returns what was printed meanwhile, also by jobs in the background.
-func (s *shell) run(line string) (output string, code int, err error) {
+// Run types a line, waits until it has ended, and returns what was printed meanwhile, also by jobs in the background.
+func (s *Shell) Run(line string) (output string, code int, err error) {
 	// The command must not read the lines that come after it.
 	if _, err := fmt.Fprintf(s.in, "{ %s\n} </dev/null\necho \"%s $?\"\n", line, endMark); err != nil {
 		return "", 0, err
@@ -58,8 +58,8 @@ func (s *shell) run(line string) (output string, code int, err error) {
 	}
 }
 
-// end ends the session.
-func (s *shell) end() error {
+// End ends the session.
+func (s *Shell) End() error {
 	_ = s.in.Close()
 	return s.command.Wait()
 }

@@ -38,6 +38,11 @@ func TestSteps(t *testing.T) {
 	if diff := cmp.Diff(want, Steps(page)); diff != "" {
 		t.Error(diff)
 	}
+	page = "```sh\n# a comment\nf() {\n  g\n}\na &&\n  b &&\n  c\nlast\n```\n"
+	want = []Step{{"", 3, "f() {\n  g\n}"}, {"", 6, "a &&\n  b &&\n  c"}, {"", 9, "last"}}
+	if diff := cmp.Diff(want, Steps(page)); diff != "" {
+		t.Error(diff)
+	}
 }
 
 // checkout returns the top directory, in which the pages' commands are typed.
@@ -63,10 +68,10 @@ func stepsOf(t *testing.T, page string) []Step {
 }
 
 // mustType types a step, requires that it succeeds, and returns its output.
-func mustType(t *testing.T, s *shell, page string, step Step) string {
+func mustType(t *testing.T, s *Shell, page string, step Step) string {
 	t.Helper()
 	began := time.Now()
-	out, code, err := s.run(step.Command)
+	out, code, err := s.Run(step.Command)
 	t.Logf("%4d  %5.1fs  %s", step.Line, time.Since(began).Seconds(), step.Command)
 	if err != nil || code != 0 {
 		t.Fatalf("%s:%d (%s) ends with %d (%v):\n%s", page, step.Line, step.Section, code, err, out)
@@ -75,17 +80,17 @@ func mustType(t *testing.T, s *shell, page string, step Step) string {
 }
 
 // newReader starts the shell of a reader who uses the default lab, and takes that lab down at the end.
-func newReader(t *testing.T) *shell {
+func newReader(t *testing.T) *Shell {
 	t.Helper()
 	root := checkout(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	t.Cleanup(cancel)
-	s, err := newShell(ctx, root, "PATH="+withSudo(t))
+	s, err := NewShell(ctx, root, "PATH="+withSudo(t))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = s.end() // it is over, or killed
+		_ = s.End() // it is over, or killed
 		down := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(root, "bin", "quorate-lab"), "down")
 		if out, err := down.CombinedOutput(); t.Failed() {
 			t.Logf("the lab goes: %v: %s", err, out)
