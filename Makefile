@@ -123,6 +123,11 @@ test-postgres-failover: build controlplane ## PostgreSQL on a shared disk, a cli
 test-mishaps: build controlplane stock-host ## PostgreSQL on stock hosts through every mishap, then 50 at random with power cuts (SEED=1, RUN=name picks some).
 	@VERBOSE=1 QUORATE_MISHAP_SEED=$(SEED) $(LONG) e2e:mishaps
 
+.PHONY: test-migration
+test-migration: build controlplane ## Follow the migration guide on stock hosts that run Pacemaker: handover, way back and host failures.
+	@hack/stock-host.sh pacemaker
+	@VERBOSE=1 $(LONG) e2e:migration
+
 .PHONY: test-resilience
 test-resilience: build controlplane vm ## Restored and lost etcd, storage pauses, blackouts and failover without a control plane, on the lab and in the guest (RUN=name picks some).
 	@hack/controlplane.sh etcdutl
@@ -184,7 +189,7 @@ LAB_SUITES := $(addprefix test-lab-,1 2)
 LAB_PACKAGE_SUITES := $(addprefix test-lab-packages-,1 2 3)
 SIM_SUITES := $(addprefix test-sim-cluster-,1 2)
 RACE_SUITES := $(addprefix test-race-,1 2 3)
-SUITES := test test-long $(LAB_SUITES) $(LAB_PACKAGE_SUITES) test-autonomy test-postgres-failover test-mishaps test-resilience test-shares test-workloads \
+SUITES := test test-long $(LAB_SUITES) $(LAB_PACKAGE_SUITES) test-autonomy test-postgres-failover test-mishaps test-migration test-resilience test-shares test-workloads \
 	$(REPLICATED_SUITES) test-ui test-installed test-upgrade test-dist test-vm-long test-sim $(SIM_SUITES) $(RACE_SUITES) test-fuzz
 
 .PHONY: test-full test-long test-vm-long test-sim test-fuzz $(LAB_SUITES) $(LAB_PACKAGE_SUITES) $(SIM_SUITES) $(RACE_SUITES)

@@ -55,7 +55,7 @@ stage_mutants() {
 # ---- The long suites. Each make target has to finish within 25 minutes.
 
 # Packages below test/e2e that have a make target of their own. Stage lab-packages runs all the others.
-OWN_TARGET='^\./test/e2e/(hyper|installed|mishaps|postgres|replicated/.*|resilience/.*|shares/.*|ui|ui/.*|upgrade|workloads/.*)$'
+OWN_TARGET='^\./test/e2e/(hyper|installed|migration|mishaps|postgres|replicated/.*|resilience/.*|shares/.*|ui|ui/.*|upgrade|workloads/.*)$'
 
 # e2e:NAME runs the package test/e2e/NAME.
 stage_e2e() { go_test "./test/e2e/${1:-}"; }
