@@ -19,7 +19,7 @@ import (
 // primitive on that node, the manifests must not let it run there either.
 func TestNoBannedNodeIsAllowed(t *testing.T) {
 	if *corpus == "" && os.Getenv("QUORATE_TEST_FULL") == "" {
-		t.Skip("runs crm_simulate about 80 times: set QUORATE_TEST_FULL=1")
+		t.Skip("runs crm_simulate about 90 times: set QUORATE_TEST_FULL=1")
 	}
 	allowed, banned := 0, 0
 	for _, path := range samples(t) {

@@ -35,7 +35,7 @@ func (im *importer) readColocation(e *element, all *colocations) {
 		im.omit(NotImported, e, "fix its score", "the score %q is invalid", e.get("score"))
 		return
 	}
-	influence, attribute := e.takeBool("influence", true), e.take("node-attribute")
+	influence, attribute := e.takeFlag("influence"), e.take("node-attribute")
 	relate := func(score int) func(a, b end) {
 		return func(a, b end) {
 			switch {
@@ -64,7 +64,7 @@ func (im *importer) readColocation(e *element, all *colocations) {
 			own = s
 		}
 		first, last := members, members
-		if set.takeBool("sequential", true) && len(members) > 0 {
+		if set.takeFlag("sequential") && len(members) > 0 {
 			first, last = members[:1], members[len(members)-1:]
 			if own < 0 && attribute == "" && len(members) > 1 {
 				all.apart = append(all.apart, separation{e, members, own})
@@ -107,14 +107,11 @@ func (im *importer) colocate(p pair) {
 	if !im.standing(p.at, mandatory, p.a, p.b) {
 		return
 	}
-	a, b := p.a.unit(), p.b.unit()
-	switch alike := p.a.onOneNode() && p.b.onOneNode() || p.a.everywhere() && p.b.everywhere(); {
-	case a == b && alike:
-		im.report.add(Note, p.at, "", "%s and %s (score %s) are in one ResourceGroup, %s: they start and fail over together", p.a.id, p.b.id, scoreText(p.score), a.name)
-	case a == b && p.a.onOneNode() && p.b.role == "":
-		im.omit(Note, p.at, "", "%s runs with the promoted instance of %s, because both are in ResourceGroup %s", p.a.id, p.b.id, a.name)
-	case a == b, p.b.role != "" && p.b.resource.shape != promotable:
-		im.unsupported(p.at, p.score, p.a, "", "%s cannot be colocated with %s in these roles", p.a.id, p.b.id)
+	switch a, b := p.a.unit(), p.b.unit(); {
+	case a == b:
+		im.colocatedInGroup(p)
+	case p.b.role != "" && p.b.resource.shape != promotable:
+		im.unsupported(p.at, p.score, p.a, "fix the constraint", "%s is not promotable, and has no role %s", p.b.id, p.b.role)
 	case mandatory && !a.meets(b):
 		im.lose(p.at, []end{p.a}, "give them a common possible owner", "no node may run both %s and %s", p.a.id, p.b.id)
 	case p.a.onOneNode():
@@ -124,6 +121,18 @@ func (im *importer) colocate(p pair) {
 		im.alter(p.at, "", "the instances of %s run only on nodes that may run %s, but also where %s has failed", p.a.id, p.b.id, p.b.id)
 	default:
 		im.unsupported(p.at, p.score, p.a, "set possibleOwners of its resources", "the instances of clone %s cannot follow %s", p.a.id, p.b.id)
+	}
+}
+
+// colocatedInGroup reports a colocation of two resources of one ResourceGroup.
+func (im *importer) colocatedInGroup(p pair) {
+	switch group := p.a.unit().name; {
+	case p.a.onOneNode() && p.b.onOneNode(), p.a.everywhere() && p.b.everywhere():
+		im.report.add(Note, p.at, "", "%s and %s (score %s) are in one ResourceGroup, %s: they start and fail over together", p.a.id, p.b.id, scoreText(p.score), group)
+	case p.a.onOneNode() && p.b.role == "":
+		im.omit(Note, p.at, "", "%s runs with the promoted instance of %s, because both are in ResourceGroup %s", p.a.id, p.b.id, group)
+	default:
+		im.unsupported(p.at, p.score, p.a, "", "%s cannot be colocated with %s in these roles", p.a.id, p.b.id)
 	}
 }
 

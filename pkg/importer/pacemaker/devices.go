@@ -97,18 +97,7 @@ func (im *importer) readHosts(d *device) {
 	}
 	d.readArgument()
 	for _, entry := range entries {
-		host, plug := entry, ""
-		if at := strings.IndexAny(entry, ":="); at >= 0 {
-			host, plug = entry[:at], entry[at+1:]
-		}
-		n := im.c.node(host)
-		if n == nil || n.kind == guestNode || len(plug) > maxParameterValue || strings.ContainsAny(plug, "\r\n") {
-			im.report.add(Note, d.at, "", "device %s lists %s, which is not an imported node with a valid plug", d.id, plain(entry))
-			continue
-		}
-		if d.hosts[n] = plug; plug != "" && d.argument == "" {
-			im.report.add(Note, d.at, "", "device %s maps %s, but takes no plug or has a fixed one", d.id, plain(entry))
-		}
+		im.addHost(d, entry)
 	}
 	if d.params.value("pcmk_host_check") == "static-list" && d.hosts != nil {
 		d.params.take("pcmk_host_check")
@@ -116,6 +105,22 @@ func (im *importer) readHosts(d *device) {
 	if d.argument == "" && (len(d.hosts) > 1 || d.hosts == nil && len(im.c.nodes) > 1) {
 		im.report.add(Todo, d.at, "give each Node the address or plug of its own host",
 			"device %s has the same parameters for several nodes, so it would switch off the same host for all of them", d.id)
+	}
+}
+
+// addHost adds an entry of pcmk_host_list or pcmk_host_map.
+func (im *importer) addHost(d *device, entry string) {
+	host, plug := entry, ""
+	if at := strings.IndexAny(entry, ":="); at >= 0 {
+		host, plug = entry[:at], entry[at+1:]
+	}
+	n := im.c.node(host)
+	if n == nil || n.kind == guestNode || len(plug) > maxParameterValue || strings.ContainsAny(plug, "\r\n") {
+		im.report.add(Note, d.at, "", "device %s lists %s, which is not an imported node with a valid plug", d.id, plain(entry))
+		return
+	}
+	if d.hosts[n] = plug; plug != "" && d.argument == "" {
+		im.report.add(Note, d.at, "", "device %s maps %s, but takes no plug or has a fixed one", d.id, plain(entry))
 	}
 }
 

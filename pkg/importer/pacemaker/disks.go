@@ -80,19 +80,24 @@ func (im *importer) disks(u *unit, all []*primitive) {
 	}
 	im.replicatedDisks(u, all, mounts)
 	// What lies on a DRBD device cannot be reserved, and the CIB does not say which volume groups do.
-	onDRBD := slices.ContainsFunc(all, func(p *primitive) bool { return p.isDRBD() && p.fate == undecided })
+	if !slices.ContainsFunc(all, func(p *primitive) bool { return p.isDRBD() && p.fate == undecided }) {
+		im.physicalDisks(mounts, volumeGroups)
+	}
+}
+
+func (im *importer) physicalDisks(mounts []*mount, volumeGroups []*primitive) {
 	inGroup := map[*mount]bool{}
 	for _, vg := range volumeGroups {
 		volumes := slices.DeleteFunc(slices.Clone(mounts), func(m *mount) bool { return logicalVolume(m.device, volumeGroupOf(vg)) == "" || inGroup[m] })
 		for _, m := range volumes {
 			inGroup[m] = true
 		}
-		if !onDRBD && !isClustered(vg) && !slices.ContainsFunc(volumes, func(m *mount) bool { return m.obstacle != "" }) {
+		if !isClustered(vg) && !slices.ContainsFunc(volumes, func(m *mount) bool { return m.obstacle != "" }) {
 			im.logicalVolumes(vg, volumes)
 		}
 	}
 	for _, m := range mounts {
-		if m.fate == undecided && m.obstacle == "" && !inGroup[m] && !onDRBD && !m.onDRBD() {
+		if m.fate == undecided && m.obstacle == "" && !inGroup[m] && !m.onDRBD() {
 			im.physicalDisk(m, m.device, nil)
 			if !strings.HasPrefix(m.device, "/dev/disk/by-id/") && !strings.HasPrefix(m.device, "/dev/mapper/") {
 				im.report.add(Todo, m.params.at("device", m.at), "use the disk's name in /dev/disk/by-id (wwn-..., scsi-...), which is the same on all hosts",

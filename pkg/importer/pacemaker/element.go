@@ -216,12 +216,12 @@ func (e *element) take(name string) string {
 	return a.value
 }
 
-// takeBool consumes a boolean attribute. An invalid value stays for the report, and counts as otherwise.
-func (e *element) takeBool(name string, otherwise bool) bool {
+// takeFlag consumes a boolean attribute that is true by default. An invalid value stays for the report.
+func (e *element) takeFlag(name string) bool {
 	if isBool(e.get(name)) {
 		e.take(name)
 	}
-	return truth(e.get(name), otherwise)
+	return truth(e.get(name), true)
 }
 
 // takeOneOf consumes an attribute if it has one of the values, in any case, and returns that value. Otherwise it returns "".

@@ -196,6 +196,21 @@ func (im *importer) matching(e *element, pattern, role string) []target {
 	return targets
 }
 
+// restricts reports whether a score decides where the target may run, and not only where it should.
+func (l *location) restricts(t target, score int) bool {
+	return score == -infinity || score < 0 && t.role != rolePromoted || t.resource.placement.optIn || l.exclusive
+}
+
+// ruleScore returns a rule's score, which may come from an attribute of the node.
+func (c *config) ruleScore(rule *element, t target, n *node) int {
+	score, ok := parseScore(rule.get("score"))
+	if !ok {
+		value, _ := c.nodeAttribute(n, t.substitute(rule.get("score-attribute")))
+		score, _ = parseScore(value)
+	}
+	return score
+}
+
 // locationRule adds the rule's score to every node that it is true of.
 func (im *importer) locationRule(l *location, ref *element) {
 	rule := im.c.resolve(ref)
@@ -217,9 +232,7 @@ func (im *importer) locationRule(l *location, ref *element) {
 		}
 		matched, unknown := im.c.evaluate(rule, t)
 		if unknown != nil {
-			// Without a rule that can ban a node, or that alone allows one, the resource would run where Pacemaker does not let it.
-			mandatory := !ok || score == -infinity || score < 0 && t.role != rolePromoted || t.resource.placement.optIn || l.exclusive
-			im.skip(l, mandatory, unknown.do, "the rule %s cannot be evaluated: %s", rule.id(), unknown.why)
+			im.skip(l, !ok || l.restricts(t, score), unknown.do, "the rule %s cannot be evaluated: %s", rule.id(), unknown.why)
 			if rule != ref {
 				im.cite(rule)
 			}
@@ -230,11 +243,7 @@ func (im *importer) locationRule(l *location, ref *element) {
 			continue
 		}
 		for _, n := range matched {
-			if !ok {
-				value, _ := im.c.nodeAttribute(n, t.substitute(attribute))
-				score, _ = parseScore(value)
-			}
-			im.score(l, t.end, n, score)
+			im.score(l, t.end, n, im.c.ruleScore(rule, t, n))
 		}
 	}
 	im.report.add(Note, l.at, "", "%s %s", text, outcome)

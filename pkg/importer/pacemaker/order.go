@@ -80,8 +80,8 @@ func (im *importer) orderedSets(e *element, sets []*element) {
 	for _, set := range sets {
 		members, action := im.members(e, set, ""), set.takeAction("action", actionStart)
 		heads, tails := members, members
-		all := set.takeBool("require-all", true)
-		if set.takeBool("sequential", true) && len(members) > 0 {
+		all := set.takeFlag("require-all")
+		if set.takeFlag("sequential") && len(members) > 0 {
 			chain(members, false, func(then, first end) {
 				im.orderSteps(e, step{ends: []end{first}, action: action}, step{ends: []end{then}, action: action})
 			})
@@ -99,7 +99,7 @@ func (im *importer) orderedSets(e *element, sets []*element) {
 
 // orderSteps carries over that one step comes before another.
 func (im *importer) orderSteps(e *element, first, then step) {
-	symmetrical := e.takeBool("symmetrical", true)
+	symmetrical := e.takeFlag("symmetrical")
 	if symmetrical && inverse[first.action] != "" && inverse[then.action] != "" {
 		first, then = step{ends: then.ends, action: inverse[then.action]}, step{ends: first.ends, action: inverse[first.action]}
 	}

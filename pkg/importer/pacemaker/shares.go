@@ -122,17 +122,26 @@ func (e *export) read(mount string) string {
 			return "has an export option that a FileShare does not have"
 		}
 	}
-	clients := strings.Fields(strings.ReplaceAll(e.params.value("clientspec"), "*", "0.0.0.0/0 ::/0"))
-	if e.params.value("clientspec") != "*" && strings.Contains(e.params.value("clientspec"), "*") || len(clients) == 0 || len(clients) > maxShareClients {
+	if e.share.Clients = shareClients(e.params.value("clientspec"), access); len(e.share.Clients) == 0 {
 		return "does not list its clients by address or name"
 	}
-	for i, client := range clients {
-		if _, err := nfsconf.ParseClient(client); err != nil || len(client) > maxHostName || slices.Contains(clients[:i], client) {
-			return "does not list its clients by address or name"
-		}
-		e.share.Clients = append(e.share.Clients, v1alpha1.ShareClient{Client: client, Access: access})
-	}
 	return ""
+}
+
+// shareClients converts a clientspec. It returns nil for one that a FileShare cannot express.
+func shareClients(spec string, access v1alpha1.ShareAccess) []v1alpha1.ShareClient {
+	if spec == "*" { // an empty list would also allow writing
+		spec = "0.0.0.0/0 ::/0"
+	}
+	var clients []v1alpha1.ShareClient
+	for _, name := range strings.Fields(spec) {
+		client := v1alpha1.ShareClient{Client: name, Access: access}
+		if _, err := nfsconf.ParseClient(name); err != nil || len(name) > maxHostName || len(clients) == maxShareClients || slices.Contains(clients, client) {
+			return nil
+		}
+		clients = append(clients, client)
+	}
+	return clients
 }
 
 // exportOption applies an option of exports(5), and reports whether a FileShare can express it.
