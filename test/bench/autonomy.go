@@ -172,6 +172,6 @@ func (b *bench) feels(ctx context.Context, what, budget string, happen func() er
 		total += o.Length
 	}
 	fmt.Fprintf(b.Progress, "%s: %s\n", what, total.Round(time.Millisecond))
-	b.add(what, budget, "", total)
+	b.add(what, budget, total)
 	return nil
 }

@@ -160,7 +160,7 @@ func (b *bench) home(ctx context.Context) error {
 	return nil
 }
 
-func (b *bench) add(what, budget, _ string, d time.Duration) {
+func (b *bench) add(what, budget string, d time.Duration) {
 	for _, r := range b.rows {
 		if r.what == what {
 			r.samples = append(r.samples, d)
@@ -207,7 +207,7 @@ func (b *bench) hostDeath(ctx context.Context, what, host string) error {
 	if len(report.Outages) == 0 {
 		return fmt.Errorf("%s: the client saw no outage", what)
 	}
-	b.add(what+": outage", budget, "", report.Outages[0].Length)
+	b.add(what+": outage", budget, report.Outages[0].Length)
 	g, err := b.cluster.Group(ctx, group)
 	if err != nil {
 		return err
@@ -217,7 +217,7 @@ func (b *bench) hostDeath(ctx context.Context, what, host string) error {
 		name string
 		d    time.Duration
 	}{{"detect", p.Detect.Duration}, {"decide", p.Decide.Duration}, {"fence", p.Fence.Duration}, {"online", p.Online.Duration}} {
-		b.add("  phase "+phase.name+map[bool]string{true: " (leader)"}[budget == "detection + 1 s"], "", "", phase.d)
+		b.add("  phase "+phase.name+map[bool]string{true: " (leader)"}[budget == "detection + 1 s"], "", phase.d)
 	}
 	return nil
 }
@@ -243,7 +243,7 @@ func (b *bench) plannedMove(ctx context.Context) error {
 		if len(report.Outages) == 0 {
 			return errors.New("planned move: the client saw no outage")
 		}
-		b.add(moveRow, "200 ms", "", report.Outages[0].Length)
+		b.add(moveRow, "200 ms", report.Outages[0].Length)
 	}
 	return nil
 }
@@ -265,7 +265,7 @@ func (b *bench) processKill(ctx context.Context) error {
 	if len(report.Outages) == 0 {
 		return errors.New("process kill: the client saw no outage")
 	}
-	b.add("process killed and restarted in place: outage", "20 ms + its start-up time", "", report.Outages[0].Length)
+	b.add("process killed and restarted in place: outage", "20 ms + its start-up time", report.Outages[0].Length)
 	return nil
 }
 

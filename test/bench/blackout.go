@@ -38,6 +38,6 @@ func (b *bench) blackout(ctx context.Context) error {
 	if err := probe.Answered(waiting); err != nil {
 		return fmt.Errorf("after a blackout: %w", err)
 	}
-	b.add("blackout of 30 s: network back to first answer", "1 s", "", time.Since(begin))
+	b.add("blackout of 30 s: network back to first answer", "1 s", time.Since(begin))
 	return nil
 }

@@ -59,7 +59,7 @@ func (b *shareBench) checkpoint(ctx context.Context) error {
 		if err := waitForSaves(ctx, roots, r.Identity(), content); err != nil {
 			return err
 		}
-		b.add("checkpoint change stored on all three hosts", "1 s", "", time.Since(began))
+		b.add("checkpoint change stored on all three hosts", "1 s", time.Since(began))
 	}
 	return b.servers.Remove(ctx, r)
 }

@@ -97,14 +97,14 @@ func (b *bench) answered(ctx context.Context, policy v1alpha1.AutonomyPolicy, be
 		return err
 	}
 	shown := time.Since(began)
-	b.add(fmt.Sprintf("host with %d groups fails (autonomy: %s): outage", scaleGroups, policy), "detection + 4 s", "", took)
+	b.add(fmt.Sprintf("host with %d groups fails (autonomy: %s): outage", scaleGroups, policy), "detection + 4 s", took)
 	g, err := b.cluster.Group(ctx, "g0")
 	if err != nil {
 		return err
 	}
 	if f := g.Status.LastFailover; f != nil && f.Phases.Detect != nil {
-		b.add(fmt.Sprintf("  phase detect (%s)", policy), "", "", f.Phases.Detect.Duration)
+		b.add(fmt.Sprintf("  phase detect (%s)", policy), "", f.Phases.Detect.Duration)
 	}
-	b.add(fmt.Sprintf("  until the API shows all online (%s)", policy), "30 s", "", shown)
+	b.add(fmt.Sprintf("  until the API shows all online (%s)", policy), "30 s", shown)
 	return nil
 }

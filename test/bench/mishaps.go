@@ -74,7 +74,7 @@ func (b *bench) reboot(ctx context.Context) error {
 	if len(report.Outages) == 0 || !report.Outages[0].Ended {
 		return fmt.Errorf("reboot: expected an outage that ends, got %v", report.Outages)
 	}
-	b.add(rebootRow, "1.5 x planned move", "", report.Outages[0].Length)
+	b.add(rebootRow, "1.5 x planned move", report.Outages[0].Length)
 	return nil
 }
 
@@ -132,6 +132,6 @@ func (b *bench) returns(ctx context.Context, what, budget string, fail, repair f
 	if err := probe.Answered(ctx); err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
-	b.add(what, budget, "", time.Since(begin))
+	b.add(what, budget, time.Since(begin))
 	return nil
 }

@@ -166,7 +166,7 @@ func (b *bench) nextRow(ctx context.Context, c contender, clients *replicatedpg.
 		if c.virtualIP != "" {
 			budget = map[string]time.Duration{cutRow: cutBudget, switchoverRow: switchBudget}[what].String()
 		}
-		b.add(c.name+what+suffix, budget, "", first.Acked.Sub(event))
+		b.add(c.name+what+suffix, budget, first.Acked.Sub(event))
 		return nil
 	}
 	var own []string

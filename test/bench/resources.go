@@ -269,8 +269,8 @@ func (b *bench) crowdedHost(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	b.add(fmt.Sprintf("cold start of %d groups of %d resources, after the host is up", manyGroups, manyResources), "10 s", "", last.Sub(cold))
-	b.add("  until the API shows all online", "", "", shown)
+	b.add(fmt.Sprintf("cold start of %d groups of %d resources, after the host is up", manyGroups, manyResources), "10 s", last.Sub(cold))
+	b.add("  until the API shows all online", "", shown)
 	return b.empty(ctx, manyGroups, manyResources-1)
 }
 

@@ -162,7 +162,7 @@ func (b *shareBench) cutUnder(ctx context.Context, writers []timedWriter) error 
 		if err != nil {
 			return err
 		}
-		b.add(w.Name, w.budget, "", success.Ended.Sub(report.Cut.Wall))
+		b.add(w.Name, w.budget, success.Ended.Sub(report.Cut.Wall))
 	}
 	return b.home(ctx)
 }
@@ -202,6 +202,6 @@ func (b *shareBench) timeShare(ctx context.Context, r *v1alpha1.Resource, list f
 	}); err != nil {
 		return err
 	}
-	b.add(fmt.Sprintf("1,000 subdirectory shares online: %s", r.Spec.FileShare.Protocol), "2 s", "", time.Since(began))
+	b.add(fmt.Sprintf("1,000 subdirectory shares online: %s", r.Spec.FileShare.Protocol), "2 s", time.Since(began))
 	return b.servers.Remove(ctx, r)
 }

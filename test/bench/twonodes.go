@@ -119,7 +119,7 @@ func (b *bench) loses(ctx context.Context, what, lost string, happen func() erro
 	if len(report.Outages) == 0 {
 		return fmt.Errorf("%s: the client saw no outage", what)
 	}
-	b.add(what, survivorBudget, "", report.Outages[0].Length)
+	b.add(what, survivorBudget, report.Outages[0].Length)
 	return nil
 }
 
