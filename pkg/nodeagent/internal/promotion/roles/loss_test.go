@@ -23,6 +23,24 @@ func forcedPrimaryIsWiped() *world {
 	return w
 }
 
+// requestOutlivesTheRecord leaves an operator's request in place until its node has lost its disks, and fetches the record that the
+// request names.
+func requestOutlivesTheRecord() *world {
+	w, a, b := running(2, resourcetype.GuaranteeSynchronous)
+	w.only()
+	b.db = database{}
+	w.forceQuorum(b)
+	w.settle(time.Second)
+	w.requestForce(b)
+	w.settle(3 * time.Second)
+	w.only()
+	b.db = database{}
+	b.loseRecord()
+	w.only(a, b)
+	w.work(b)
+	return w
+}
+
 func failingFromTheStart() (w *world, b *host) {
 	w = newWorld(1, shape{nodes: 3, guarantee: resourcetype.GuaranteeSynchronous})
 	b = w.hosts[1]

@@ -227,8 +227,13 @@ func (m *Machine) record() *Record {
 }
 
 // version names the state that an operator's request refers to: the record, and whether the data that it describes is gone.
+// A node that has lost its record may fetch one that it has had before, so an unmarked copy has a name for each generation (O43).
 func (m *Machine) version() string {
-	version := m.store.Replica().Head.Version.String()
+	replica := m.store.Replica()
+	version := replica.Head.Version.String()
+	if !replica.Head.Version.IsZero() && replica.Synced == (model.Member{}) && enforced(ruleFetched) {
+		version += fmt.Sprintf("-g%d", m.cluster.Self.Generation)
+	}
 	if m.stored.created() && m.state().Empty {
 		return version + "-empty"
 	}

@@ -24,6 +24,7 @@ func TestMutation(t *testing.T) {
 		"keep":     {ruleKeep, func() *world { w, _, _ := overruled(); return w }},
 		"lossy":    {ruleLossy, asynchronousPrimaryDies}, "empty": {ruleEmpty, replicaLosesItsData}, "once": {ruleOnce, forceLeftBehind},
 		"evicted": {ruleWriters, evictedPrimary}, "lost": {ruleWriters, primaryLosesItsRecord},
+		"fetched": {ruleFetched, requestOutlivesTheRecord},
 		"keepers": {ruleKeepers, forcedPrimaryIsWiped}, "follow": {ruleFollow, replicaNeverStoresTheRecord}, "closed": {ruleClosed, creatorLosesItsData},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -17,5 +17,6 @@ const (
 	ruleClosed       rule = "O42-closed"   // new data admits no clients until its creation is safely recorded
 	ruleTakeover     rule = "O42-takeover" // the takeover is safe before the promotion
 	ruleOnce         rule = "O43-once"     // an operator's request applies only to the record that it names
+	ruleFetched      rule = "O43-fetched"  // and not again to the same record, fetched after the loss of a later one
 	ruleKeep         rule = "O43-keep"     // after a forced promotion, other instances keep their writes
 )

@@ -178,7 +178,7 @@ func TestNoPromotionWithoutTheOperator(t *testing.T) {
 	for name, scenario := range map[string]func() *world{
 		"request left behind": forceLeftBehind, "evicted primary": evictedPrimary, "lost record": primaryLosesItsRecord,
 		"lost data": replicaLosesItsData, "asynchronous": asynchronousPrimaryDies, "unrecorded data": emptyNodeNextToUnrecordedData,
-		"wiped forced primary": forcedPrimaryIsWiped,
+		"wiped forced primary": forcedPrimaryIsWiped, "request outlives the record": requestOutlivesTheRecord,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := scenario()
