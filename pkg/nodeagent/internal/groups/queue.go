@@ -60,7 +60,11 @@ func (rec *Reconciler) requeue(all bool, dirty map[kube.Key]bool) {
 
 // retry looks at a group again a little later; nil is all of them.
 func (rec *Reconciler) retry(err error, key *kube.Key) {
-	rec.cfg.Log.Info("Failed to reconcile a group; retrying", "group", key, "reason", err.Error())
+	log := rec.cfg.Log
+	if key != nil {
+		log = log.WithValues("group", key)
+	}
+	log.Info("Failed to reconcile a group; retrying", "reason", err.Error())
 	rec.shared.mu.Lock()
 	defer rec.shared.mu.Unlock()
 	if key == nil {
