@@ -141,14 +141,17 @@ test-shares: build controlplane servers vm ## SMB and NFS shares with real clien
 test-workloads: build controlplane servers vm stock-host ## Checkpoints, network names, custom types, clusters of containers and the samples (RUN=name picks some).
 	@VERBOSE=1 $(LONG) workloads
 
-REPLICATED_SUITES := test-replicated-postgres test-replicated-ocf test-replicated-drbd test-replicated-drbd-input
+REPLICATED_SUITES := test-replicated-postgres test-replicated-postgres-servers test-replicated-ocf test-replicated-drbd test-replicated-drbd-input
 
 .PHONY: test-replicated $(REPLICATED_SUITES)
-test-replicated: ## Replicated data through power cuts and partitions, judged from the clients' history: the four parts below.
+test-replicated: ## Replicated data through power cuts and partitions, judged from the clients' history: the five parts below.
 	@hack/test-full.sh $(REPLICATED_SUITES)
 
 test-replicated-postgres: build controlplane ## The replicated PostgreSQL sample on local disks (SEED=1, FAULTS=42, RUN=name picks some).
-	@VERBOSE=1 QUORATE_FAULT_SEED=$(SEED) QUORATE_FAULTS=$(FAULTS) $(LONG) replicated:postgres
+	@VERBOSE=1 QUORATE_FAULT_SEED=$(SEED) QUORATE_FAULTS=$(FAULTS) $(LONG) e2e:replicated/postgres
+
+test-replicated-postgres-servers: build controlplane ## The PostgreSQL type against real servers, without a cluster (RUN=name picks some).
+	@VERBOSE=1 $(LONG) replicated:postgres/servers
 
 test-replicated-ocf: build controlplane ## Unmodified promotable OCF agents (RUN=name picks some).
 	@VERBOSE=1 $(LONG) replicated:ocf

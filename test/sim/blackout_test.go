@@ -308,6 +308,7 @@ func TestHeartbeatTolerance(t *testing.T) {
 		threshold                    int
 	}{
 		"default":          {interval: 250 * time.Millisecond, threshold: 4, tolerated: 490 * time.Millisecond},
+		"fast":             {interval: 20 * time.Millisecond, threshold: 8, tolerated: 100 * time.Millisecond},
 		"virtual machines": {interval: 500 * time.Millisecond, threshold: 14, tolerated: 5 * time.Second},
 		"stretched":        {interval: 500 * time.Millisecond, threshold: 10, tolerated: 3 * time.Second, latency: 100 * time.Millisecond},
 	} {
