@@ -66,9 +66,11 @@ func (s scene) startPacemaker(t *testing.T) {
 	s.served(t, www, pacemaker)
 }
 
-// review does the reader's part of the review. The lab's disks are files, which only a LoopbackDisk can reserve.
-const review = `sed -i -e 's/PhysicalDisk/LoopbackDisk/; s/physicalDisk:/loopbackDisk:/; s/^    device: /    file: /' \
-	-e '/^    options:$/d; /^    - loop$/d' manifests.yaml`
+// review resolves the report's Todo for shop-disk. The lab's disks are files, which only a LoopbackDisk can reserve.
+const review = `sed -i manifests.yaml -e 's/^    - OCF$/&\n    - LoopbackDisk/' \
+	-e 's|^  - name: imported$|&\n    devices: [/array/disk-1.img]\n    mountRoots: [/srv]|' \
+	-e '/description: ocf:heartbeat:Filesystem/,/type: OCF/c\  groupName: shop\n  type: LoopbackDisk\n'\
+'  loopbackDisk: {file: /array/disk-1.img, fsType: ext4, mountPath: /srv/shop}'`
 
 // controlPlane stands for the steps of docs/install.md that the guide refers to.
 const controlPlane = `for host in $hosts; do

@@ -95,6 +95,14 @@ func mounts(pid int, add addPart) error {
 // processes recognises Quorate's by their environment or, because nginx overwrites that, by their cgroup.
 func processes(pid int, add addPart) error {
 	proc := fmt.Sprintf("/proc/%d/root/proc", pid)
+	own, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid))
+	if err != nil {
+		return err
+	}
+	// Until a booting host has its own root, this is the lab's /proc, which lists the processes of all hosts.
+	if first, err := os.Readlink(proc + "/1/ns/pid"); err != nil || first != own {
+		return err
+	}
 	entries, err := os.ReadDir(proc)
 	for _, entry := range entries {
 		if name := entry.Name(); name[0] < '0' || name[0] > '9' {
