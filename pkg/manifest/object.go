@@ -25,7 +25,7 @@ func (r *reader) readObject(l located) {
 		}
 		l.report("", "", "not a Kubernetes object: apiVersion and kind are required")
 		r.reserve(l, k)
-	case hasItems && k == nil:
+	case hasItems && k == nil, version == "v1" && kindName == "List":
 		r.readList(l, version, kindName)
 	case version == v1alpha1.SchemeGroupVersion.String():
 		r.ours++
@@ -59,10 +59,13 @@ func meantForUs(version, kindName string, object map[string]any) bool {
 func (r *reader) readList(l located, version, kindName string) {
 	items, isList := l.object["items"].([]any)
 	switch {
-	case !isList && l.object["items"] != nil:
+	case l.prefix != "":
+		l.report(kindName, "", "kubectl does not accept a list inside a list: move its items to the outer one")
+	case !isList && (l.object["items"] != nil || kindName == "List"):
 		l.report(kindName, "items", "must be a list")
 		return
-	case len(items) > maxDocuments:
+	}
+	if len(items) > maxDocuments {
 		r.ours++
 		l.report(kindName, "items", fmt.Sprintf("the list exceeds the limit of %d items: split it", maxDocuments))
 		return

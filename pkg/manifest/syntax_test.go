@@ -46,6 +46,8 @@ var syntaxCases = map[string]struct {
 	"date":                     {aGroup + "  description: 2026-01-02\n", 1, ""},
 	"typed list":               {"apiVersion: quorate.io/v1alpha1\nkind: ResourceGroupList\nitems: [{metadata: {name: a}, spec: {clusterName: b}}]\n", 1, ""},
 	"empty list":               {"apiVersion: quorate.io/v1alpha1\nkind: NodeList\nitems:\n", 0, ""},
+	"List without items":       {"apiVersion: v1\nkind: List\n", 0, "items: must be a list"},
+	"nested List":              {"apiVersion: v1\nkind: List\nitems: [{apiVersion: v1, kind: List, items: []}]\n", 0, "a list inside a list"},
 	"Kubernetes Node":          {"apiVersion: v1\nkind: Node\nspec: {unschedulable: true}\n", 0, ""},
 	"another Cluster":          {"apiVersion: cluster.x-k8s.io/v1beta1\nkind: Cluster\n", 0, ""},
 	"wrong domain":             {strings.Replace(aGroup, ".io", ".example.com", 1), 1, "not a supported API version"},

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,9 +32,11 @@ func TestReaderAgreesWithKubectl(t *testing.T) {
 	if os.Getenv("QUORATE_TEST_FULL") == "" {
 		files = []string{manifests + "/merge-key-overridden.yaml", manifests + "/label-with-space.yaml"}
 	}
+	var inputs []variation
 	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) { k.compare(t, readFile(t, file), "") })
+		inputs = append(inputs, variation{name: filepath.Base(file), text: string(readFile(t, file))})
 	}
+	k.compareAll(t, inputs)
 }
 
 func TestReaderAgreesOnVariations(t *testing.T) {
@@ -42,18 +45,11 @@ func TestReaderAgreesOnVariations(t *testing.T) {
 	}
 	k := newDryRunner(t)
 	valid := string(readFile(t, manifests+"/valid.yaml"))
-	for _, v := range directedVariations(t, valid) {
-		t.Run(v.name, func(t *testing.T) { k.compare(t, []byte(v.text), v.differs) })
-	}
-	accepted := 0
+	inputs := directedVariations(t, valid)
 	for seed := range *variationSeeds {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			if k.compare(t, []byte(randomVariation(t, valid, seed)), "") {
-				accepted++
-			}
-		})
+		inputs = append(inputs, variation{name: fmt.Sprint("seed ", seed), text: randomVariation(t, valid, seed)})
 	}
-	t.Logf("the server accepted %d of %d random variations", accepted, *variationSeeds)
+	k.compareAll(t, inputs)
 	t.Run("kustomize", func(t *testing.T) {
 		dir := t.TempDir()
 		if err := errors.Join(os.CopyFS(dir+"/base", os.DirFS(manifests+"/kustomization-with-patch")),
@@ -108,6 +104,67 @@ func (k dryRunner) run(t *testing.T, input []byte, args ...string) ([]byte, erro
 	return out, nil
 }
 
+// compareAll starts kubectl once for the inputs that the reader accepts, and once for those that it refuses. An input about which
+// these runs leave a doubt is compared alone.
+func (k dryRunner) compareAll(t *testing.T, inputs []variation) {
+	t.Helper()
+	dirs := map[bool]string{true: t.TempDir(), false: t.TempDir()}
+	var sets []*manifest.Set
+	var accepted, alone []variation
+	refused := map[string]variation{}
+	for i, v := range inputs {
+		if v.differs != "" {
+			alone = append(alone, v)
+			continue
+		}
+		set, problems := manifest.Read([]manifest.Source{{Name: v.name, Content: []byte(v.text)}}, manifest.Options{})
+		path := fmt.Sprintf("%s/%06d.yaml", dirs[len(problems) == 0], i)
+		if err := os.WriteFile(path, []byte(v.text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if len(problems) == 0 {
+			sets, accepted = append(sets, set), append(accepted, v)
+		} else {
+			refused[path] = v
+		}
+	}
+	t.Logf("the reader accepts %d inputs, and refuses %d", len(accepted), len(refused))
+	_, refusals := k.run(t, nil, "apply", "--dry-run=server", "-f", dirs[false])
+	for path, v := range refused {
+		if !strings.Contains(fmt.Sprint(refusals), path) {
+			alone = append(alone, v)
+		}
+	}
+	if out, err := k.run(t, nil, "apply", "--dry-run=server", "-o", "json", "-f", dirs[true]); err != nil {
+		t.Errorf("kubectl refuses what the reader accepts; a file's number is its index among the inputs:\n%v", err)
+		alone = append(alone, accepted...)
+	} else {
+		sameObjects(t, storedObjects(t, out), sets...)
+	}
+	for _, v := range alone {
+		t.Run(v.name, func(t *testing.T) { k.compare(t, []byte(v.text), v.differs) })
+	}
+}
+
+// sameObjects requires that the sets have the stored objects, which are in the order of the sets.
+func sameObjects(t *testing.T, stored []*unstructured.Unstructured, sets ...*manifest.Set) {
+	t.Helper()
+	var owners []*manifest.Set
+	for _, set := range sets {
+		owners = append(owners, slices.Repeat([]*manifest.Set{set}, set.Counts().Checked)...)
+	}
+	if len(stored) != len(owners) {
+		t.Fatalf("kubectl applied %d objects, and the reader has %d", len(stored), len(owners))
+	}
+	for i, o := range stored {
+		got := &unstructured.Unstructured{Object: owners[i].Raw(o.GetKind(), o.GetNamespace(), o.GetName())}
+		if diff := cmp.Diff(essence(t, o), essence(t, got)); diff != "" {
+			input, _ := owners[i].Locate(o.GetKind(), o.GetNamespace(), o.GetName(), "")
+			t.Errorf("%s: %s %s (-server +reader):\n%s", input, o.GetKind(), o.GetName(), diff)
+		}
+	}
+}
+
 // compare reports whether the server accepts the text. differs is set where kubectl drops a part of the text without a message: it is
 // what the reader must say about that.
 func (k dryRunner) compare(t *testing.T, text []byte, differs string) bool {
@@ -122,16 +179,7 @@ func (k dryRunner) compare(t *testing.T, text []byte, differs string) bool {
 	case (refusal != nil) != (len(problems) > 0):
 		t.Errorf("kubectl: %v\nthe reader: %v\ninput: %q", refusal, problems, text)
 	case refusal == nil:
-		stored := storedObjects(t, out)
-		if len(stored) != set.Counts().Checked {
-			t.Errorf("kubectl applied %d objects, and the reader has %d", len(stored), set.Counts().Checked)
-		}
-		for _, o := range stored {
-			got := &unstructured.Unstructured{Object: set.Raw(o.GetKind(), o.GetNamespace(), o.GetName())}
-			if diff := cmp.Diff(essence(t, o), essence(t, got)); diff != "" {
-				t.Errorf("%s %s (-server +reader):\n%s", o.GetKind(), o.GetName(), diff)
-			}
-		}
+		sameObjects(t, storedObjects(t, out), set)
 	}
 	return refusal == nil
 }

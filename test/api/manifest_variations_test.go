@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-var variationSeeds = flag.Uint64("manifest.seeds", 150, "number of random manifests that are compared with kubectl")
+var variationSeeds = flag.Uint64("manifest.seeds", 300, "number of random manifests that are compared with kubectl")
 
 type variation struct{ name, text, differs string }
 
@@ -78,6 +78,7 @@ func directedVariations(t *testing.T, valid string) []variation {
 		all = append(all, variation{name: "string " + scalar, text: group + "  description: " + scalar + "\n"},
 			variation{name: "integer " + scalar, text: group + "  failover: {threshold: " + scalar + "}\n"})
 	}
+	slices.SortFunc(all, func(a, b variation) int { return strings.Compare(a.name, b.name) })
 	return all
 }
 
