@@ -135,7 +135,9 @@ func (s scene) mistakenOnline(t *testing.T, g group, resource, reason string) {
 	})
 }
 
-func (s scene) onlineTooEarly(t *testing.T) { s.mistakenOnline(t, www, "www-ip", "AddressInUse|already on this host") }
+func (s scene) onlineTooEarly(t *testing.T) {
+	s.mistakenOnline(t, www, "www-ip", "AddressInUse|already on this host")
+}
 
 // sharedHostFails leaves it to the products' fencing to power the host on again.
 func (s scene) sharedHostFails(t *testing.T) {
