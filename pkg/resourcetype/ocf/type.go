@@ -59,6 +59,8 @@ type subject struct {
 	vault  *scripted.Vault
 	// terminating lets the actions of a promotable resource overtake one that is running.
 	terminating bool
+	// objection is what validate-all has found. It only explains a failed start, because some agents reject what they can run.
+	objection error
 }
 
 func (t *Type) subject(inst *resourcetype.Instance) (*subject, error) {
@@ -123,7 +125,7 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 		return errors.Join(err, s.removePrivate())
 	}
 	if err := s.start(ctx); err != nil {
-		return errors.Join(err, t.Terminate(context.WithoutCancel(ctx), inst))
+		return errors.Join(err, s.objection, t.Terminate(context.WithoutCancel(ctx), inst))
 	}
 	return nil
 }
@@ -140,7 +142,10 @@ func (s *subject) prepare(ctx context.Context) error {
 	if s.record.Mounts, err = s.findMounts(ctx); err != nil {
 		return err
 	}
-	return s.validate(ctx, meta)
+	if s.objection = s.validate(ctx, meta); s.objection != nil {
+		s.inst.Log.Info("The OCF agent's validate-all failed; starting anyway", "resource", s.inst.Resource.String(), "reason", s.objection.Error())
+	}
+	return ctx.Err()
 }
 
 // configure checks the agent and its parameters, and begins a new record with them.

@@ -56,7 +56,7 @@ func (s *subject) checkParameters(meta *ocf.Metadata) (mistakes, warnings []erro
 }
 
 // validate runs validate-all before a start, when the disks that the agent needs are mounted. Pacemaker does not run it, so some
-// agents get it wrong. Only the exit codes that name a fault of the configuration or the host prevent the start.
+// agents get it wrong. Only the exit codes that name a fault of the configuration or the host count as errors.
 func (s *subject) validate(ctx context.Context, meta *ocf.Metadata) error {
 	if !meta.Has("validate-all") {
 		return nil

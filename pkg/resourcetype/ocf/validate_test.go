@@ -6,19 +6,24 @@ import (
 	"testing"
 )
 
+// TestValidateAll: Debian's nginx agent rejects its own defaults, and starts with them.
 func TestValidateAll(t *testing.T) {
 	t.Parallel()
-	for code, starts := range map[string]bool{"0": true, "1": true, "3": true, "2": false, "5": false, "6": false} {
-		state := filepath.Join(t.TempDir(), "state")
+	for code, explains := range map[string]bool{"0": false, "1": false, "3": false, "2": true, "5": true, "6": true} {
 		typ := ours(t, map[string]string{"picky": `case $1 in validate-all) echo "ocf-exit-reason:level $OCF_CHECK_LEVEL"; exit ` + code + `;;
-start) touch "$OCF_RESKEY_state";; monitor) exit 7;; esac; exit 0`})
+start) touch "$OCF_RESKEY_state" || exit 1;; monitor) exit 7;; esac; exit 0`})
 		validating(t, typ, "picky")
-		inst := instance(t, "test", "picky", "state="+state, "OCF_CHECK_LEVEL=20")
-		err := typ.Online(t.Context(), inst)
-		if exists(state) != starts || (err == nil) != starts || err != nil && !strings.Contains(err.Error(), "level 10") {
+		state := filepath.Join(t.TempDir(), "state")
+		inst := instance(t, "test", "picky", "state="+state)
+		if err := typ.Online(t.Context(), inst); err != nil || !exists(state) {
 			t.Errorf("exit code %s: Online() = %v; started: %t", code, err, exists(state))
 		}
 		must(t, typ.Terminate(t.Context(), inst))
+
+		err := typ.Online(t.Context(), instance(t, "test", "picky", "state="+filepath.Join(state, "impossible"), "OCF_CHECK_LEVEL=20"))
+		if err == nil || strings.Contains(err.Error(), "level 10") != explains {
+			t.Errorf("exit code %s and a failed start: Online() = %v", code, err)
+		}
 	}
 }
 
