@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/fencedriver"
 )
 
 // statusPause is the wait between two looks at whether it is off yet.
@@ -53,8 +55,8 @@ func (f *Fencer) resolve(ctx context.Context, t *target) (err error) {
 	if err := t.validate(); err != nil {
 		return err
 	}
-	if why, refused := unsuitable[t.Driver]; refused {
-		return fmt.Errorf("driver %s %s", t.Driver, why)
+	if err := fencedriver.Check(t.Driver); err != nil {
+		return err
 	}
 	if t.path, err = find(f.dirs, t.Driver); err != nil {
 		return err

@@ -5,20 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/fencedriver"
 )
-
-// unsuitable gives the reason for refusing agents whose metadata does not reveal that they cannot confirm a power-off.
-var unsuitable = map[string]string{
-	"fence_ack_manual": "is an interactive command, not a fence agent: use quorate-agent fence confirm",
-	"fence_crosslink":  "reports off whenever the host does not answer a ping, which proves nothing about its power",
-	"fence_evacuate":   "moves OpenStack instances and does not switch power",
-	"fence_legacy":     "wraps Linux-HA plugins for Pacemaker: use the fence agent for the device",
-	"fence_sbd":        "reports off as soon as its message is on the disk, whether or not the host has read it: use selfFence.watchdogDevice",
-	"fence_watchdog":   "stands for Pacemaker's watchdog and does not switch power: use selfFence.watchdogDevice",
-}
-
-// fabricParameter makes fence_azure_arm report off when it has only cut the host's network. Any value turns it on, even 0.
-const fabricParameter = "network_fencing"
 
 // underscored spells a parameter name with underscores. Fence agents treat - and _ alike.
 func underscored(name string) string { return strings.ReplaceAll(name, "-", "_") }
@@ -60,7 +49,7 @@ func (m *Metadata) settings(l *Level) (map[string]string, error) {
 			return nil, fmt.Errorf("driver %s has no parameter %s; its parameters are %s", l.Driver, p.Name, m.names())
 		}
 		name = m.current(name)
-		if name == fabricParameter {
+		if name == fencedriver.FabricParameter {
 			return nil, fmt.Errorf("with parameter %s, driver %s cuts off the network, not power: remove the parameter", p.Name, l.Driver)
 		}
 		if value, given := values[name]; given && value != p.Value {

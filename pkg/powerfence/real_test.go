@@ -43,5 +43,13 @@ func TestRealAgent(t *testing.T) {
 		if err := f.Check(t.Context(), &Level{Driver: driver}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", driver, err, want)
 		}
+		// The metadata gives the same reason, which refuses such an agent under any other name.
+		m, err := f.describe(t.Context(), driver, "/usr/sbin/"+driver)
+		if err == nil {
+			err = m.check(&Level{Driver: driver})
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the metadata of %s: %v, want %q", driver, err, want)
+		}
 	}
 }

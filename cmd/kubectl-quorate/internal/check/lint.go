@@ -63,6 +63,7 @@ object and field:
   - addresses, names and disks that are used twice
   - resources of a group that cannot run on the same node
   - groups that no node can run, if the manifests include the Nodes (a warning)
+  - placeholders left by an import, and fence drivers that agents refuse (warnings)
 
 Checks across objects need a Cluster in the manifests. Without one, the command checks each object
 alone and prints a warning. -n sets the namespace for objects that do not specify one.
@@ -144,7 +145,7 @@ func (o *lintOptions) lint(set *manifest.Set, found []manifest.Problem) ([]findi
 // lintCluster applies the rules over several objects. valid says that no single object has an error.
 func (o *lintOptions) lintCluster(set *manifest.Set, objects *snapshot.Objects, valid bool) ([]finding, error) {
 	errs, warnings := set.Check(objects)
-	remarks := slices.Concat(findingsOf(errs, severityError), findingsOf(warnings, severityWarning), reserved(set, objects))
+	remarks := slices.Concat(findingsOf(errs, severityError), findingsOf(warnings, severityWarning), reserved(set, objects), unusable(set, objects))
 	if set.Raw("QuorumConfig", "", objects.Name) == nil {
 		file, line := set.Locate("Cluster", "", objects.Name, "metadata.name")
 		remarks = append(remarks, finding{
