@@ -87,6 +87,7 @@ func (w *World) inStep(text string, do func() error) (Step, error) {
 		w.step.lost(key, before[key][0], reason, message, w.stays(key))
 	}
 	w.rebalanced(before, homes)
+	w.noteOffline(w.step.actions)
 	step := Step{Event: text, Quorate: w.quorate, Actions: w.step.actions, Placement: placement, Unplaced: unplaced}
 	if step.Actions == nil {
 		step.Actions = []Action{}
@@ -321,7 +322,9 @@ func (w *World) failOn(i int, g *v1alpha1.ResourceGroup, h *host) {
 	w.given[failureKey(g, r, h)] = time.Time{}
 	action.Action, action.To = Fail, ""
 	action.Message = fmt.Sprintf("resource %s failed on %s and stays failed: its restart policy is %s", r.Name, h.name, timing.Restart.Policy)
-	if timing.RetryPeriod > 0 && timing.Restart.Policy != lifecycle.RestartNever {
+	if timing.Restart.Policy == lifecycle.RestartNever {
+		action.Message += ", so retryPeriodOnFailure does not apply"
+	} else if timing.RetryPeriod > 0 {
 		w.given[failureKey(g, r, h)] = w.now.Add(timing.RetryPeriod)
 		action.Message += ", and its restarts are used up"
 	}

@@ -54,6 +54,9 @@ func (r *Plan) simulate(o *snapshot.Objects, now time.Time, live bool) error {
 	if r.idle != nil && len(r.Follows.Actions) == 0 && len(r.Waits) == 0 {
 		r.Note = r.idle()
 	}
+	if g, ok := r.before.(*v1alpha1.ResourceGroup); ok && r.Verb == string(replica.VerbOnline) && len(r.Follows.Actions) == 0 {
+		r.Note = world.StayOffline()[snapshot.Key(g).String()]
+	}
 	r.narrow(result.Steps[0].Unplaced)
 	return nil
 }
