@@ -56,6 +56,7 @@ func AddGroups(c *cobra.Command) {
 
 // Execute runs the command line, prints its error, and returns the exit code.
 func Execute(ctx context.Context, root *cobra.Command) int {
+	explainArguments(root)
 	err := root.ExecuteContext(ctx)
 	// A refused impersonation first hits API discovery, where client-go drops the server's message.
 	if user := root.Flag("as").Value.String(); user != "" && apierrors.IsForbidden(err) && apierrors.IsUnexpectedServerError(err) {

@@ -49,12 +49,7 @@ Exit codes:
   2  the move failed, or the resources are not online in time`,
 		Example: `  kubectl quorate regroup res/shop-disk -n demo --to archive --dry-run
   kubectl quorate regroup res/shop-disk -n demo --to archive --yes`,
-		Args: func(c *cobra.Command, args []string) error {
-			if err := cobra.ExactArgs(1)(c, args); err != nil {
-				return cli.BadInput(err)
-			}
-			return nil
-		},
+		Args: cli.RangeArgs(1, 1),
 		ValidArgsFunction: func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			return load.CompleteResources(c, env, args)
 		},
