@@ -17,6 +17,8 @@ type scope struct {
 	nodes     map[string]bool
 	// refused are the resources in which the rules so far have found an error.
 	refused map[model.GroupKey]bool
+	// byName has the resources by their own names. It is built when a dependency is missing.
+	byName map[model.GroupKey]*v1alpha1.Resource
 }
 
 // rules in the order in which their findings count: the first one is what a condition shows.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -35,13 +36,18 @@ func (s *scope) sibling(r *v1alpha1.Resource, name string) *v1alpha1.Resource {
 
 // elsewhere tells of a resource of the name in another group: resources that depend on each other are moved together.
 func (s *scope) elsewhere(r *v1alpha1.Resource, name string) string {
-	for _, other := range s.Resources {
-		if other.Namespace == r.Namespace && other.Name == name && other.Spec.GroupName != r.Spec.GroupName {
-			return fmt.Sprintf(": it belongs to group %s, and dependencies must be in the same group; %s and its dependents stay offline until they are: %s",
-				other.Spec.GroupName, r.Name, regroup(r, other))
+	if s.byName == nil {
+		s.byName = make(map[model.GroupKey]*v1alpha1.Resource, len(s.Resources))
+		for _, other := range s.Resources {
+			s.byName[model.GroupKey{Namespace: other.Namespace, Name: other.Name}] = other
 		}
 	}
-	return ""
+	other := s.byName[model.GroupKey{Namespace: r.Namespace, Name: name}]
+	if other == nil || other.Spec.GroupName == r.Spec.GroupName {
+		return ""
+	}
+	return fmt.Sprintf(": it belongs to group %s, and dependencies must be in the same group; %s and its dependents stay offline until they are: %s",
+		other.Spec.GroupName, r.Name, regroup(r, other))
 }
 
 // regroup is the command that ends the separation of a resource and what it depends on: the group of the half that was moved last is

@@ -74,31 +74,40 @@ func ownerLists(resources []*v1alpha1.Resource) string {
 	return strings.Join(lists, "; ")
 }
 
+// maxListedCycle limits the groups among which a cycle is spelled out. Each of them gets a finding, so the text grows quadratically.
+const maxListedCycle = 100
+
 func groupCycles(s *scope) []Finding {
 	var found []Finding
+	graph := s.graphOf(s.providersOf)
 	for _, g := range s.Groups {
-		circle := findCycle(snapshot.Key(g), func(key model.GroupKey) []model.GroupKey {
-			next := s.groups[key]
-			if next == nil {
-				return nil
+		var names []string
+		if key := snapshot.Key(g); graph.componentSize(key) > maxListedCycle {
+			names = []string{g.Name, graph.nextOnCycle(key)[0].Name, "...", g.Name}
+		} else {
+			for _, member := range graph.cycle(key) {
+				names = append(names, member.Name)
 			}
-			keys := make([]model.GroupKey, 0, len(next.Spec.DependsOn))
-			for _, d := range next.Spec.DependsOn {
-				keys = append(keys, model.GroupKey{Namespace: next.Namespace, Name: d.Name})
-			}
-			return keys
-		})
-		if circle == nil {
-			continue
 		}
-		names := make([]string, 0, len(circle))
-		for _, key := range circle {
-			names = append(names, key.Name)
+		if names != nil {
+			found = append(found, certain(aboutGroup(g, "spec.dependsOn", v1alpha1.GroupReasonDependencyCycle,
+				"groups form a dependency cycle: "+strings.Join(names, " -> "))))
 		}
-		found = append(found, certain(aboutGroup(g, "spec.dependsOn", v1alpha1.GroupReasonDependencyCycle,
-			"groups form a dependency cycle: "+strings.Join(names, " -> "))))
 	}
 	return found
+}
+
+// providersOf returns the groups on which a group depends.
+func (s *scope) providersOf(key model.GroupKey) []model.GroupKey {
+	g := s.groups[key]
+	if g == nil {
+		return nil
+	}
+	keys := make([]model.GroupKey, 0, len(g.Spec.DependsOn))
+	for _, d := range g.Spec.DependsOn {
+		keys = append(keys, model.GroupKey{Namespace: key.Namespace, Name: d.Name})
+	}
+	return keys
 }
 
 func unknownTimeZones(s *scope) []Finding {

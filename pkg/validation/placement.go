@@ -16,13 +16,16 @@ import (
 // placementRules checks the groups' node selectors, preferred fault domains and affinities.
 func placementRules(s *scope) []Finding {
 	var found []Finding
-	follows := slices.ContainsFunc(s.Groups, func(g *v1alpha1.ResourceGroup) bool { return len(g.Spec.Affinity) > 0 })
+	var waits *groupGraph
+	if slices.ContainsFunc(s.Groups, func(g *v1alpha1.ResourceGroup) bool { return len(g.Spec.Affinity) > 0 }) {
+		waits = s.graphOf(func(key model.GroupKey) []model.GroupKey { return append(s.leadersOf(key), s.providersOf(key)...) })
+	}
 	for _, g := range s.Groups {
 		found = append(found, s.placementAboveLevel(g)...)
 		found = append(found, s.checkSelector(g)...)
 		found = append(found, s.checkFaultDomain(g)...)
-		if follows {
-			found = append(found, s.affinityCycle(g)...)
+		if waits != nil {
+			found = append(found, s.affinityCycle(g, waits)...)
 		}
 		for _, a := range g.Spec.Affinity {
 			found = append(found, s.checkAffinity(g, a)...)
@@ -168,16 +171,8 @@ func (s *scope) separatingClass(a, b *v1alpha1.ResourceGroup) string {
 
 // affinityCycle finds groups that would wait for each other: a follower waits for its leader's node, and a dependent group for
 // its provider. Instances run without an owner, so an affinity with them closes no cycle.
-func (s *scope) affinityCycle(g *v1alpha1.ResourceGroup) []Finding {
-	cycle := findCycle(snapshot.Key(g), func(key model.GroupKey) []model.GroupKey {
-		next := s.leadersOf(key)
-		if from := s.groups[key]; from != nil {
-			for _, d := range from.Spec.DependsOn {
-				next = append(next, model.GroupKey{Namespace: key.Namespace, Name: d.Name})
-			}
-		}
-		return next
-	})
+func (s *scope) affinityCycle(g *v1alpha1.ResourceGroup, waits *groupGraph) []Finding {
+	cycle := waits.cycle(snapshot.Key(g))
 	text, byAffinity := g.Name, false
 	for i := 1; i < len(cycle); i++ {
 		verb := " depends on "
