@@ -41,6 +41,7 @@ func TestLintReadsManifests(t *testing.T) {
 	} {
 		look(t, cli.ExitFound, "lint "+dir+file, want...)
 	}
+	look(t, 0, "lint --cluster demo ../../config/samples/balancer.yaml", "the manifests contain no Cluster")
 	look(t, 1, "simulate -f "+dir+"utf16-wrong-address.yaml", ":56"+address)
 	look(t, 0, "explain rg/web -f "+dir+"kustomization-with-patch", "n2", "was not applied")
 }

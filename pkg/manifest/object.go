@@ -20,7 +20,7 @@ func (r *reader) readObject(l located) {
 	_, hasItems := l.object["items"]
 	switch {
 	case version == "" || kindName == "":
-		if k != nil || inOurGroup(version) {
+		if k != nil || inOurGroup(version) || hasOurItems(l.object["items"]) {
 			r.ours++
 		}
 		l.report("", "", "not a Kubernetes object: apiVersion and kind are required")
@@ -41,6 +41,16 @@ func (r *reader) readObject(l located) {
 
 func inOurGroup(version string) bool {
 	return strings.HasPrefix(version, v1alpha1.SchemeGroupVersion.Group+"/")
+}
+
+// hasOurItems reports whether the value is a list with an object of this API.
+func hasOurItems(value any) bool {
+	items, _ := value.([]any)
+	return slices.ContainsFunc(items, func(item any) bool {
+		object, _ := item.(map[string]any)
+		version, _ := object["apiVersion"].(string)
+		return inOurGroup(version)
+	})
 }
 
 // meantForUs reports whether an object with the name of one of our kinds has a mistaken API group. Other products have kinds with the

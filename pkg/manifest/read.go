@@ -178,6 +178,9 @@ func (r *reader) readDocument(d *document) {
 	case map[string]any:
 		r.readObject(located{document: d, object: object})
 	default:
+		if hasOurItems(object) {
+			r.ours++
+		}
 		d.file.problems = append(d.file.problems, d.problem(d.line, "not a Kubernetes object: it has no apiVersion and kind"))
 	}
 }

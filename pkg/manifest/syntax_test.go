@@ -108,6 +108,8 @@ func TestDiscovered(t *testing.T) {
 		"run: 'echo apiVersion: quorate.io/v1alpha1'\n": false,
 		aGroup + "  a: [\n":                             true, aGroup + "---\n  priority: 0\n": true, "kind: Resource\n": true, "apiVersion: quorate.io/v1alpha1\n": true,
 		strings.Join(strings.Split(aGroup, ""), "\x00"): true,
+
+		"[" + jsonGroup("a", "") + "]": true, `{"kind": "List", "items": [` + jsonGroup("a", "") + "]}": true,
 	} {
 		set, problems := Read([]Source{{Content: []byte(text), Discovered: true}}, Options{})
 		if skipped := set.Counts().SkippedFiles == 1; wrong != (len(problems) > 0) || skipped == wrong {

@@ -119,13 +119,13 @@ func (o *lintOptions) lint(set *manifest.Set, found []manifest.Problem) ([]findi
 	switch {
 	case len(found) > 0 && set.Counts().Checked == 0:
 		return remarks, nil
-	case o.Cluster != "" && !slices.Contains(clusters, o.Cluster):
-		return append(remarks, finding{
-			Severity: severityError, Message: fmt.Sprintf("flag --cluster: there is no Cluster %q in the manifests%s", o.Cluster, nearest.Hint(o.Cluster, clusters)),
-		}), nil
 	case len(clusters) == 0:
 		return append(remarks, finding{
 			Severity: severityWarning, Message: "the manifests contain no Cluster, so references between objects were not checked",
+		}), nil
+	case o.Cluster != "" && !slices.Contains(clusters, o.Cluster):
+		return append(remarks, finding{
+			Severity: severityError, Message: fmt.Sprintf("flag --cluster: there is no Cluster %q in the manifests%s", o.Cluster, nearest.Hint(o.Cluster, clusters)),
 		}), nil
 	}
 	remarks = append(remarks, findingsOf(set.Strays(clusters), severityError)...)
