@@ -20,15 +20,18 @@ const interruptGrace = 500 * time.Millisecond
 // exit, because run may not have returned.
 //
 // A signal cancels the context. A command that has not returned after interruptGrace is abandoned, with the exit code 128 plus the
-// signal's number. The exception is a command that has asked the API server for a change: it may have to undo that, as a drill does,
-// so only a second signal abandons it.
+// signal's number. The exception is a command that has asked the API server for a change or called [Env.DelayExit]: it may have to
+// undo its work, as a drill does, so only a later signal abandons it.
 func (env *Env) Interruptible(stderr io.Writer, run func(context.Context) int) int {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	return env.changes.supervise(signals, stderr, run)
 }
 
-// changeRecord records whether a command may have changed the cluster.
+// DelayExit makes the first signal wait for the command to return. Call it before creating a file that must not be left incomplete.
+func (env *Env) DelayExit() { env.changes.requested.Store(true) }
+
+// changeRecord records whether a command may have changed the cluster or a file.
 type changeRecord struct{ requested atomic.Bool }
 
 func (r *changeRecord) supervise(signals <-chan os.Signal, stderr io.Writer, run func(context.Context) int) int {
@@ -52,6 +55,10 @@ func (r *changeRecord) supervise(signals <-chan os.Signal, stderr io.Writer, run
 		if !first || !r.requested.Load() {
 			number, _ := received.(syscall.Signal)
 			return 128 + int(number)
+		}
+		// Signals during the grace period count as one: timeout(1) signals both its child and its process group.
+		for len(signals) > 0 {
+			<-signals
 		}
 		// In the background, because a full pipe must not block the second signal.
 		go func() { _, _ = fmt.Fprintln(stderr, "quorate: cleaning up; a second interrupt exits without waiting") }()

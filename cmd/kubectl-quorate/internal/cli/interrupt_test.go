@@ -16,23 +16,29 @@ func TestInterrupts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		changed bool
 		signals []os.Signal
+		// pause separates the signals.
+		pause time.Duration
 		// cleanup is how long the command goes on after its context has ended.
 		cleanup time.Duration
 		want    int
 	}{
-		"returns by itself":          {false, []os.Signal{os.Interrupt}, 0, 5},
-		"ignores Ctrl-C":             {false, []os.Signal{os.Interrupt}, time.Minute, 130},
-		"ignores SIGTERM":            {false, []os.Signal{syscall.SIGTERM}, time.Minute, 143},
-		"undoes its change":          {true, []os.Signal{syscall.SIGTERM}, time.Minute, 5},
-		"is interrupted in its undo": {true, []os.Signal{os.Interrupt, os.Interrupt}, time.Minute, 130},
+		"returns by itself":          {false, []os.Signal{os.Interrupt}, 0, 0, 5},
+		"ignores Ctrl-C":             {false, []os.Signal{os.Interrupt}, 0, time.Minute, 130},
+		"ignores SIGTERM":            {false, []os.Signal{syscall.SIGTERM}, 0, time.Minute, 143},
+		"undoes its change":          {true, []os.Signal{syscall.SIGTERM}, 0, time.Minute, 5},
+		"gets one signal twice":      {true, []os.Signal{syscall.SIGTERM, syscall.SIGTERM}, time.Millisecond, time.Minute, 5},
+		"is interrupted in its undo": {true, []os.Signal{os.Interrupt, os.Interrupt}, time.Second, time.Minute, 130},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var record changeRecord
 			record.requested.Store(tc.changed)
 			signals := make(chan os.Signal, len(tc.signals))
-			for _, s := range tc.signals {
-				signals <- s
-			}
+			go func() {
+				for _, s := range tc.signals {
+					signals <- s
+					time.Sleep(tc.pause)
+				}
+			}()
 			got := record.supervise(signals, io.Discard, func(ctx context.Context) int {
 				<-ctx.Done()
 				time.Sleep(tc.cleanup)

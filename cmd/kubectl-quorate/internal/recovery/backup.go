@@ -68,6 +68,7 @@ func save(c *cobra.Command, env *cli.Env, path string) error {
 	if err := mayReplace(path, file); err != nil {
 		return cli.BadInput(err)
 	}
+	env.DelayExit()
 	if err := writeAtomically(path, raw); err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
 	}

@@ -80,6 +80,7 @@ func writeBundle(c *cobra.Command, env *cli.Env, path string) error {
 	if path == "-" {
 		return bundle.Write(printable.Unfiltered(c.OutOrStdout()), name, b.files, now)
 	}
+	env.DelayExit()
 	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return fmt.Errorf("flag -f: %w", err)
