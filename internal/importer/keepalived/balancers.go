@@ -236,13 +236,16 @@ func (im *importer) readChecker(s *conf.Statement, c check, port string) check {
 		im.drop(im.read[s], report.NotImported, s, "write the check by hand", "only a check with exactly one url is imported")
 		return c
 	}
-	path, status := cmp.Or(im.word(urls[0], "path"), "/"), "2??"
+	at, path, status := urls[0], "/", "2??"
+	if setting := im.one(urls[0], 1, "path"); setting != nil {
+		at, path = setting, argument(setting, 0)
+	}
 	if n := im.number(urls[0], "status_code", 100, 999, 0); n > 0 {
 		status = strconv.Itoa(n)
 	}
 	if !urlPath.MatchString(path) {
-		im.invalid(urls[0], "a path that begins with /")
-	} else if im.usable(urls[0], []string{path}) {
+		im.invalid(at, "a path that begins with /")
+	} else if im.usable(at, []string{path}) {
 		c.argv = shell("http", httpProgram, "http://localhost:"+port+path, status)
 	}
 	return c

@@ -65,6 +65,12 @@ func (im *importer) usable(s *conf.Statement, words []string) bool {
 	return true
 }
 
+// Words that only a shell understands: at the start of a command, and anywhere in it.
+var (
+	shellKeywords  = strings.Fields("[[ ! ( if for while until case exit cd source .")
+	shellOperators = strings.Fields("&& || | ;")
+)
+
 // command reads a script and the words after it. argv is nil if the script cannot be imported.
 func (im *importer) command(s *conf.Statement) (argv, rest []string) {
 	argv, rest, ok := s.Command()
@@ -74,6 +80,10 @@ func (im *importer) command(s *conf.Statement) (argv, rest []string) {
 	}
 	if !im.usable(s, argv) {
 		return nil, nil
+	}
+	if slices.Contains(shellKeywords, argv[0]) || slices.ContainsFunc(argv, func(word string) bool { return slices.Contains(shellOperators, word) }) {
+		im.drop(im.read[s], report.Todo, s, "write it as \"/bin/sh -c '...'\" or move it into a script file, and import again",
+			"the command has shell syntax, but runs without a shell")
 	}
 	// keepalived gives "</dev/tcp/HOST/PORT" and the like to a shell, which tests whether the file opens.
 	if file, ok := strings.CutPrefix(strings.Join(argv, ""), "<"); ok && strings.HasPrefix(file, "/") {

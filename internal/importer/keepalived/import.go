@@ -139,13 +139,10 @@ func (im *importer) readHosts(files conf.Files, hosts []Host) error {
 		instances += len(h.instances) + len(h.virtualServers)
 	}
 	if instances == 0 {
-		return ErrNothingToImport
+		return errors.New("no vrrp_instance or virtual_server was found: check the files, and that the node names match their @ conditions")
 	}
 	return nil
 }
-
-// ErrNothingToImport is returned for files that configure neither VRRP nor load balancing.
-var ErrNothingToImport = errors.New("no vrrp_instance or virtual_server was found: check the files, and that the node names match their @ conditions")
 
 // reportSyntax reports where the text may expand differently on its host.
 func (im *importer) reportSyntax(config *conf.Config, ids map[string]bool) {
@@ -173,7 +170,7 @@ func (im *importer) setDesiredStates() {
 	for i, g := range im.result.Groups {
 		cause := cmp.Or(im.groupScopes[i].cause(), im.everything.cause())
 		if cause != nil {
-			im.addEntry(report.Entry{
+			im.entries.Add(report.Entry{
 				Severity: report.Todo, Element: "ResourceGroup", ID: g.Name, Do: "resolve the entries of this group, then set desiredState to Online",
 				What: fmt.Sprintf("the group is Offline because of %s:%d", cause.File, cause.Line),
 			})
@@ -190,7 +187,7 @@ func (im *importer) validate() {
 	im.result.Sort()
 	for _, f := range validation.Check(&im.result.Objects).All() {
 		if !f.Warning {
-			im.addEntry(report.Entry{Severity: report.Todo, Element: string(f.Kind), ID: f.Name, What: f.Field + ": " + f.Message, Do: "change the manifest"})
+			im.entries.Add(report.Entry{Severity: report.Todo, Element: string(f.Kind), ID: f.Name, What: f.Field + ": " + f.Message, Do: "change the manifest"})
 		}
 	}
 }

@@ -132,9 +132,12 @@ var cases = map[string]struct{ first, second, want, mention string }{
 	"weights that add up": {
 		first: tracking("weight -6", "track_interface { eth1 weight -6 }"), want: offline + " eth1:RestartNoFailover s:RestartNoFailover", mention: "does not add weights",
 	},
-	"scripts that differ": {first: tracking("@lb2 script /bin/false", ""), want: offline + " s:Restart", mention: "trackers of host lb2 differ"},
-	"an undefined script": {first: vrrp("V", 80, priorities+"track_script { s }"), want: offline, mention: "not defined"},
-	"an unused script":    {first: lines("vrrp_script s {;script /bin/true;}") + vrrp("V", 80, priorities), want: plain, mention: "nothing that was imported tracks"},
+	"scripts that differ":   {first: tracking("@lb2 script /bin/false", ""), want: offline + " s:Restart", mention: "trackers of host lb2 differ"},
+	"a shell keyword":       {first: tracking(`script "[[ -f /run/up ]]"`, ""), want: offline + " s:Restart", mention: "shell syntax"},
+	"a pipeline":            {first: tracking(`script "ss -lnt | grep :80"`, ""), want: offline + " s:Restart", mention: "shell syntax"},
+	"a pipeline in a shell": {first: tracking(`script "sh -c 'ss -lnt | grep :80'"`, ""), want: plain + " s:Restart"},
+	"an undefined script":   {first: vrrp("V", 80, priorities+"track_script { s }"), want: offline, mention: "not defined"},
+	"an unused script":      {first: lines("vrrp_script s {;script /bin/true;}") + vrrp("V", 80, priorities), want: plain, mention: "nothing that was imported tracks"},
 	"interfaces, processes and files": {
 		first: lines("vrrp_track_process p {;process haproxy;};track_file f {;file /run/f;weight 0;}") +
 			vrrp("V", 80, priorities+"track_interface {;eth0;eth1;};track_process { p };track_file { f }"),
@@ -229,6 +232,7 @@ func TestSecretsStayOut(t *testing.T) {
 		sample(t), vrrp("V", 80, "auth_pass hunter2"), vrrp("V", 80, "authentification { auth_pass hunter2 }"),
 		vrrp("V", 80, "authentication { auth_pass a}hunter2{b }"), vrrp("V", 80, "auth_hmac { key 1 hunter2 }") + "SSL { password hunter2 }",
 		"$DB_PASS=hunter2\n" + tracking(`script "check $DB_PASS"`, ""),
+		"$TOKEN=hunter2\n" + balancing("10.20.0.12 80", "HTTP_GET {;url {;path /up/$TOKEN;};}"),
 	}
 	for _, command := range []string{
 		"mysqladmin -uroot -phunter2 ping", "mysql --password=hunter2", "redis-cli -a hunter2 ping", "curl -su me:hunter2 localhost",
@@ -237,7 +241,7 @@ func TestSecretsStayOut(t *testing.T) {
 		texts = append(texts, tracking(`script "`+command+`"`, `notify_master "`+command+`"`))
 	}
 	for _, text := range texts {
-		r, err := tryImport(true, text)
+		r, err := tryImport(true, text, text)
 		if err != nil {
 			t.Fatal(err)
 		}

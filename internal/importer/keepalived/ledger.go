@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/internal/importer/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
-	"github.com/quorate/quorate/internal/printable"
 )
 
 // scope is a part of the configuration that groups may need, such as an instance or a script.
@@ -39,13 +38,6 @@ type ledger struct {
 	read map[*conf.Statement]*scope
 }
 
-func (l *ledger) addEntry(e report.Entry) {
-	for _, field := range []*string{&e.Element, &e.ID, &e.File, &e.What, &e.Do} {
-		*field = strings.ReplaceAll(printable.Line(*field), "\t", " ")
-	}
-	l.entries.Add(e)
-}
-
 var plainKeyword = regexp.MustCompile(`^[\w@${}.:/-]{1,64}$`)
 
 // add reports a statement, or with nil the whole configuration. It prints no argument except the name of a block.
@@ -60,7 +52,7 @@ func (l *ledger) add(severity report.Severity, s *conf.Statement, do, what strin
 			e.ID = strings.Join(s.Args, " ")
 		}
 	}
-	l.addEntry(e)
+	l.entries.Add(e)
 }
 
 var namedBlocks = strings.Fields("vrrp_instance vrrp_sync_group vrrp_script vrrp_track_process track_file vrrp_track_file virtual_server real_server")

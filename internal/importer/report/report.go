@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/quorate/quorate/internal/printable"
 )
 
 // Severity says how much an entry of the report matters.
@@ -87,7 +89,7 @@ func (r *Report) Count(severity Severity) int {
 	return count
 }
 
-// Write prints the report for people.
+// Write prints the report for people. Text from the configuration cannot add rows or columns.
 func (r *Report) Write(out io.Writer) error {
 	if len(r.Entries) == 0 {
 		_, err := fmt.Fprintln(out, "Everything has an equivalent.")
@@ -109,9 +111,9 @@ func (r *Report) Write(out io.Writer) error {
 		if name == "" {
 			name = "-"
 		}
-		text.WriteString(strings.Join([]string{string(e.Severity), line, name, e.What}, "\t") + "\n")
+		text.WriteString(strings.Join([]string{string(e.Severity), printable.Line(line), printable.Line(name), printable.Line(e.What)}, "\t") + "\n")
 		if e.Do != "" {
-			text.WriteString("\t\t\t-> " + e.Do + "\n")
+			text.WriteString("\t\t\t-> " + printable.Line(e.Do) + "\n")
 		}
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
