@@ -43,7 +43,7 @@ func TestAgreesWithKeepalived(t *testing.T) {
 		"$A=1", "$B=${A}.$A", "$A=2", "q$B", "r$A.5", "s$UNDEFINED", `"t${_HASH}"`,
 		"$I=u$N \\", "@lb2 v \\", "w \\", "# a comment", "z", "$O= \\", "$N=1 \\", "$I \\", "y", "$O",
 		"~SEQ(S1, 3) a${S1}", "~SEQ(S2, 3, 2) ~SEQ(S3, 1, 2, 4) b${S2}${S3}", "~SEQx(S4, 0x90, 0x10, 0xb0) c${S4}", "~SEQ(S5, -2) d${S5}",
-		"~LST(L1, a, b) e${L1}", "~LST({L2, L3}, {1,2},{3}) f${L2}.${L3}",
+		"~LST(list1, a, b) e${list1}", "~LST({list2, list3}, {1,2},{3}) f${list2}.${list3}",
 		"include d/*.conf", "include {x,d/2}.conf", "include none/*", "last", "",
 	}, "\n")
 	dir := t.TempDir()
