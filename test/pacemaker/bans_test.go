@@ -83,9 +83,23 @@ func keepHardRules(t *testing.T, configuration *tree) {
 // startedAlone returns the primitives that Pacemaker starts on a node while no other cluster node is online.
 func startedAlone(t *testing.T, configuration, node *tree) (map[string]bool, error) {
 	t.Helper()
+	var connected strings.Builder // what the ping agents report on a healthy node
+	for i, p := range configuration.find("primitive") {
+		if !strings.HasPrefix(p.get("type"), "ping") {
+			continue
+		}
+		name := "pingd"
+		for _, pair := range p.find("nvpair") {
+			if pair.get("name") == "name" {
+				name = pair.get("value")
+			}
+		}
+		fmt.Fprintf(&connected, `<nvpair id="connected-%d" name=%q value="100000"/>`, i, name)
+	}
 	cib := fmt.Appendf(nil, `<cib validate-with="none" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1">%s<status>`+
-		`<node_state id=%q uname=%q in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`,
-		configuration.bytes(t), node.get("id"), node.get("uname"))
+		`<node_state id=%q uname=%q in_ccm="true" crmd="online" join="member" expected="member">`+
+		`<transient_attributes id="transient"><instance_attributes id="connected">%s</instance_attributes></transient_attributes></node_state></status></cib>`,
+		configuration.bytes(t), node.get("id"), node.get("uname"), &connected)
 	file := filepath.Join(t.TempDir(), "cib.xml")
 	if err := os.WriteFile(file, cib, 0o600); err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 // coverage counts what the importer carries over. Fencing devices are not counted.
 type coverage struct {
 	cibs, primitives int
-	// imported primitives became a Resource, part of one, or a Node. A whole CIB loses no resource, guest node or mandatory constraint.
+	// imported primitives became a Resource, part of one, a Node or gateways. A whole CIB loses no resource, guest node or mandatory constraint.
 	imported, whole int
 	// The same, without the primitives and CIBs in which one of these has a different meaning.
 	importedAlike, wholeAlike int
@@ -54,7 +54,9 @@ func (c *coverage) count(t *testing.T, path string, configuration *tree, result 
 		return slices.ContainsFunc(result.Report.Entries, func(e importer.Entry) bool { return e.ID == id && e.Severity != importer.Note })
 	}
 	isHeld := func(id string) bool {
-		return slices.ContainsFunc(result.Report.Entries, func(e importer.Entry) bool { return strings.HasPrefix(e.What, id+" is imported Offline") })
+		return slices.ContainsFunc(result.Report.Entries, func(e importer.Entry) bool {
+			return strings.HasPrefix(e.What, id+" is imported Offline") || strings.HasPrefix(e.What, id+":0 is imported Offline")
+		})
 	}
 	classes := map[string]string{}
 	for _, e := range configuration.find("template") {

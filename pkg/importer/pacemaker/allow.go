@@ -58,7 +58,7 @@ func (im *importer) writeNetworks(spec *v1alpha1.ClusterSpec) {
 		}
 	}
 	for _, n := range im.networks {
-		network := v1alpha1.ClusterNetwork{Name: n.name, Role: n.role}
+		network := v1alpha1.ClusterNetwork{Name: n.name, Role: n.role, Gateways: n.gateways}
 		for _, p := range n.cidrs {
 			network.CIDRs = append(network.CIDRs, p.String())
 		}

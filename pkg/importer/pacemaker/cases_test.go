@@ -134,6 +134,32 @@ var cases = map[string]string{
 		ResourceGroup/hint spec.antiAffinityClasses = ["hint-avoids-reader"]
 		ResourceGroup/app spec.affinity = [{"group":"proxy-clone","policy":"Required"}]
 		!imported Offline`,
+	"ping": `
+		Cluster/imported spec.networks = [{"cidrs":["192.0.2.0/24"],"name":"lan","role":"Internal"},{"cidrs":["198.51.100.0/24"],"gateways":["198.51.100.1"],"name":"clients","role":"Client"}]
+		ResourceGroup/ip spec.desiredState = null
+		Changed ip-connected .*became the check of the group's virtual IP
+		Changed ping-first
+		Todo job-connected job is imported Offline
+		Todo inverted other-ip is imported Offline
+		NotImported far `,
+	"unique-clones": `
+		Resource/ip-0 spec.ipAddress.address = "198.51.100.10/24"
+		Resource/ip-3 spec.ipAddress.address = "198.51.100.13/24"
+		Resource/ip-3 spec.possibleOwners = ["n1","n2"]
+		ResourceGroup/ips-0 spec.desiredState = null
+		ResourceGroup/ips-0 spec.antiAffinityClasses = ["ips","workers"]
+		ResourceGroup/ips-1 spec.antiAffinityClasses = ["ips.2","workers"]
+		ResourceGroup/ips-2 spec.antiAffinityClasses = ["ips"]
+		Cluster/imported spec.requiredAntiAffinityClasses = ["ips","ips.2","workers"]
+		Resource/worker-1 spec.groupName = "ips-1"
+		Resource/worker-1 spec.dependsOn = [{"name":"ip-1"}]
+		Resource/worker-1 spec.desiredState = "Offline"
+		Todo workers worker:1 is imported Offline: .*CRM_meta_clone
+		Todo job-with-ip job is imported Offline
+		Todo in-set last is imported Offline
+		Resource/db spec.ocf.promotable = {"failover":"Manual"}
+		Todo dbs db is imported Offline: .*CRM_meta_clone
+		NotImported unit .*globally-unique`,
 	"node-attributes": `
 		Node/n1 metadata.labels = {"disk":"ssd","site":"east"}
 		NotImported n3-room

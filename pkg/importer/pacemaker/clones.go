@@ -1,6 +1,7 @@
 package pacemaker
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,6 +24,7 @@ var parentOptions = []string{
 
 // classify decides the shape of each resource, and drops those whose shape Quorate does not have.
 func (im *importer) classify() {
+	im.splitClones()
 	for _, r := range im.c.resources {
 		var do, why string
 		switch r.kind {
@@ -31,7 +33,9 @@ func (im *importer) classify() {
 				"Quorate has no equivalent of bundle "+r.id
 			im.record(r.at, false)
 		case kindClone:
-			do, why = r.classifyClone()
+			if r.clone == nil {
+				do, why = r.classifyClone()
+			}
 		default:
 		}
 		for _, p := range r.primitives {
@@ -42,6 +46,10 @@ func (im *importer) classify() {
 				p.fate = connection
 			case why != "":
 				im.drop(p, do, "%s: %s", p.id, why)
+			case p.isPing():
+				p.fate, im.pings[cmp.Or(p.params.value("name"), "pingd")] = prober, p
+			case r.shape == promotable && r.unique():
+				im.holdUnnumbered(p)
 			}
 		}
 	}
@@ -50,8 +58,6 @@ func (im *importer) classify() {
 // classifyClone sets the shape of a clone, or says why it has no equivalent.
 func (r *resource) classifyClone() (do, why string) {
 	instances, limited := r.number("clone-max")
-	perNode, _ := r.number("clone-node-max")
-	unique := truth(r.options.value("globally-unique"), perNode > 1) && (!limited || instances > 1)
 	for _, p := range r.primitives {
 		p.stopped = limited && instances == 0
 	}
@@ -66,7 +72,7 @@ func (r *resource) classifyClone() (do, why string) {
 		promoted, ok = r.number("master-max")
 	}
 	switch {
-	case unique && !r.sharesAddress():
+	case r.unique() && !r.sharesAddress() && (r.shape != promotable || r.perNode() != 1):
 		return "create one ResourceGroup for each instance", "the instances of clone " + r.id + " differ from each other (globally-unique)"
 	case r.shape == promotable && ok && promoted != 1:
 		return "", "clone " + r.id + " promotes " + strconv.Itoa(promoted) + " instances, and Quorate promotes exactly one"
@@ -78,7 +84,7 @@ func (r *resource) classifyClone() (do, why string) {
 func (r *resource) sharesAddress() bool {
 	return r.shape == balanced && truth(r.options.value("globally-unique"), false) &&
 		!slices.ContainsFunc(r.primitives, func(p *primitive) bool {
-			return !p.is("IPaddr2") || truth(p.params.value("unique_clone_address"), false)
+			return !p.is("IPaddr2") || p.hasAddressRange()
 		})
 }
 
@@ -109,10 +115,14 @@ func (im *importer) settleParent(r *resource) {
 
 func (im *importer) cloneOptions(r *resource) {
 	o := r.options
-	o.accept("globally-unique", r.sharesAddress())
 	o.accept("ordered", false)
 	o.accept("interleave", false)
 	o.accept("notify", r.shape == promotable)
+	if r.clone != nil {
+		im.instanceOptions(r)
+		return
+	}
+	o.accept("globally-unique", r.sharesAddress())
 	for _, name := range []string{"clone-node-max", "promoted-max", "promoted-node-max", "master-max", "master-node-max"} {
 		if n, _ := r.number(name); n == 1 {
 			o.take(name)

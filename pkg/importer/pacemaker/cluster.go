@@ -31,6 +31,11 @@ func (im *importer) makeCluster() {
 	im.allow(spec)
 	im.reportGuesses()
 	im.writeNetworks(spec)
+	for p := range im.c.primitives() {
+		if p.fate == prober {
+			im.result.Origins[p.id] = im.result.Cluster
+		}
+	}
 	im.result.Quorum = &v1alpha1.QuorumConfig{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "QuorumConfig"},
 		ObjectMeta: metav1.ObjectMeta{Name: name},

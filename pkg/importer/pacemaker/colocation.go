@@ -44,6 +44,13 @@ func (im *importer) readColocation(e *element, all *colocations) {
 			case attribute != "" && attribute != "#uname":
 				im.unsupported(e, score, a, "use Node.spec.faultDomain and preferredFaultDomain for sites",
 					"the constraint colocates resources by the node attribute %q, not by node", attribute)
+			case score > 0 && a.pairable(b):
+				if a.resource.index == b.resource.index {
+					im.alter(e, "", "each instance of %s runs with the instance of %s that has its number", a.resource.clone.id, b.resource.clone.id)
+					all.together = append(all.together, pair{e, a, b, score, influence})
+				}
+			case score > 0 && b.oneOf > 0:
+				im.unsupported(e, score, a, "add an affinity with one of its groups", "a resource cannot follow any instance of the unique clone %s", b.resource.clone.id)
 			case score > 0:
 				all.together = append(all.together, pair{e, a, b, score, influence})
 			default:
@@ -54,6 +61,9 @@ func (im *importer) readColocation(e *element, all *colocations) {
 	sets := e.all("resource_set")
 	if len(sets) == 0 {
 		im.cross(e, im.expand(e, e.take("rsc"), e.takeRole("rsc-role")), im.expand(e, e.take("with-rsc"), e.takeRole("with-rsc-role")), relate(score))
+		return
+	}
+	if im.instancesInSets(e, sets) {
 		return
 	}
 	// Within a set, each resource follows the one before it. Between sets, the earlier set follows the later one.

@@ -22,6 +22,8 @@ type end struct {
 	member   *primitive // nil for the whole resource
 	// role is rolePromoted, roleUnpromoted, or empty for any.
 	role string
+	// oneOf is the number of instances, if the constraint names a split clone and this is one of them.
+	oneOf int
 }
 
 func (e end) primitives() []*primitive {
@@ -96,6 +98,7 @@ func (im *importer) expand(constraint *element, ref, role string) []end {
 	if len(ends) == 0 && !im.quoted[constraint] {
 		im.omit(Note, constraint, "", "%s stands for no resource", ref)
 	}
+	ends = instances(ends)
 	for i := range ends {
 		ends[i].role = role
 	}
@@ -132,6 +135,8 @@ func (im *importer) standing(e *element, mandatory bool, ends ...end) bool {
 			continue
 		case one.isFencer():
 			im.omit(Changed, e, "", "%s is a fencing device, which Quorate neither starts nor places: the constraint has no effect on it", one.id)
+		case one.primitives()[0].fate == prober && !strings.HasPrefix(e.get("score"), "-"):
+			im.omit(Changed, e, "", "%s became gateways, which every node probes at all times: the constraint has no effect", one.id)
 		case mandatory:
 			im.lose(e, nil, "", "the constraint refers to %s, which is not imported as a Resource", one.id)
 		default:

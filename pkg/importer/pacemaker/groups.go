@@ -74,7 +74,7 @@ func (im *importer) makeGroup(u *unit) {
 			im.restart(p)
 			im.result.Resources = append(im.result.Resources, r)
 		}
-		im.result.Origins[p.id] = cmp.Or(p.into, p).made
+		im.result.Origins[p.at.id()] = cmp.Or(p.into, p).made
 		im.settlePrimitive(p)
 	}
 	im.result.Groups = append(im.result.Groups, g)

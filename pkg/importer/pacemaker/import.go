@@ -42,6 +42,7 @@ type Result struct {
 	Secrets []*corev1.Secret
 	Report  Report
 	// Origins has the Resource or Node that each imported primitive became, or became part of, by the primitive's id.
+	// It has the Cluster for a ping agent, and the last instance for a globally unique clone.
 	Origins map[string]runtime.Object
 	// Losses are the resources, guest nodes and mandatory constraints that are not imported in full. Fencing devices are not listed.
 	Losses []Loss
@@ -98,6 +99,10 @@ type importer struct {
 	// replicated counts the ReplicatedDisks.
 	replicated int
 
+	// pings are the ping clones by their node attribute, and connectivity has the rules on those attributes.
+	pings        map[string]*primitive
+	connectivity []connectivityRule
+
 	networks []*network
 	// placeholder is the last placeholder address, and virtualIPs are those that it must avoid.
 	placeholder netip.Addr
@@ -118,6 +123,7 @@ func Import(cib []byte, opts Options) (*Result, error) {
 		nodeNames: newNames("Node"), groupNames: newNames("ResourceGroup"), resourceNames: newNames("Resource"),
 		ticketGroups: map[string]string{}, classes: classes{taken: map[string]bool{}, count: map[string]int{}},
 		requirements: map[*primitive][]*requirement{}, losses: map[*element]int{}, quoted: map[*element]bool{},
+		pings: map[string]*primitive{},
 	}
 	im.report = &reporter{}
 	var err error
@@ -161,6 +167,8 @@ func (im *importer) translate() {
 		im.convert(u)
 	}
 	im.nameUnits()
+	im.gateways()
+	im.limitInstances()
 
 	im.settleLocations(locations)
 	for _, p := range colocations.together {

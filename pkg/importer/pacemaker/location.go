@@ -188,7 +188,7 @@ func (im *importer) matching(e *element, pattern, role string) []target {
 	}
 	var targets []target
 	for _, r := range im.c.resources {
-		if submatches := re.FindStringSubmatch(r.id); (submatches != nil) != negated {
+		if submatches := re.FindStringSubmatch(r.at.id()); (submatches != nil) != negated {
 			targets = append(targets, target{end{id: r.id, resource: r, role: role}, submatches})
 		}
 	}
@@ -223,6 +223,10 @@ func (im *importer) locationRule(l *location, ref *element) {
 	score, ok := parseScore(rule.get("score"))
 	if !ok && attribute == "" {
 		im.omit(NotImported, l.at, "fix its score", "the score %q is invalid", rule.get("score"))
+		return
+	}
+	if ping := im.pingOf(rule); ping != nil && !l.exclusive && len(l.targets) > 0 {
+		im.connectivity = append(im.connectivity, connectivityRule{l, rule, ping})
 		return
 	}
 	outcome := "was evaluated once, for the nodes and attributes in the CIB"

@@ -11,10 +11,11 @@ import (
 
 // network is one of the Cluster's networks as it takes shape.
 type network struct {
-	name    string
-	cidrs   []netip.Prefix
-	role    v1alpha1.NetworkRole
-	guessed bool // the prefix lengths
+	name     string
+	cidrs    []netip.Prefix
+	role     v1alpha1.NetworkRole
+	gateways []string
+	guessed  bool // the prefix lengths
 }
 
 // Bounds of the API.

@@ -76,6 +76,9 @@ func (im *importer) order(e *element) {
 }
 
 func (im *importer) orderedSets(e *element, sets []*element) {
+	if im.instancesInSets(e, sets) {
+		return
+	}
 	var before step
 	for _, set := range sets {
 		members, action := im.members(e, set, ""), set.takeAction("action", actionStart)
@@ -117,6 +120,12 @@ func (im *importer) orderSteps(e *element, first, then step) {
 		return
 	}
 	im.cross(e, then.ends, first.ends, func(dependent, provider end) {
+		switch {
+		case dependent.pairable(provider) && dependent.resource.index != provider.resource.index:
+			return
+		case provider.oneOf > 0:
+			im.alter(e, "remove the dependencies that it can do without", "%s waits for %s, even if another instance of that clone runs", dependent.id, provider.id)
+		}
 		im.requireAll(e, dependent, provider)
 		if im.standing(e, true, dependent, provider) && im.orderable(e, dependent, then.action, provider, first.action) {
 			im.after(e, dependent, provider)

@@ -32,6 +32,10 @@ type resource struct {
 	shape               shape
 	placement           placement
 	unit                *unit
+	// instances replace a globally unique clone. Each of them has that clone, and its index in it.
+	instances []*resource
+	clone     *resource
+	index     int
 }
 
 // fate is what becomes of a primitive.
@@ -43,6 +47,7 @@ const (
 	folded          // part of another primitive's Resource
 	fencer          // a fencing device of Nodes
 	connection      // a Node
+	prober          // gateways of a network
 	dropped
 )
 

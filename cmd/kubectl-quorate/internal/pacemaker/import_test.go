@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -16,6 +17,28 @@ const cib = `<cib><configuration>
 <nodes><node id="1" uname="alpha"/><node id="2" uname="beta"/><node id="3" uname="gamma"/></nodes>
 <resources><primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="a"><nvpair id="b" name="ip" value="10.20.0.80"/></instance_attributes></primitive></resources>
 </configuration></cib>`
+
+// endless is a pipe that never ends.
+type endless struct{}
+
+func (endless) Read(p []byte) (int, error) { return len(p), nil }
+
+func TestPipeIsReadInBlocks(t *testing.T) {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := (&localFiles{stdin: endless{}}).Read("-", 256<<20)
+	runtime.ReadMemStats(&after)
+	if err == nil || !strings.Contains(err.Error(), "128 MiB for a pipe: save it to a file") {
+		t.Errorf("got %v", err)
+	}
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 150<<20 {
+		t.Errorf("the refusal allocated %d bytes", allocated)
+	}
+	text := strings.Repeat("abc", blockSize)
+	if got, err := (&localFiles{stdin: strings.NewReader(text)}).Read("-", len(text)); err != nil || string(got) != text {
+		t.Errorf("read %d of %d bytes: %v", len(got), len(text), err)
+	}
+}
 
 // TestImport: manifests on standard output, the report on standard error; mistakes say what and where.
 func TestImport(t *testing.T) {

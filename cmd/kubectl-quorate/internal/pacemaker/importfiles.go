@@ -12,6 +12,12 @@ import (
 	"strings"
 )
 
+const (
+	// maxStreamBytes limits a pipe, which must be held in memory before its size is known.
+	maxStreamBytes = 128 << 20
+	blockSize      = 1 << 20
+)
+
 // localFiles reads the input of an import from this machine. The name - stands for standard input.
 type localFiles struct {
 	stdin io.Reader
@@ -25,7 +31,7 @@ func (f *localFiles) Read(name string, limit int) ([]byte, error) {
 		return content, nil
 	}
 	tooLarge := fmt.Errorf("%s is larger than the limit of %d MiB", name, limit>>20)
-	in, regular := f.stdin, false
+	in := f.stdin
 	if name != "-" {
 		file, err := os.Open(name)
 		if err != nil {
@@ -34,29 +40,51 @@ func (f *localFiles) Read(name string, limit int) ([]byte, error) {
 		defer file.Close()
 		in = file
 	}
-	var content bytes.Buffer
+	size, sized := blockSize, false
 	if file, ok := in.(*os.File); ok {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
 			if info.Size() > int64(limit) {
 				return nil, tooLarge
 			}
-			content.Grow(int(info.Size()) + bytes.MinRead)
-			regular = name != "-"
+			size, sized = int(info.Size())+1, true
 		}
 	}
-	if _, err := content.ReadFrom(io.LimitReader(in, int64(limit)+1)); err != nil {
+	if !sized && limit > maxStreamBytes {
+		tooLarge = fmt.Errorf("%s is larger than the limit of %d MiB for a pipe: save it to a file, which may have %d MiB", name, maxStreamBytes>>20, limit>>20)
+		limit = maxStreamBytes
+	}
+	content, err := readBlocks(in, size, limit, tooLarge)
+	if err != nil {
 		return nil, err
 	}
-	if content.Len() > limit {
-		return nil, tooLarge
-	}
-	if !regular {
+	if !sized || name == "-" {
 		if f.streams == nil {
 			f.streams = map[string][]byte{}
 		}
-		f.streams[name] = content.Bytes()
+		f.streams[name] = content
 	}
-	return content.Bytes(), nil
+	return content, nil
+}
+
+// readBlocks reads a first block of the given size, and more as needed. A growing buffer would need several times the limit.
+func readBlocks(in io.Reader, size, limit int, tooLarge error) ([]byte, error) {
+	var blocks [][]byte
+	for total := 0; ; size = blockSize {
+		block := make([]byte, size)
+		n, err := io.ReadFull(in, block)
+		blocks, total = append(blocks, block[:n]), total+n
+		switch {
+		case total > limit:
+			return nil, tooLarge
+		case err == nil:
+		case !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
+			return nil, err
+		case len(blocks) == 1:
+			return blocks[0], nil
+		default:
+			return bytes.Join(blocks, nil), nil
+		}
+	}
 }
 
 // Glob returns only regular files, so that an include cannot wait for a pipe or a device.
