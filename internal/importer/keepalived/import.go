@@ -136,12 +136,24 @@ func (im *importer) readHosts(files conf.Files, hosts []Host) error {
 	instances := 0
 	for _, h := range im.hosts {
 		im.reportSyntax(h.config, ids)
+		im.reportIdle(h)
 		instances += len(h.instances) + len(h.virtualServers)
 	}
 	if instances == 0 {
 		return errors.New("no vrrp_instance or virtual_server was found: check the files, and that the node names match their @ conditions")
 	}
 	return nil
+}
+
+// reportIdle reports a host whose file gives it nothing to do, which suggests a wrong file or a failed copy.
+func (im *importer) reportIdle(h *host) {
+	const do = "check that it is the host's keepalived.conf, and import again"
+	switch {
+	case len(h.config.Statements) == 0:
+		im.add(report.Todo, nil, do, "%s is empty for host %s", h.File, h.Name)
+	case len(h.instances)+len(h.virtualServers) == 0:
+		im.add(report.Todo, nil, do, "%s has no vrrp_instance or virtual_server for host %s", h.File, h.Name)
+	}
 }
 
 // reportSyntax reports where the text may expand differently on its host.
