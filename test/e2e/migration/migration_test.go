@@ -12,10 +12,11 @@ import (
 const (
 	handOver = "Hand the group over"
 	// chooseWWW is the reader's "Choose a group" for the second group, whose link was deleted with the first.
-	chooseWWW = `group=www resources='www-ip www-nginx' units= disks= locations=www-prefers-a links=`
+	chooseWWW = `choose name=www groups=www resources='www-ip www-nginx' units= disks= constraints=www-prefers-a links=`
 	// pacemakerSettled waits until all hosts are online in Pacemaker, and it has nothing left to do.
 	pacemakerSettled = `eventually 'ssh node-a crm_mon -1 | grep -F "Online: [ node-a node-b node-c ]"' && ssh node-a crm_resource --wait`
 	quorateSettled   = `eventually '[ "$(kubectl get nodes.quorate.io -o jsonpath="{.items[*].status.state}")" = "Up Up Up" ]'`
+	shopPlaceable    = `eventually 'kubectl quorate online shop --dry-run'`
 )
 
 type scene struct {
@@ -35,8 +36,10 @@ func TestMigration(t *testing.T) {
 	}{
 		{"Pacemaker runs both groups", s.startPacemaker},
 		{"installing Quorate disturbs nothing", s.install},
+		{"a group that Quorate cannot place is not stopped", s.unplaceable},
 		{"an unmanaged group is not handed over", s.unmanaged},
 		{"hand shop over", s.handShopOver},
+		{"repeating the handover destroys nothing", s.repeat},
 		{"Quorate refuses an address that Pacemaker serves", s.onlineTooEarly},
 		{"a host with a group of each product fails", s.sharedHostFails},
 		{"go back", s.goBack},
@@ -90,6 +93,7 @@ func (s scene) install(t *testing.T) {
 		// An agent cleans up after its predecessor, and a deletion stops resources. Neither may touch Pacemaker's.
 		s.run(t, `ssh node-a systemctl restart quorate-agent && `+quorateSettled)
 		s.run(t, `kubectl quorate delete rg/shop --cascade --yes && kubectl apply -f manifests.yaml`)
+		s.run(t, shopPlaceable)
 		s.sameKeys(t, keys)
 	})
 }
@@ -104,6 +108,16 @@ func (s scene) sameKeys(t *testing.T, want string) {
 	if got := s.run(t, "keys"); got != want {
 		t.Fatalf("the disk's reservation changed from %s to %s", want, got)
 	}
+}
+
+// unplaceable begins with www, which depends on a group that is still Offline.
+func (s scene) unplaceable(t *testing.T) {
+	s.bothUndisturbed(t, func() {
+		s.run(t, chooseWWW)
+		if out, code := s.try(t, s.section(t, handOver)[0].Command); code != 3 {
+			t.Fatalf("exit code %d, want 3 from the dry run:\n%s", code, out)
+		}
+	})
 }
 
 // unmanaged follows the guide for a group that ignores target-role, and then restores the CIB.
@@ -122,6 +136,26 @@ func (s scene) handShopOver(t *testing.T) {
 		s.served(t, shop, quorate)
 		s.run(t, `everywhere 1 'test -e /run/systemd/system/shop.service.d/50-pacemaker.conf'`)
 		s.undisturbed(t, shop, func() { s.run(t, `ssh node-a 'crm_resource --refresh && crm_resource --wait'`) })
+	})
+}
+
+// repeat types the handover again while Quorate runs shop, as a reader would who forgot to choose the next group.
+func (s scene) repeat(t *testing.T) {
+	const saved = "cat shop.xml shop-prefers-a.xml shop-then-www.xml"
+	s.bothUndisturbed(t, func() {
+		files, keys := s.run(t, saved), s.run(t, "keys")
+		for _, step := range s.section(t, handOver) {
+			if out, code := s.try(t, step.Command); code == 0 {
+				t.Fatalf("%s:%d succeeded for a group that is not in the CIB:\n%s", guide, step.Line, out)
+			}
+		}
+		if out, code := s.try(t, "clear_keys $disks"); code == 0 || !strings.Contains(out, "STOP:") {
+			t.Fatalf("clear_keys did not refuse a mounted disk: exit code %d\n%s", code, out)
+		}
+		if got := s.run(t, saved); got != files {
+			t.Fatalf("the saved files changed from %s to %s", files, got)
+		}
+		s.sameKeys(t, keys)
 	})
 }
 
@@ -170,6 +204,7 @@ func (s scene) foreignKeys(t *testing.T) {
 	s.run(t, `ssh node-a sg_persist --out --reserve --param-rk=5c51000a --prout-type=5 $disks`)
 	keys := s.run(t, "keys")
 	s.mistakenOnline(t, shop, "shop-disk", "5c51000a")
+	s.run(t, shopPlaceable)
 	s.sameKeys(t, keys)
 }
 
@@ -227,8 +262,24 @@ func (s scene) probe(t *testing.T) {
 	s.served(t, www, quorate)
 }
 
+// installPAF installs an empty package with the name of PAF's, and its dependency on Pacemaker.
+const installPAF = `ssh node-c 'cd $(mktemp -d) && install -d -m 755 paf paf/DEBIAN && cat >paf/DEBIAN/control &&
+	dpkg-deb --build paf && dpkg --install paf.deb' <<EOF
+Package: resource-agents-paf
+Version: 1
+Architecture: all
+Maintainer: Quorate
+Depends: pacemaker, corosync
+Description: stand-in
+EOF`
+
 func (s scene) removePacemaker(t *testing.T) {
-	s.bothUndisturbed(t, func() { s.follow(t, "Remove Pacemaker") })
+	s.bothUndisturbed(t, func() {
+		s.run(t, installPAF)
+		s.refused(t, "Remove Pacemaker")
+		s.run(t, `everywhere 0 'test -e /usr/sbin/pacemakerd' && ssh node-c dpkg --purge resource-agents-paf`)
+		s.follow(t, "Remove Pacemaker")
+	})
 	s.run(t, `everywhere 1 'pgrep "corosync|pacemaker" || test -e /usr/sbin/pacemakerd || test -e /usr/sbin/crm_resource'`)
 }
 
