@@ -40,7 +40,14 @@ func (r *recall) node(n *v1alpha1.Node, groups func() map[string]bool) *v1alpha1
 		return n
 	}
 	shown, wanted := *agent, groups()
-	shown.Groups = slices.DeleteFunc(slices.Clone(agent.Groups), func(g v1alpha1.AgentGroup) bool { return !wanted[g.UID] })
+	// A deleted group that the Node still reports may be running, and a new group of the same name must wait for it (O11).
+	reported := map[string]bool{}
+	if n.Status.Agent != nil {
+		for i := range n.Status.Agent.Groups {
+			reported[n.Status.Agent.Groups[i].UID] = true
+		}
+	}
+	shown.Groups = slices.DeleteFunc(slices.Clone(agent.Groups), func(g v1alpha1.AgentGroup) bool { return !wanted[g.UID] && !reported[g.UID] })
 	out := *n
 	out.Status.Agent = &shown
 	r.mu.Lock()

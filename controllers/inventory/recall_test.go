@@ -33,6 +33,7 @@ func TestRecall(t *testing.T) {
 		"restored to an older life":         {says(3, g("a", 4, 0)), says(2, g("a", 9, 0)), []v1alpha1.AgentGroup{g("a", 4, 0)}},
 		"a new life has nothing":            {says(3, g("a", 4, 0)), says(4), nil},
 		"another cluster":                   {says(3, g("a", 4, 0)), other, []v1alpha1.AgentGroup{g("a", 2, 0)}},
+		"a deleted group still runs":        {says(1, g("a", 4, 0)), says(1, g("gone", 7, 0)), []v1alpha1.AgentGroup{g("a", 4, 0), g("gone", 7, 0)}},
 		"a group that is gone is forgotten": {says(1, g("a", 4, 0), g("gone", 7, 0)), says(1), []v1alpha1.AgentGroup{g("a", 4, 0)}},
 	} {
 		t.Run(name, func(t *testing.T) {
