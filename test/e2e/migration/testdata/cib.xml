@@ -81,7 +81,6 @@
         <primitive id="www-nginx" class="ocf" provider="heartbeat" type="nginx">
           <instance_attributes id="www-nginx-parameters">
             <nvpair id="www-nginx-configfile" name="configfile" value="/etc/nginx/www.conf"/>
-            <nvpair id="www-nginx-status10url" name="status10url" value="http://10.77.2.102/"/>
           </instance_attributes>
           <operations>
             <op id="www-nginx-monitor" name="monitor" interval="10s" timeout="30s"/>
