@@ -30,7 +30,7 @@ linters:
   - usetesting
   settings:
     cyclop: {max-complexity: 16}
-    misspell: {ignore-rules: [exportfs]} # the name of a program
+    misspell: {ignore-rules: [exportfs, mosquitto]} # names of programs
     staticcheck: {checks: [all, -QF1008, -ST1000]} # QF1008 asks to leave out the name of an embedded field, which readers want
     funlen: {lines: 70, statements: 50, ignore-comments: true}
     exhaustive: {default-signifies-exhaustive: true}

@@ -152,7 +152,7 @@ func (r *reader) readFile(f *file) {
 		r.readDocument(d)
 		broken = broken || d.failure != nil || d.lost != nil
 	}
-	if f.Discovered && r.ours == ours && !(broken && mentionsAPI.Match(withoutNUL(f.Content))) {
+	if f.Discovered && r.ours == ours && (!broken || !mentionsAPI.Match(withoutNUL(f.Content))) {
 		f.problems = nil
 		if r.counts.Skipped == others {
 			r.counts.SkippedFiles++

@@ -196,14 +196,17 @@ func (im *importer) readAddress(in *instance, s *conf.Statement) {
 	if len(rest) > 0 || !a.prefix.IsValid() {
 		im.invalid(s, "one IP address with its options")
 	}
-	if !a.prefix.IsValid() {
-		return
+	if a.prefix.IsValid() {
+		im.addAddress(in, a)
 	}
+}
+
+func (im *importer) addAddress(in *instance, a address) {
 	if len(in.addresses) == 0 && !in.ipv6 {
 		in.ipv6 = a.prefix.Addr().Is6()
 	}
 	if !a.prefix.Addr().IsGlobalUnicast() || a.prefix.Addr().Is4In6() || a.prefix.Bits() == 0 {
-		im.drop(&in.scope, report.NotImported, s, "give clients that use it, for example as their gateway, a global address",
+		im.drop(&in.scope, report.NotImported, a.at, "give clients that use it, for example as their gateway, a global address",
 			"a virtual IP must be a global unicast address with a prefix length above 0; link-local addresses are not supported")
 		return
 	}

@@ -63,12 +63,15 @@ func (im *importer) readColocation(e *element, all *colocations) {
 		im.cross(e, im.expand(e, e.take("rsc"), e.takeRole("rsc-role")), im.expand(e, e.take("with-rsc"), e.takeRole("with-rsc-role")), relate(score))
 		return
 	}
-	if im.instancesInSets(e, sets) {
-		return
+	if !im.instancesInSets(e, sets) {
+		im.readColocatedSets(e, score, relate, all)
 	}
-	// Within a set, each resource follows the one before it. Between sets, the earlier set follows the later one.
+}
+
+// readColocatedSets relates each resource of a set to the one before it, and each set to the one after it.
+func (im *importer) readColocatedSets(e *element, score int, relate func(score int) func(a, b end), all *colocations) {
 	var followers []end
-	for _, set := range sets {
+	for _, set := range e.all("resource_set") {
 		members, own := im.members(e, set, set.takeRole("role")), score
 		if s, ok := parseScore(set.get("score")); ok {
 			own = s
@@ -76,7 +79,7 @@ func (im *importer) readColocation(e *element, all *colocations) {
 		first, last := members, members
 		if set.takeFlag("sequential") && len(members) > 0 {
 			first, last = members[:1], members[len(members)-1:]
-			if own < 0 && attribute == "" && len(members) > 1 {
+			if own < 0 && e.get("node-attribute") == "" && len(members) > 1 {
 				all.apart = append(all.apart, separation{e, members, own})
 			} else {
 				chain(members, set.takeOneOf("ordering", "group", "listed") == "listed", relate(own))

@@ -219,9 +219,8 @@ func (im *importer) locationRule(l *location, ref *element) {
 		return
 	}
 	ref.take("id-ref")
-	text, attribute := quote(rule), rule.get("score-attribute")
-	score, ok := parseScore(rule.get("score"))
-	if !ok && attribute == "" {
+	text := quote(rule)
+	if _, ok := parseScore(rule.get("score")); !ok && rule.get("score-attribute") == "" {
 		im.omit(NotImported, l.at, "fix its score", "the score %q is invalid", rule.get("score"))
 		return
 	}
@@ -229,6 +228,12 @@ func (im *importer) locationRule(l *location, ref *element) {
 		im.connectivity = append(im.connectivity, connectivityRule{l, rule, ping})
 		return
 	}
+	im.evaluateRule(l, ref, rule, text)
+}
+
+// evaluateRule scores the nodes that match the rule, which ref is or refers to, and which text quotes.
+func (im *importer) evaluateRule(l *location, ref, rule *element, text string) {
+	score, ok := parseScore(rule.get("score"))
 	outcome := "was evaluated once, for the nodes and attributes in the CIB"
 	for _, t := range l.targets {
 		if role := rule.get("role"); role != "" {

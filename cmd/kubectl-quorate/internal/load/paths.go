@@ -133,7 +133,7 @@ func (f *finder) addEntry(path string) (found bool, err error) {
 	case wanted && info.Mode().IsRegular():
 		return true, f.addFile(path, info, true)
 	}
-	return false, nil
+	return false, nil //nolint:nilerr // only a file that may be a manifest must be readable
 }
 
 func (f *finder) addFile(path string, info fs.FileInfo, discovered bool) error {

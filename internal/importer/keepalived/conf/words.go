@@ -68,11 +68,9 @@ func shellFields(text string, unescape bool) []string {
 		switch c := text[i]; {
 		case c == '\\' && i+1 == len(text):
 			return nil
-		case c == '\\' && unescape:
-			value, length := escape(text[i+1:])
-			word, i = append(word, value), i+length
 		case c == '\\':
-			word, i = append(word, c, text[i+1]), i+1
+			value, length := backslashed(text[i+1:], unescape)
+			word, i = append(word, value...), i+length
 		case quote != 0 && c == quote:
 			quote = 0
 		case quote != 0:
@@ -97,6 +95,15 @@ func shellFields(text string, unescape bool) []string {
 		words = append(words, string(word))
 	}
 	return words
+}
+
+// backslashed returns what a backslash and the text after it stand for, and how many bytes of that text it used.
+func backslashed(text string, unescape bool) (value []byte, length int) {
+	if !unescape {
+		return []byte{'\\', text[0]}, 1
+	}
+	decoded, length := escape(text)
+	return []byte{decoded}, length
 }
 
 var numericEscape = regexp.MustCompile(`^(x[0-9a-fA-F]{1,2}|[0-7]{1,3})`)

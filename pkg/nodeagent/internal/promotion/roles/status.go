@@ -53,7 +53,7 @@ func (m *Machine) obstacle() (reason, message string) {
 		return cmp.Or(s.Reason, v1alpha1.InstanceReasonFailed), cmp.Or(s.Message, c.err.Error())
 	case m.phase >= recording:
 		return "", ""
-	case r != nil && !r.keptBy(m.self) && m.store.Replica().Volatile:
+	case m.awaitsDisk():
 		return v1alpha1.InstanceReasonRecordNotStored, "the instance does not replicate until this node can write to its state directory"
 	case c.progress != "":
 		return v1alpha1.InstanceReasonNotReady, c.progress
@@ -81,6 +81,9 @@ func (m *Machine) recordObstacle(creating bool) (reason, message string) {
 	}
 	return v1alpha1.InstanceReasonOutOfSync, m.outOfSync()
 }
+
+// awaitsDisk reports whether the node has never been able to store a record on disk.
+func (m *Machine) awaitsDisk() bool { return !m.record().keptBy(m.self) && m.store.Replica().Volatile }
 
 func (m *Machine) doubted() bool {
 	return m.doubt.view == m.cluster.View && m.doubt.version == m.version()
