@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/importer/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
+	"github.com/quorate/quorate/internal/importer/secret"
 )
 
 // The shell programs of the import are constants. The user's text reaches them only as arguments.
@@ -36,12 +37,6 @@ func shell(name, program string, args ...string) []string {
 
 func secondsText(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
 
-// credential matches the usual ways of passing a password on a command line.
-var credential = regexp.MustCompile(`(?i:(pass(word|wd)?|pwd|secret|token|api[-_]?key|auth(orization)?|credentials?)["']?\s*[=:]` +
-	`|\s--?[\w-]*(pass(word|wd)?|pwd|secret|token|key|auth)\s|\bbearer\s|\bsshpass\b)` +
-	`|://[^/\s]*@|\s(-[a-zA-Z]*[uU]|--user)[\s=]*\S+[:%]\S|\b(mysql|mariadb)\w*\s(.*\s)?-p\S|\b(redis|valkey)-cli\s(.*\s)?-a\s` +
-	`|\bldap\w+\s(.*\s)?-w|\b(ipmitool|mosquitto_\w+|sqlcmd)\s(.*\s)?-P|\bsnmp\w+\s(.*\s)?-[cAX]|\bmongo\w*\s(.*\s)?-p`)
-
 // unresolved matches the parameters whose values only the running keepalived knows.
 var unresolved = regexp.MustCompile(`\$\{?_(ENV|RANDOM)\b`)
 
@@ -53,7 +48,7 @@ func (im *importer) usable(s *conf.Statement, words []string) bool {
 		return false
 	}
 	switch {
-	case s.HasSecret || credential.MatchString(line):
+	case s.HasSecret || secret.InCommand(line):
 		return drop("the command seems to contain a password, which a manifest must not have", "move it into a script file, and import again")
 	case unresolved.MatchString(line):
 		return drop("the value of ${_ENV} or ${_RANDOM} is not known", "write the value into the file, and import again")

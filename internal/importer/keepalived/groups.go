@@ -57,18 +57,35 @@ func (im *importer) newGroup(id string, in *scope, owners []*host) groupBuilder 
 
 // parallel adds resources that each depend on the named ones, and returns their names.
 func (b groupBuilder) parallel(after []string, drafts ...draft) []string {
+	if len(drafts) > 0 {
+		after = b.narrow(after)
+	}
 	var names []string
 	for _, d := range drafts {
 		r := &v1alpha1.Resource{
 			TypeMeta: typeMeta("Resource"), ObjectMeta: metav1.ObjectMeta{Name: b.im.resourceNames.Take(d.id), Namespace: b.group.Namespace}, Spec: d.spec,
 		}
 		r.Spec.GroupName, r.Spec.PossibleOwners = b.group.Name, b.owners
-		for _, name := range after[:min(len(after), maxDependencies)] {
+		for _, name := range after {
 			r.Spec.DependsOn = append(r.Spec.DependsOn, v1alpha1.Dependency{Name: name})
 		}
 		b.im.result.Resources, names = append(b.im.result.Resources, r), append(names, r.Name)
 	}
 	return names
+}
+
+// narrow returns at most maxDependencies names that stand for all. It chains the resources, which must be the last ones added.
+func (b groupBuilder) narrow(names []string) []string {
+	if len(names) <= maxDependencies {
+		return names
+	}
+	all := b.im.result.Resources
+	for i, r := range all[len(all)-len(names)+maxDependencies:] {
+		r.Spec.DependsOn = append(r.Spec.DependsOn, v1alpha1.Dependency{Name: names[i]})
+	}
+	b.im.add(report.Changed, nil, "", "a resource has at most %d dependencies, so some addresses of group %s depend on others, and restart with them",
+		maxDependencies, b.group.Name)
+	return names[len(names)-maxDependencies:]
 }
 
 // serial adds resources that start one after the other, and returns what the next resource must depend on.

@@ -96,7 +96,7 @@ func (im *importer) program(p *primitive) {
 	file, options, user := p.params.value("binfile"), p.params.value("cmdline_options"), cmp.Or(p.params.value("user"), "root")
 	command := append([]string{file}, strings.Fields(options)...)
 	if !strings.HasPrefix(file, "/") || len(command) > 64 || len(options) > 1024 || len(file) > 1024 || !userName.MatchString(user) ||
-		strings.ContainsAny(options, "'\"\\$|;&<>`*?") || isSecret("", options) || isSecret("", file) {
+		strings.ContainsAny(options, "'\"\\$|;&<>`*?") || p.hasSecret("", options) || isSecret("", file) {
 		im.report.add(Note, p.at, "", "%s keeps its OCF agent: its command needs a shell, has a secret, or does not fit a GenericApplication", p.id)
 		im.ocf(p)
 		return
@@ -168,7 +168,7 @@ var secretParameterName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]{0,127}$`)
 func (im *importer) ocfParameters(p *primitive, ocf *v1alpha1.OCF) {
 	secrets, secretName := map[string]string{}, p.made.Name+"-parameters"
 	for i := range p.params {
-		switch a, secret := &p.params[i], isSecret(p.params[i].name, p.params[i].value); {
+		switch a, secret := &p.params[i], p.hasSecret(p.params[i].name, p.params[i].value); {
 		case secret && len(secrets) < maxSecretParameters && secretParameterName.MatchString(a.name):
 			a.used, secrets[a.name] = true, a.value
 			ocf.SecretParameters = append(ocf.SecretParameters,

@@ -23,7 +23,7 @@ var cases = map[string]string{
 		Resource/db spec.possibleOwners = ["n2","n3"]
 		Resource/db spec.dependsOn = [{"name":"fs"}]
 		Resource/fs spec.replicatedDisk.device = "/dev/disk/by-id/backing-device-of-fs"
-		Todo g db is imported Offline: it needs fs`,
+		Note g db is imported Offline: it needs fs`,
 	"volume-group-lost": `
 		NotImported vg
 		NotImported fs
@@ -32,7 +32,7 @@ var cases = map[string]string{
 		ResourceGroup/a spec.desiredState = "Offline"
 		Todo off-a a is imported Offline: it needs off, which is stopped
 		ResourceGroup/b spec.desiredState = "Offline"
-		Todo c-with-b c is imported Offline: it needs b, which is Offline
+		Note c-with-b c is imported Offline: it needs b, which is Offline
 		ResourceGroup/d spec.desiredState = null
 		Todo sets e is imported Offline: it needs dlm, which is not imported
 		ResourceGroup/f spec.dependsOn = [{"name":"g"}]
@@ -82,6 +82,7 @@ var cases = map[string]string{
 		Resource/a spec.pendingTimeout = "15m0s"
 		Changed a the timeouts of a \(start 20s, monitor 5m0s, stop 15m0s\)
 		Resource/a spec.restart.policy = "Never"
+		Changed .*stays Failed.*kubectl quorate online a
 		Resource/b spec.isAliveInterval = "5m0s"
 		Resource/b spec.restart.period = "2h0m0s"
 		Resource/c spec.pendingTimeout = "15m0s"
@@ -103,6 +104,30 @@ var cases = map[string]string{
 		Secret/share-parameters stringData = {"options":"username=u,password=made-up-2"}
 		Secret/imported-fencing-f stringData = {"apikey":"made-up-3"}
 		!made-up`,
+	"secret-options": `
+		Secret/ct-parameters stringData = {"run_opts":"-e DB_PASS=made-up-1"}
+		Secret/sql-parameters stringData = {"cmdline_options":"-uapp -pmade-up-2"}
+		Secret/get-parameters stringData = {"cmdline_options":"-u admin:made-up-3 http://localhost/"}
+		Secret/cache-parameters stringData = {"cmdline_options":"-a made-up-4 monitor"}
+		Resource/cache spec.ocf.parameters = [{"name":"binfile","value":"/usr/bin/redis-cli"}]
+		Resource/copy spec.genericApplication.command = ["/usr/bin/rsync","-a","here","there"]
+		Todo sql the credentials of sql became Secret
+		!made-up`,
+	"demote-then-stop": `
+		ResourceGroup/dbs spec.desiredState = null
+		Resource/ip spec.desiredState = null
+		Resource/ip spec.dependsOn = [{"name":"db"}]
+		Changed ip-stop .*stops before the demotion.*list the hosts in primary_conninfo
+		Resource/early spec.desiredState = "Offline"
+		Todo job-stop job is imported Offline: .*Online on Resource job
+		NotImported job-stop .*remove the constraint`,
+	"manual-moves": `
+		Todo cli-prefer-a .*manual move.*crm_resource --clear --resource a
+		Todo cli-ban-a-on-n1 .*manual move
+		!Todo policy`,
+	"device-names": `
+		Todo vg .*placeholder.*allowedResourceTypes
+		Todo fs-device .*allowedResourceTypes`,
 	"dotted-unit": `Resource/php spec.genericService.unit = "php8.2-fpm.service"`,
 	"mount-top-level": `
 		Resource/fs spec.ocf.agent = "Filesystem"
@@ -117,6 +142,9 @@ var cases = map[string]string{
 		Resource/ip spec.dependsOn = [{"name":"fs"}]
 		Resource/nfsd spec = null
 		Todo home .*ADDRESS:/home
+		Todo fs fs is imported Offline: its device is a placeholder .*Online on ResourceGroup files
+		!Todo .*Offline: it needs
+		Note r0 r0 is imported Offline: it is part of Resource fs
 		!cycle`,
 	"promotable": `
 		Resource/db spec.ocf.promotable = {"failover":"Manual"}

@@ -1,6 +1,8 @@
 package pacemaker
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -42,6 +44,44 @@ func (c *corosync) at(path string) *element {
 		}
 	}
 	return nil
+}
+
+// readCorosync reads corosync.conf, if there is one, and reports if it belongs to another cluster.
+func (im *importer) readCorosync() error {
+	if im.opts.Corosync == nil {
+		return nil
+	}
+	im.opts.CorosyncName = cmp.Or(im.opts.CorosyncName, "corosync.conf")
+	text, err := asUTF8(im.opts.Corosync)
+	if err == nil {
+		im.corosync, err = parseCorosync(text)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", im.opts.CorosyncName, err)
+	}
+	const path = "totem.cluster_name"
+	if ours, theirs := im.c.properties.value("cluster-name"), im.corosync.value(path); ours != "" && theirs != "" && ours != theirs {
+		im.report.add(Todo, im.corosync.at(path), "import again with the corosync.conf of a node of "+plain(ours)+", or check the address of every Node",
+			"%s belongs to cluster %s, but the CIB to cluster %s", im.opts.CorosyncName, plain(theirs), plain(ours))
+	}
+	return nil
+}
+
+// whyNoAddress explains why a node's address is not known, and what to import with in order to supply it.
+func (im *importer) whyNoAddress(n *node) (why, source string) {
+	const other = "the corosync.conf of a node of this cluster"
+	switch c, file := im.corosync, im.opts.CorosyncName; {
+	case c == nil:
+		return "the CIB has no address of node " + n.name, "--corosync corosync.conf"
+	case len(c.settings) == 0:
+		return file + " is empty, so it has no address of node " + n.name, other
+	case len(c.nodes) == 0:
+		return file + " has no nodelist, so it has no address of node " + n.name, "a corosync.conf that has a nodelist"
+	case c.rings(n) == nil:
+		return "the nodelist of " + file + " does not have node " + n.name, other
+	default:
+		return file + " has no IP address of node " + n.name, "IP addresses in the nodelist"
+	}
 }
 
 // parseCorosync reads the text: `name {`, `}`, `name: value`, comments on lines of their own.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/fencedriver"
 )
 
 var (
@@ -16,15 +17,6 @@ var (
 	// oneHost matches the agents that control the one host at their address, and so take no plug unless port_as_ip is set.
 	oneHost = regexp.MustCompile(`^fence_(alom|amt|amt_ws|drac|dummy|idrac|ilo[2-5]?(_ssh)?|ilo_mp|imm|ipmilan|ipmilanplus|redfish|rsa|rsb)$`)
 )
-
-// noPower are agents that do not cut power: the agents refuse them, and disks are fenced by their reservations anyway.
-var noPower = []string{
-	"fence_scsi", "fence_mpath", "fence_ifmib", "fence_brocade", "fence_sanbox2", "fence_cisco_mds", "fence_kdump", "fence_sbd", "fence_watchdog",
-	"fence_compute", "fence_evacuate", "fence_heuristics_ping", "fence_ack_manual",
-}
-
-// noStatus are agents that cannot confirm that the power is off.
-var noStatus = []string{"fence_crosslink", "fence_ovh", "fence_rcd_serial", "fence_legacy"}
 
 // newNamesOf are today's names of parameters that the agents know under older ones too.
 var newNamesOf = map[string]string{
@@ -61,14 +53,12 @@ func (d *device) fences(n *node) bool {
 
 // device reads a primitive of class stonith, or drops it and returns nil.
 func (im *importer) device(p *primitive) *device {
-	switch {
+	switch unsuitable := fencedriver.Check(p.agent); {
 	case p.stopped || len(im.c.nodes) > 0 && !slices.ContainsFunc(im.c.nodes, p.parent.placement.allows):
 		im.drop(p, "add it to spec.fencing of its Nodes if it works", "the fencing device %s is disabled: it is stopped, or no node may run it", p.id)
-	case slices.Contains(noPower, p.agent):
-		im.drop(p, "use PhysicalDisk resources: their reservations block writes from a previous owner; a watchdog is Cluster.spec.selfFence.watchdogDevice",
-			"%s does not cut power", p.agent)
-	case slices.Contains(noStatus, p.agent):
-		im.drop(p, "use a device that reports the power state, or a watchdog", "%s cannot confirm that a host is off", p.agent)
+	case unsuitable != nil:
+		im.drop(p, "use a device that switches the power and reports its state, or a watchdog (Cluster.spec.selfFence.watchdogDevice); "+
+			"the reservations of PhysicalDisk resources block writes from a previous owner", "%v", unsuitable)
 	case !fenceDriver.MatchString(p.agent):
 		im.drop(p, "use the agent of ClusterLabs' fence-agents for the same device in Node.spec.fencing",
 			"%s is not one of ClusterLabs' fence agents (fence_...)", p.spec())

@@ -15,6 +15,9 @@ const (
 	maxMountOptions = 32
 )
 
+// allowDevice ends the remedies that change a disk's device.
+const allowDevice = ", and put the same name into devices of the Cluster's allowedResourceTypes"
+
 // lvmName is what LVM and the API allow.
 var lvmName = regexp.MustCompile(`^[A-Za-z0-9_+.][A-Za-z0-9_+.-]{0,126}$`)
 
@@ -100,7 +103,7 @@ func (im *importer) physicalDisks(mounts []*mount, volumeGroups []*primitive) {
 		if m.fate == undecided && m.obstacle == "" && !inGroup[m] && !m.onDRBD() {
 			im.physicalDisk(m, m.device, nil)
 			if !strings.HasPrefix(m.device, "/dev/disk/by-id/") && !strings.HasPrefix(m.device, "/dev/mapper/") {
-				im.report.add(Todo, m.params.at("device", m.at), "use the disk's name in /dev/disk/by-id (wwn-..., scsi-...), which is the same on all hosts",
+				im.report.add(Todo, m.params.at("device", m.at), "use the disk's name in /dev/disk/by-id (wwn-..., scsi-...), which is the same on all hosts"+allowDevice,
 					"%s uses %s, a name that does not identify the disk itself", m.id, m.device)
 			}
 		}
@@ -134,7 +137,7 @@ func (im *importer) logicalVolumes(p *primitive, volumes []*mount) {
 	if p.params.value("vg_access_mode") == "system_id" {
 		p.params.take("vg_access_mode")
 	}
-	im.report.add(Todo, p.at, "set device to a physical volume of "+vg+" (pvs), by its name in /dev/disk/by-id",
+	im.report.add(Todo, p.at, "set device to a physical volume of "+vg+" (pvs), by its name in /dev/disk/by-id"+allowDevice,
 		"the CIB does not name the disks of volume group %s: the manifest has the placeholder %s", vg, device)
 }
 

@@ -62,5 +62,5 @@ func (im *importer) replicatedDisk(drbd *primitive, m *mount, minor string) {
 	im.report.add(Todo, drbd.at, "before you apply it, copy them from drbdadm dump and update the Cluster's allowedResourceTypes; they are immutable. "+
 		"Then follow \"Existing data\" in docs/resources/replicated-disks.md, which needs DRBD 8.4 with internal metadata",
 		"the CIB does not have the configuration of DRBD resource %s: the %s placeholders in ReplicatedDisk %s", plain(name), guessed, m.made.Name)
-	im.hold(m.primitive, m.at, "the backing device of %s is a placeholder", drbd.id)
+	im.hold(m.primitive, m.at, "its device is a placeholder")
 }

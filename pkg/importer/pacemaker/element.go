@@ -59,10 +59,12 @@ func parseElements(data []byte) (*element, error) {
 	if len(data) > MaxBytes {
 		return nil, wrong(1, "the file has %d bytes, more than the limit of %d", len(data), MaxBytes)
 	}
-	d := xml.NewDecoder(bytes.NewReader(data))
-	d.CharsetReader = func(charset string, _ io.Reader) (io.Reader, error) {
-		return nil, fmt.Errorf("the encoding %q is not UTF-8: convert the file first, for instance with iconv", charset)
+	data, err := asUTF8(data)
+	if err != nil {
+		return nil, err
 	}
+	d := xml.NewDecoder(bytes.NewReader(data))
+	d.CharsetReader = declaredCharset
 	var doc document
 	for {
 		token, err := d.Token()

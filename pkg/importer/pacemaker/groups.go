@@ -58,7 +58,7 @@ func (im *importer) makeGroup(u *unit) {
 	}
 	im.prefer(u, all, g)
 	owners := im.possibleOwners(u, g)
-	anyOnline := slices.ContainsFunc(all, func(p *primitive) bool { return p.fate == kept && p.unavailable() == "" })
+	anyOnline := slices.ContainsFunc(all, (*primitive).runs)
 	if !anyOnline {
 		g.Spec.DesiredState = v1alpha1.DesiredOffline
 	}

@@ -2,7 +2,6 @@ package pacemaker
 
 import (
 	"cmp"
-	"fmt"
 	"net/netip"
 	"strings"
 
@@ -130,14 +129,8 @@ func Import(cib []byte, opts Options) (*Result, error) {
 	if im.c, err = parse(cib, im.report); err != nil {
 		return nil, err
 	}
-	if opts.Corosync != nil {
-		if im.corosync, err = parseCorosync(opts.Corosync); err != nil {
-			name := opts.CorosyncName
-			if name == "" {
-				name = "corosync.conf"
-			}
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
+	if err := im.readCorosync(); err != nil {
+		return nil, err
 	}
 	if im.opts.Namespace == "" {
 		im.opts.Namespace = "default"

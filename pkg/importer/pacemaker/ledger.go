@@ -79,7 +79,7 @@ func quote(e *element) string {
 
 func (e *element) show(a *attribute) string {
 	// An alert's recipient is often a URL with a token in it.
-	if (a.name == "value" || a.name == textAttribute) && (e.name == "recipient" || isSecret(cmp.Or(e.get("name"), e.get("attribute"), e.name), a.value)) {
+	if (a.name == "value" || a.name == textAttribute) && (e.name == "recipient" || isHidden(cmp.Or(e.get("name"), e.get("attribute"), e.name), a.value)) {
 		return a.name + "=" + hidden
 	}
 	return setting(a.name, a.value)
@@ -87,7 +87,7 @@ func (e *element) show(a *attribute) string {
 
 // setting formats a name and a value for the report.
 func setting(name, value string) string {
-	if isSecret(name, value) {
+	if isHidden(name, value) {
 		return plain(name) + "=" + hidden
 	}
 	return plain(name) + "=" + plain(value)

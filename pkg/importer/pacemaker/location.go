@@ -93,6 +93,9 @@ func (im *importer) settleLocations(all []location) {
 	for _, l := range all {
 		if len(l.targets) > 0 && !slices.ContainsFunc(l.targets, func(t target) bool { return t.unit().main != nil }) {
 			im.omit(Note, l.at, "", "the constraint has no effect: %s does not become a Resource", l.targets[0].id)
+		} else if id := l.at.id(); strings.HasPrefix(id, "cli-prefer-") || strings.HasPrefix(id, "cli-ban-") {
+			im.report.add(Todo, l.at, "unless it is meant to stay, remove it (crm_resource --clear --resource "+plain(l.at.get("rsc"))+"), export the CIB and import again",
+				"%s was left by a manual move or ban, and is treated as a permanent constraint: it affects preferredOwners, possibleOwners and failback", id)
 		}
 	}
 }

@@ -53,8 +53,9 @@ func (im *importer) addresses(n *node) []v1alpha1.NodeAddress {
 		return list
 	}
 	a := im.nextPlaceholder()
-	im.report.add(Todo, n.at, "import again with --corosync corosync.conf or --address "+n.name+"=ADDRESS/LENGTH, or write it into the Node",
-		"the CIB has no address of node %s: the manifest has the placeholder %s", n.name, a)
+	why, source := im.whyNoAddress(n)
+	im.report.add(Todo, n.at, "import again with "+source+" or --address "+n.name+"=ADDRESS/LENGTH, or write it into the Node",
+		"%s: the manifest has the placeholder %s", why, a)
 	return []v1alpha1.NodeAddress{im.onNetwork("lan", netip.PrefixFrom(a, placeholders.Bits()), true)}
 }
 

@@ -1,6 +1,7 @@
 package pacemaker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,12 +37,22 @@ type hold struct {
 	primitive *primitive
 	at        *element
 	why       string
+	// follows is the held primitive of the same group that causes this hold, if any.
+	follows *primitive
 }
 
 // hold keeps a primitive Offline. It is reported later, when it is known whether the primitive is imported at all.
 func (im *importer) hold(p *primitive, at *element, why string, args ...any) {
 	p.held = true
-	im.holds = append(im.holds, hold{p, at, fmt.Sprintf(why, args...)})
+	im.holds = append(im.holds, hold{primitive: p, at: at, why: fmt.Sprintf(why, args...)})
+}
+
+// holdDependent keeps a primitive Offline because its provider will not run.
+func (im *importer) holdDependent(r *requirement, provider *primitive) {
+	im.hold(r.dependent, r.at, "it needs %s, which %s", provider.id, provider.unavailable())
+	if provider.imported() && !provider.stopped && provider.parent.unit == r.dependent.parent.unit {
+		im.holds[len(im.holds)-1].follows = provider
+	}
 }
 
 // unavailable says why a primitive will not run, or returns "".
@@ -116,12 +127,34 @@ func (im *importer) spreadOffline() {
 			if r.dependent.unavailable() == "" {
 				queue = append(queue, r.dependent)
 			}
-			im.hold(r.dependent, r.at, "it needs %s, which %s", provider.id, provider.unavailable())
+			im.holdDependent(r, provider)
 		}
 	}
+	im.reportHolds()
+}
+
+// runs reports whether a primitive became a Resource that is to be Online.
+func (p *primitive) runs() bool { return p.fate == kept && p.unavailable() == "" }
+
+// reportHolds makes a Todo of each hold that needs an action of its own. makeGroup sets desiredState on the group if nothing in it
+// runs, and otherwise on the Resources.
+func (im *importer) reportHolds() {
+	online := map[*unit]bool{}
+	for _, u := range im.units {
+		online[u] = slices.ContainsFunc(u.primitives(), (*primitive).runs)
+	}
+	const what, do = "%s is imported Offline: %s", "resolve that, then set desiredState to Online on "
 	for _, h := range im.holds {
-		if p := h.primitive; p.imported() {
-			im.report.add(Todo, h.at, "resolve that, then set desiredState to Online on the Resource and its group", "%s is imported Offline: %s", p.id, h.why)
+		switch p, u := h.primitive, h.primitive.parent.unit; {
+		case !p.imported():
+		case h.follows != nil && h.follows == p.into:
+			im.report.add(Note, h.at, "", what, p.id, "it is part of Resource "+p.into.made.Name)
+		case online[u]:
+			im.report.add(Todo, h.at, do+"Resource "+cmp.Or(p.into, p).made.Name, what, p.id, h.why)
+		case h.follows != nil:
+			im.report.add(Note, h.at, "", what, p.id, h.why)
+		default:
+			im.report.add(Todo, h.at, do+"ResourceGroup "+u.name, what, p.id, h.why)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package pacemaker
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // Actions in order constraints.
@@ -38,7 +39,15 @@ func (im *importer) orders() {
 			im.alter(r.at, "", "the members of %s are promoted in order, but their instances start in any order", r.id)
 		}
 	}
+	var last []*element // stopOrder needs the other orders
 	for _, e := range im.c.constraintsOf("rsc_order") {
+		if strings.EqualFold(e.get("first-action"), actionDemote) && !truth(e.get("symmetrical"), true) {
+			last = append(last, e)
+		} else {
+			im.order(e)
+		}
+	}
+	for _, e := range last {
 		im.order(e)
 	}
 }
@@ -107,7 +116,7 @@ func (im *importer) orderSteps(e *element, first, then step) {
 		first, then = step{ends: then.ends, action: inverse[then.action]}, step{ends: first.ends, action: inverse[first.action]}
 	}
 	if inverse[first.action] != "" || inverse[then.action] != "" {
-		im.lose(e, then.ends, "", "%s before %s: Quorate orders only starts and promotions and, in reverse, stops", first.action, then.action)
+		im.stopOrder(e, first, then)
 		return
 	}
 	if !symmetrical {
@@ -131,6 +140,28 @@ func (im *importer) orderSteps(e *element, first, then step) {
 			im.after(e, dependent, provider)
 		}
 	})
+}
+
+// stopOrder handles an order with a stop or a demotion that is not the reverse of a start order. Only one is carried over: that the
+// address of a promoted instance stops after the demotion. Stopping it earlier cannot leave it on an unpromoted instance.
+func (im *importer) stopOrder(e *element, first, then step) {
+	if first.action != actionDemote || then.action != actionStop || len(first.ends) != 1 || len(then.ends) != 1 || !then.ends[0].isAddressOf(first.ends[0]) {
+		im.lose(e, then.ends, "if the reverse of the start order is safe for these resources, remove the constraint and import again",
+			"%s before %s: Quorate orders only starts and promotions and, in reverse, stops", first.action, then.action)
+		return
+	}
+	im.alter(e, "replicate from the hosts' own addresses: for PostgreSQL, list the hosts in primary_conninfo, not the virtual IP, "+
+		"or the standbys miss the end of the log in a switchover (docs/resources/ocf-agents.md)",
+		"%s runs only with the promoted instance of %s, and stops before the demotion, not after it", then.ends[0].id, first.ends[0].id)
+}
+
+// isAddressOf reports whether e consists of addresses that start after the promotion of a clone in their own ResourceGroup.
+func (e end) isAddressOf(clone end) bool {
+	other := func(p *primitive) bool { return p.made == nil || p.made.Spec.IPAddress == nil }
+	independent := func(p *primitive) bool {
+		return !slices.ContainsFunc(p.needs, func(n need) bool { return slices.Equal(n.anyOf, clone.tails()) })
+	}
+	return clone.resource.shape == promotable && !slices.ContainsFunc(e.primitives(), other) && !slices.ContainsFunc(e.heads(), independent)
 }
 
 // orderable reports whether a dependency can express the order of two actions, and reports the constraint if not.

@@ -1,10 +1,14 @@
 package pacemaker
 
 import (
+	"cmp"
 	"regexp"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/quorate/quorate/internal/importer/secret"
 )
 
 // hidden replaces a secret in the report.
@@ -23,7 +27,18 @@ var (
 
 // isSecret reports whether a setting is or contains a password, a key or a token.
 func isSecret(name, value string) bool {
-	return value == externalSecret || secretName.MatchString(name) || secretValue.MatchString(value)
+	return value == externalSecret || secretName.MatchString(name) || secretValue.MatchString(value) || secret.InCommand(value)
+}
+
+// hasSecret is isSecret for a primitive's parameter, which may hold the options of its agent's program or of binfile.
+func (p *primitive) hasSecret(name, value string) bool {
+	return isSecret(name, value) || strings.Contains(value, "-") && secret.InCommand(cmp.Or(p.params.value("binfile"), p.agent)+" "+value)
+}
+
+// isHidden reports whether the report must not show a value. The report does not know which program gets a list of options, so it hides
+// those that would be a password for some program.
+func isHidden(name, value string) bool {
+	return isSecret(name, value) || secret.InOptions(value)
 }
 
 // addSecret adds a Secret with a primitive's credentials. allow names the documentation of the Role for it.
