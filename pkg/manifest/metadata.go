@@ -43,6 +43,23 @@ func (k *kind) checkMetadata(object map[string]any) field.ErrorList {
 	return errs
 }
 
+// dropNullLabels removes labels and annotations without a value, as kubectl apply does. In a List, kubectl refuses them.
+func dropNullLabels(l located, n name) {
+	meta, _ := l.object["metadata"].(map[string]any)
+	for _, section := range []string{"labels", "annotations"} {
+		values, _ := meta[section].(map[string]any)
+		for _, key := range slices.Sorted(maps.Keys(values)) {
+			if values[key] != nil {
+				continue
+			}
+			if l.prefix != "" {
+				l.report(n.String(), "metadata."+section, fmt.Sprintf(`%q has no value, which kubectl refuses in a List: write "" or remove it`, key))
+			}
+			delete(values, key)
+		}
+	}
+}
+
 // malformedMetadata finds the fields that have a wrong type. The decoder's own error names only the first, in Go's terms.
 func malformedMetadata(path *field.Path, fields map[string]any) (errs field.ErrorList) {
 	for _, key := range slices.Sorted(maps.Keys(fields)) {

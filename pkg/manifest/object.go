@@ -110,6 +110,7 @@ func (r *reader) readOurs(l located, kindName string) {
 		l.report(n.String(), "metadata.name", fmt.Sprintf("the object is already defined at %s:%d", earlier.file.Name, earlier.lineOf("metadata.name")))
 		return
 	}
+	dropNullLabels(l, n)
 	e := &entry{located: l, name: n, schema: k}
 	if r.opts.Old != nil {
 		e.old = r.opts.Old(n.kind, n.namespace, n.name)

@@ -21,7 +21,8 @@ type variation struct{ name, text, differs string }
 // metadataVariations are added to an object's metadata.
 var metadataVariations = []string{
 	"namespace: default", `namespace: ""`, "namespace: null", "namespace: Shop", "namespace: 7", "Namespace: default",
-	"labels: {a: b}", "labels: {a: 1}", "labels: {a: yes}", "labels: {a: null}", "labels: {1: a}", "labels: {a/b/c: d}", "labels: [a]", "labels: null",
+	"labels: {a: b}", "labels: {a: 1}", "labels: {a: yes}", "labels: {a: null}", "annotations: {a: null}",
+	"labels: {1: a}", "labels: {a/b/c: d}", "labels: [a]", "labels: null",
 	"labels: {a: " + strings.Repeat("x", 64) + "}", "annotations: {a: b c}", "annotations: {a b: c}", "annotations: {a: 1}", "annotations: x",
 	"finalizers: [example.com/a]", "finalizers: [a b]", "finalizers: a", "generateName: a-", "generateName: A_", "generation: -1", "generation: x",
 	"creationTimestamp: null", "creationTimestamp: soon", "ownerReferences: [{name: a}]", "uid: 7",

@@ -42,7 +42,7 @@ func TestCoverage(t *testing.T) {
 	share("primitives imported", c.imported, c.primitives)
 	share("primitives imported with the same meaning", c.importedAlike, c.primitives)
 	share("primitives imported as Nodes", c.nodes, c.primitives)
-	share("primitives imported Offline, with a Todo", c.held, c.primitives)
+	share("primitives imported Offline", c.held, c.primitives)
 	share("whole CIBs", c.whole, c.cibs)
 	share("whole CIBs with the same meaning", c.wholeAlike, c.cibs)
 	t.Logf("CIBs that use an address twice, and fail lint: %d %v", len(c.conflicting), c.conflicting)
