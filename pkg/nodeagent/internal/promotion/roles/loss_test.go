@@ -8,17 +8,22 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
+// forceAndReinstall promotes h by force while it is alone, wipes its disks, and starts all hosts.
+func (w *world) forceAndReinstall(h *host) {
+	w.forceQuorum(h)
+	w.settle(time.Second)
+	w.requestForce(h)
+	w.settle(3 * time.Second)
+	w.only()
+	h.db = database{}
+	h.loseRecord()
+	w.only(w.hosts...)
+}
+
 // forcedPrimaryIsWiped lets b take writes after a forced promotion of which a knows nothing, and then reinstalls b.
 func forcedPrimaryIsWiped() *world {
 	w, a, b := absentReplica()
-	w.forceQuorum(b)
-	w.settle(time.Second)
-	w.requestForce(b)
-	w.settle(3 * time.Second)
-	w.only()
-	b.db = database{}
-	b.loseRecord()
-	w.only(a, b)
+	w.forceAndReinstall(b)
 	w.work(a)
 	return w
 }
@@ -26,17 +31,10 @@ func forcedPrimaryIsWiped() *world {
 // requestOutlivesTheRecord leaves an operator's request in place until its node has lost its disks, and fetches the record that the
 // request names.
 func requestOutlivesTheRecord() *world {
-	w, a, b := running(2, resourcetype.GuaranteeSynchronous)
+	w, _, b := running(2, resourcetype.GuaranteeSynchronous)
 	w.only()
 	b.db = database{}
-	w.forceQuorum(b)
-	w.settle(time.Second)
-	w.requestForce(b)
-	w.settle(3 * time.Second)
-	w.only()
-	b.db = database{}
-	b.loseRecord()
-	w.only(a, b)
+	w.forceAndReinstall(b)
 	w.work(b)
 	return w
 }
