@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// interruptGrace is how long a command may take to return by itself after a signal, such as to print a summary or restore the terminal.
-const interruptGrace = 500 * time.Millisecond
+// InterruptGrace is how long a command may take to return by itself after a signal, such as to print a summary or restore the terminal.
+const InterruptGrace = 500 * time.Millisecond
 
 // Interruptible runs a command so that Ctrl-C and SIGTERM end it whatever it is doing, and returns the exit code. The caller must then
 // exit, because run may not have returned.
 //
-// A signal cancels the context. A command that has not returned after interruptGrace is abandoned, with the exit code 128 plus the
+// A signal cancels the context. A command that has not returned after InterruptGrace is abandoned, with the exit code 128 plus the
 // signal's number. The exception is a command that has asked the API server for a change or called [Env.DelayExit]: it may have to
 // undo its work, as a drill does, so only a later signal abandons it.
 func (env *Env) Interruptible(stderr io.Writer, run func(context.Context) int) int {
@@ -50,7 +50,7 @@ func (r *changeRecord) supervise(signals <-chan os.Signal, stderr io.Writer, run
 		select {
 		case code := <-returned:
 			return code
-		case <-time.After(interruptGrace):
+		case <-time.After(InterruptGrace):
 		}
 		if !first || !r.requested.Load() {
 			number, _ := received.(syscall.Signal)

@@ -196,18 +196,22 @@ func (o *options) execute(c *cobra.Command, api client.Client, plan *drill.Plan,
 		result, err := plan.Run(ctx, api, drill.Options{Timeout: o.timeout, Hold: o.hold, Fresh: o.Fresh, OnProgress: onProgress})
 		ended <- end{result, err}
 	}(ctx)
-	for count := 0; count < 2; count++ {
+	var signals interruptCounter
+	for {
 		select {
 		case e := <-ended:
 			return e.result, e.err
-		case <-interrupts:
-			if count == 0 {
+		case received := <-interrupts:
+			switch signals.add(received, time.Now()) {
+			case firstInterrupt:
 				c.PrintErrf("returning the group to %s; press Ctrl-C again to exit without waiting\n", plan.Home)
+			case duplicateInterrupt:
+			case secondInterrupt:
+				c.PrintErrf("quorate: the group may not be on %s; to return it, run: kubectl quorate move %s %[1]s\n", plan.Home, plan.Group)
+				return nil, cli.ExitError(exitNotHome)
 			}
 		}
 	}
-	c.PrintErrf("quorate: the group may not be on %s; to return it, run: kubectl quorate move %s %[1]s\n", plan.Home, plan.Group)
-	return nil, cli.ExitError(exitNotHome)
 }
 
 func (o *options) conclude(c *cobra.Command, d document) error {
