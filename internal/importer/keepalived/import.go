@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/importer/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/naming"
+	"github.com/quorate/quorate/internal/importer/output"
 	"github.com/quorate/quorate/internal/importer/report"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
@@ -54,18 +55,7 @@ type Result struct {
 
 // Manifests returns the objects in the order in which to apply them.
 func (r *Result) Manifests() []runtime.Object {
-	objects := []runtime.Object{r.Cluster, r.Quorum}
-	for _, n := range r.Nodes {
-		objects = append(objects, n)
-	}
-	byGroup := map[string][]runtime.Object{}
-	for _, resource := range r.Resources {
-		byGroup[resource.Spec.GroupName] = append(byGroup[resource.Spec.GroupName], resource)
-	}
-	for _, g := range r.Groups {
-		objects = append(append(objects, g), byGroup[g.Name]...)
-	}
-	return objects
+	return append([]runtime.Object{r.Cluster, r.Quorum}, output.InOrder(r.Nodes, r.Groups, r.Resources)...)
 }
 
 // importer is the working state of one import.

@@ -8,6 +8,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
+
+	"github.com/quorate/quorate/api/v1alpha1"
 )
 
 // Formats of manifests.
@@ -15,6 +17,22 @@ const (
 	YAML = "yaml"
 	JSON = "json"
 )
+
+// InOrder returns the nodes, and then each group followed by its resources.
+func InOrder(nodes []*v1alpha1.Node, groups []*v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) []runtime.Object {
+	var objects []runtime.Object
+	for _, n := range nodes {
+		objects = append(objects, n)
+	}
+	byGroup := map[string][]runtime.Object{}
+	for _, r := range resources {
+		byGroup[r.Spec.GroupName] = append(byGroup[r.Spec.GroupName], r)
+	}
+	for _, g := range groups {
+		objects = append(append(objects, g), byGroup[g.Name]...)
+	}
+	return objects
+}
 
 // Write prints the manifests: YAML documents, or one JSON List. What only a live object has is left out.
 func Write(out io.Writer, objects []runtime.Object, format string) error {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/importer/naming"
+	"github.com/quorate/quorate/internal/importer/output"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
 )
@@ -60,17 +61,7 @@ func (r *Result) Objects() []runtime.Object {
 	for _, s := range r.Secrets {
 		objects = append(objects, s)
 	}
-	for _, n := range r.Nodes {
-		objects = append(objects, n)
-	}
-	members := map[string][]runtime.Object{}
-	for _, res := range r.Resources {
-		members[res.Spec.GroupName] = append(members[res.Spec.GroupName], res)
-	}
-	for _, g := range r.Groups {
-		objects = append(append(objects, g), members[g.Name]...)
-	}
-	return objects
+	return append(objects, output.InOrder(r.Nodes, r.Groups, r.Resources)...)
 }
 
 // Snapshot returns the objects as pkg/snapshot and pkg/validation take them.

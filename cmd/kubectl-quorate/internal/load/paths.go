@@ -1,8 +1,6 @@
 package load
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -165,36 +163,11 @@ func (f *finder) read(in *input) error {
 		defer file.Close()
 		from, name = file, in.Name
 	}
-	if err := f.readLimited(in, from); err != nil {
+	others := f.total - in.size
+	content, err := ReadBounded(from, in.size, func(size int64) error { return manifest.CheckSize(size, others+size) })
+	if err != nil {
 		return fmt.Errorf("reading %s: %w", name, err)
 	}
-	return nil
-}
-
-// readLimited reads in blocks, because a buffer that grows would need twice the limit before it reaches it.
-func (f *finder) readLimited(in *input, from io.Reader) error {
-	const blockSize = 1 << 20
-	var (
-		blocks [][]byte
-		size   int64
-	)
-	f.total -= in.size
-	for next := in.size + 1; ; next = blockSize {
-		block := make([]byte, next)
-		n, err := io.ReadFull(from, block)
-		blocks, size, f.total = append(blocks, block[:n]), size+int64(n), f.total+int64(n)
-		if tooLarge := manifest.CheckSize(size, f.total); tooLarge != nil {
-			return tooLarge
-		}
-		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			break
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if in.Content = blocks[0]; len(blocks) > 1 {
-		in.Content = bytes.Join(blocks, nil)
-	}
+	in.Content, f.total = content, others+int64(len(content))
 	return nil
 }

@@ -10,13 +10,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 )
 
-const (
-	// maxStreamBytes limits a pipe, which must be held in memory before its size is known.
-	maxStreamBytes = 128 << 20
-	blockSize      = 1 << 20
-)
+// maxStreamBytes limits a pipe, which must be held in memory before its size is known.
+const maxStreamBytes = 128 << 20
 
 // localFiles reads the input of an import from this machine. The name - stands for standard input.
 type localFiles struct {
@@ -40,20 +39,25 @@ func (f *localFiles) Read(name string, limit int) ([]byte, error) {
 		defer file.Close()
 		in = file
 	}
-	size, sized := blockSize, false
+	size, sized := int64(0), false
 	if file, ok := in.(*os.File); ok {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
 			if info.Size() > int64(limit) {
 				return nil, tooLarge
 			}
-			size, sized = int(info.Size())+1, true
+			size, sized = info.Size(), true
 		}
 	}
 	if !sized && limit > maxStreamBytes {
 		tooLarge = fmt.Errorf("%s is larger than the limit of %d MiB for a pipe: save it to a file, which may have %d MiB", name, maxStreamBytes>>20, limit>>20)
 		limit = maxStreamBytes
 	}
-	content, err := readBlocks(in, size, limit, tooLarge)
+	content, err := load.ReadBounded(in, size, func(read int64) error {
+		if read > int64(limit) {
+			return tooLarge
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -64,27 +68,6 @@ func (f *localFiles) Read(name string, limit int) ([]byte, error) {
 		f.streams[name] = content
 	}
 	return content, nil
-}
-
-// readBlocks reads a first block of the given size, and more as needed. A growing buffer would need several times the limit.
-func readBlocks(in io.Reader, size, limit int, tooLarge error) ([]byte, error) {
-	var blocks [][]byte
-	for total := 0; ; size = blockSize {
-		block := make([]byte, size)
-		n, err := io.ReadFull(in, block)
-		blocks, total = append(blocks, block[:n]), total+n
-		switch {
-		case total > limit:
-			return nil, tooLarge
-		case err == nil:
-		case !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
-			return nil, err
-		case len(blocks) == 1:
-			return blocks[0], nil
-		default:
-			return bytes.Join(blocks, nil), nil
-		}
-	}
 }
 
 // Glob returns only regular files, so that an include cannot wait for a pipe or a device.
