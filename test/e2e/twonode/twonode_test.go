@@ -98,14 +98,12 @@ func TestLastOneStanding(t *testing.T) {
 	_, err = theLab.Kill(ctx, last)
 	must(t, err)
 	must(t, theLab.Start(ctx, last))
-	for _, s := range sites {
-		must(t, cluster.WaitOnline(ctx, recovery, s.Group, last))
-	}
-	must(t, theLab.Start(ctx, first))
-	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, hosts...))
+	// The status still says Online from before the power cut, so only a client's answer shows that the host serves alone.
 	for i, s := range sites {
-		if count, _ := visit(t, ctx, s); count <= before[i] {
+		if count := bed.Served(t, ctx, s, first).Count; count <= before[i] {
 			t.Errorf("%s counted %d before, and %d now: visits are lost", s.Group, before[i], count)
 		}
 	}
+	must(t, theLab.Start(ctx, first))
+	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, hosts...))
 }
