@@ -87,7 +87,21 @@ func (s *subject) prepareNetworkName(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return settings, s.writeHelper(u)
+	if err := s.writeHelper(u); err != nil {
+		return "", err
+	}
+	return settings, s.stopOldHelper(ctx)
+}
+
+// stopOldHelper ends a helper that has outlived the unit's last run. It reads the deleted FIFO, so the unit would wait for its
+// name until the start times out.
+func (s *subject) stopOldHelper(ctx context.Context) error {
+	state, err := s.units.State(ctx, s.helperUnit())
+	if err != nil || !state.Runs() {
+		return err
+	}
+	_, err = s.units.Stop(ctx, s.helperUnit())
+	return err
 }
 
 // unitWithoutDropIn returns the unit as its own files define it now. After a forced stop, systemd may still have the old drop-in loaded.

@@ -65,9 +65,12 @@ func (c cluster) useNetworkName(t *testing.T) {
 	probed("reload after the helper was killed", "hardened", "reload"+asDaemon)
 
 	// The forced stop that follows the crash can leave the old drop-in loaded. The next start must use the edited unit file.
+	// The old helper can outlive the stop too. The unit "keep" makes sure that it does.
+	c.run(t, host, `systemd-run --unit keep --property "$(grep ^Wants= /run/systemd/system/named-forking.service.d/zz-quorate.conf)" sleep infinity`)
 	c.run(t, host, "sed -i 's/probe started/probe edited/' /etc/systemd/system/named-forking.service; kill -KILL $(cat /run/named-forking.pid)")
 	c.await(t, host, "grep -qx 'edited"+asRoot+"' /var/lib/named/forking")
 	c.awaitResource(t, "forking", "is restarted", func(s *v1alpha1.ResourceStatus) bool { return s.State == v1alpha1.ResourceOnline && s.Restarts == 1 })
+	c.run(t, host, "systemctl stop keep")
 
 	must(t, c.Reboot(ctx, host))
 	c.await(t, host, "systemctl is-active named-hardened")
