@@ -27,6 +27,9 @@ import (
 // guestPackage is what a package imports whose tests are for the guest.
 const guestPackage = "github.com/quorate/quorate/test/vm/guest"
 
+// machinePackage is what one imports whose tests start guests.
+const machinePackage = "github.com/quorate/quorate/test/vm/machine"
+
 // systemdPackage is what one imports whose tests need systemd as well.
 const systemdPackage = guestPackage + "/systemd"
 
@@ -176,8 +179,11 @@ func (p goPackage) imports(other string) bool {
 	return slices.Contains(p.TestImports, other) || slices.Contains(p.XTestImports, other)
 }
 
-// forTheGuest reports whether the package's tests use the guest.
+// forTheGuest reports whether the package's tests run inside the guest. Those that start guests themselves run outside.
 func (p goPackage) forTheGuest() bool {
+	if p.imports(machinePackage) {
+		return false
+	}
 	return p.imports(guestPackage) || p.imports(systemdPackage) || p.ImportPath == guestPackage && len(p.TestGoFiles) > 0
 }
 
