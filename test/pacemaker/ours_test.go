@@ -2,6 +2,7 @@ package pacemaker
 
 import (
 	"fmt"
+	"slices"
 
 	importer "github.com/quorate/quorate/pkg/importer/pacemaker"
 	"github.com/quorate/quorate/pkg/policy/polictest"
@@ -60,7 +61,12 @@ func (c *Cluster) groups() map[string]string {
 		groups[r.Name] = r.Name
 	}
 	for _, t := range c.Together {
-		groups[t.Then] = t.First
+		// If no node may run both, the import keeps them apart, and the dependent one Offline.
+		if slices.ContainsFunc(c.Nodes, func(n Node) bool {
+			return c.Resource(t.First).Scores[n.Name] >= 0 && c.Resource(t.Then).Scores[n.Name] >= 0
+		}) {
+			groups[t.Then] = t.First
+		}
 	}
 	return groups
 }
