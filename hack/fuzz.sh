@@ -14,7 +14,7 @@ fuzz() {
   grep -q '^ *context deadline exceeded$' "$log" && ! grep -qE 'Failing input|seed corpus entry|panic' "$log"
 }
 
-grep -rlE '^func Fuzz' --include='*_test.go' api controllers internal pkg test | xargs -n1 dirname | sort -u | while read -r dir; do
+grep -rlE '^func Fuzz' --include='*_test.go' api cmd controllers internal pkg test | xargs -n1 dirname | sort -u | while read -r dir; do
   for target in $(grep -hoE '^func Fuzz[A-Za-z0-9_]+' "$dir"/*_test.go | sed 's/^func //'); do
     fuzz "$dir" "$target"
   done

@@ -73,6 +73,7 @@ func FuzzHandshake(f *testing.F) {
 func FuzzFrames(f *testing.F) {
 	f.Add([]byte{0, 17}, []byte{byte(kindPart), 1, 2, 3, byte(kindLast), 4})
 	f.Add([]byte{0, 0}, []byte{byte(kindPing)})
+	f.Add([]byte{0, 0}, []byte{byte(kindPart), 1, byte(kindChannel), 1})
 	f.Add([]byte{0xff, 0xff, 1}, []byte{byte(kindAnswer), 0})
 	f.Fuzz(func(t *testing.T, raw, plain []byte) {
 		state := func() *noise.CipherState { return noise.UnsafeNewCipherState(suite, [32]byte{1}, 0) }
@@ -97,7 +98,7 @@ func FuzzFrames(f *testing.F) {
 			if err != nil || !bytes.Equal(got, data) {
 				t.Fatalf("a frame does not arrive: %v", err)
 			}
-			if whole, err := parts.add(k, got); err == nil && whole != nil && k != kindLast {
+			if whole, err := parts.add(k, got); err == nil && whole != nil && k != kindLast && k != kindChannel {
 				t.Fatalf("a frame of kind %d ends a message", k)
 			}
 		}
