@@ -3,6 +3,7 @@ package journal
 import (
 	"context"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -61,7 +62,11 @@ type node struct {
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	return newClusterOn(t, func() Disk { return realDisk{state.DiskFile(filepath.Join(t.TempDir(), FileName))} })
+	return newClusterOn(t, func() Disk {
+		disk := realDisk{state.DiskFile(filepath.Join(t.TempDir(), FileName)), &sync.WaitGroup{}}
+		t.Cleanup(disk.writes.Wait) // before the directory is removed
+		return disk
+	})
 }
 
 func newClusterOn(t *testing.T, newDisk func() Disk) *cluster {
@@ -135,7 +140,12 @@ func (n *cluster) start(id model.NodeID) *node {
 }
 
 // realDisk is the agent's file without its write timeout, which would make a restarted node wait for its predecessor's writes.
-type realDisk struct{ state.DiskFile }
+type realDisk struct {
+	state.DiskFile
+	writes *sync.WaitGroup
+}
+
+func (d realDisk) Background(write func()) { d.writes.Go(write) }
 
 func (d realDisk) Write(raw []byte) error { return state.WriteFileSync(d.Path(), raw) }
 

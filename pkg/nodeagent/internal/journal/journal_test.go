@@ -249,7 +249,7 @@ func TestBusyBeginning(t *testing.T) {
 	}
 }
 
-// TestNotAllowed: where the Cluster does not allow it, nothing is written, asked or decided.
+// TestNotAllowed: where the Cluster does not allow it, nothing is asked or decided. A host stores only its copy of the objects.
 func TestNotAllowed(t *testing.T) {
 	n := newCluster(t)
 	for _, s := range n.nodes {
@@ -265,8 +265,15 @@ func TestNotAllowed(t *testing.T) {
 		if _, from := s.assignment(); from != "API server" || !s.cfg.Gate.Current().MayPublish(s.Snapshot()) {
 			t.Errorf("node %d obeys %q", id, from)
 		}
-		if _, err := os.Stat(s.disk.Path()); !os.IsNotExist(err) {
-			t.Errorf("node %d has written its journal: %v", id, err)
+		raw, err := os.ReadFile(s.disk.Path())
+		for end := time.Now().Add(time.Minute); os.IsNotExist(err) && time.Now().Before(end); raw, err = os.ReadFile(s.disk.Path()) {
+			time.Sleep(time.Millisecond) // the copy is written in the background
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if disk, err := decodeJournal(raw); err != nil || disk.Pending || len(disk.Journal) != 0 || disk.Copy == nil {
+			t.Errorf("node %d: %v, on its disk: %+v", id, err, disk)
 		}
 	}
 }
