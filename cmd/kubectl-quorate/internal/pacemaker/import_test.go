@@ -34,7 +34,7 @@ func TestPipeIsReadInBlocks(t *testing.T) {
 	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 150<<20 {
 		t.Errorf("the refusal allocated %d bytes", allocated)
 	}
-	text := strings.Repeat("abc", (1 << 20))
+	text := strings.Repeat("abc", 1<<20)
 	if got, err := (&localFiles{stdin: strings.NewReader(text)}).Read("-", len(text)); err != nil || string(got) != text {
 		t.Errorf("read %d of %d bytes: %v", len(got), len(text), err)
 	}

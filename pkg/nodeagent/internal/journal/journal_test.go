@@ -265,10 +265,8 @@ func TestNotAllowed(t *testing.T) {
 		if _, from := s.assignment(); from != "API server" || !s.cfg.Gate.Current().MayPublish(s.Snapshot()) {
 			t.Errorf("node %d obeys %q", id, from)
 		}
+		s.disk.(realDisk).writes.Wait() // the copy is written in the background
 		raw, err := os.ReadFile(s.disk.Path())
-		for end := time.Now().Add(time.Minute); os.IsNotExist(err) && time.Now().Before(end); raw, err = os.ReadFile(s.disk.Path()) {
-			time.Sleep(time.Millisecond) // the copy is written in the background
-		}
 		if err != nil {
 			t.Fatal(err)
 		}
