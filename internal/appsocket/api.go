@@ -1,10 +1,12 @@
 package appsocket
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -36,7 +38,7 @@ func (r report) String() string {
 	return strings.TrimSuffix(fmt.Sprintf("the application reports %s: %s", r.status, r.message), ": ")
 }
 
-func (e *Endpoint) newServer() *http.Server {
+func (e *Endpoint) newServer(ctx context.Context) *http.Server {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /v1/status", e.getStatus)
 	mux.HandleFunc("POST /v1/health", e.postHealth)
@@ -45,6 +47,7 @@ func (e *Endpoint) newServer() *http.Server {
 	server := &http.Server{
 		Handler: http.MaxBytesHandler(mux, maxRequest), MaxHeaderBytes: maxRequest, ReadTimeout: readTimeout,
 		WriteTimeout: longestWait + readTimeout, ErrorLog: log.New(io.Discard, "", 0),
+		BaseContext: func(net.Listener) context.Context { return ctx }, // ends the waits for a notice
 	}
 	server.SetKeepAlivesEnabled(false) // so that the limit on connections also limits requests
 	return server

@@ -88,7 +88,7 @@ type Endpoint struct {
 func Open(ctx context.Context, opts Options) *Endpoint {
 	e := &Endpoint{opts: opts, alerts: make(chan struct{}, 1), changed: make(chan struct{})}
 	ctx, e.cancel = context.WithCancel(ctx)
-	e.server = e.newServer()
+	e.server = e.newServer(ctx)
 	e.ensureSocket(ctx)
 	go func() {
 		tick := time.NewTicker(tickInterval)
@@ -97,7 +97,7 @@ func Open(ctx context.Context, opts Options) *Endpoint {
 			select {
 			case <-ctx.Done():
 				e.Close()
-				_ = e.server.Close()
+				e.drain(context.WithoutCancel(ctx))
 				return
 			case <-tick.C:
 				e.ensureSocket(ctx)
@@ -106,6 +106,14 @@ func Open(ctx context.Context, opts Options) *Endpoint {
 		}
 	}()
 	return e
+}
+
+// drain lets the requests in progress finish, and then closes all connections. The request that confirms a notice is often among them.
+func (e *Endpoint) drain(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	_ = e.server.Shutdown(ctx)
+	_ = e.server.Close()
 }
 
 // ensureSocket creates the socket unless it exists.

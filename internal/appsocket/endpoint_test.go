@@ -151,6 +151,21 @@ func TestNotice(t *testing.T) {
 	want(t, e, "GET", "/v1/status", "", 200, `"epoch":3,"state":"","quorate":true}`)
 }
 
+// A request can itself lead to the close: the resource stops as soon as the application says that it is prepared.
+func TestRequestInProgressIsAnsweredAfterClose(t *testing.T) {
+	endpoint := make(chan *Endpoint, 1)
+	e := Open(t.Context(), Options{
+		Path: filepath.Join(t.TempDir(), "r", "s"), Owns: func(int) bool { return true },
+		Status: func() Status {
+			(<-endpoint).Close()
+			time.Sleep(20 * time.Millisecond) // lets the server begin its shutdown
+			return Status{Group: "shop"}
+		},
+	})
+	endpoint <- e
+	want(t, e, "GET", "/v1/status", "", 200, "shop")
+}
+
 func TestConnectionsAreLimited(t *testing.T) {
 	e := open(t)
 	var conn net.Conn
