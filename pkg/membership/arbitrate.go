@@ -225,29 +225,34 @@ func (m *Machine) claimant(now time.Duration) model.NodeID {
 	return 0
 }
 
-// taker is the lowest member that reaches the witness and serves clients, or else the lowest that reaches it.
+// taker is the lowest candidate that reaches the witness and serves clients, or else the lowest that reaches it.
 func (m *Machine) taker() model.NodeID {
 	var second model.NodeID
-	for _, o := range m.v.View.Members {
-		if m.leaving(o.ID) {
+	for _, id := range m.witnessCandidates() {
+		if m.leaving(id) || !m.reachesWitness(id) {
 			continue
 		}
-		reaches, serves := m.a.reached, m.serves()
-		if o.ID != m.cfg.Self {
-			p := m.peer(o.ID)
-			if p == nil || p.Silent || p.Committed == nil {
-				continue
-			}
-			reaches, serves = p.ReachesWitness, !p.CannotServe
+		serves := m.serves()
+		if id != m.cfg.Self {
+			serves = !m.peer(id).CannotServe
 		}
-		if reaches && serves {
-			return o.ID
+		if serves {
+			return id
 		}
-		if reaches && second == 0 {
-			second = o.ID
+		if second == 0 {
+			second = id
 		}
 	}
 	return second
+}
+
+// reachesWitness reports whether the node is known to reach the witness, and has the vote record that a challenge requires (R11).
+func (m *Machine) reachesWitness(id model.NodeID) bool {
+	if id == m.cfg.Self {
+		return m.a.reached
+	}
+	p := m.peer(id)
+	return p != nil && !p.Silent && p.Committed != nil && p.ReachesWitness
 }
 
 // noteUseless keeps since when the witness is of no use to the view (R8f).

@@ -128,15 +128,30 @@ func (m *Machine) viewSuperseded() bool {
 }
 
 // delaysView reports whether the nodes that hear each other could have quorum in a new view. A set that needs the witness counts only
-// if its members that carry this view could not win the witness by themselves.
+// if its members that carry this view could not win the witness by themselves: they are too few, or only other nodes reach it.
 func (m *Machine) delaysView() bool {
 	connected := ids(m.bestSet())
 	if m.quorateWith(connected, 0) {
 		return true
 	}
-	carriers := slices.DeleteFunc(slices.Clone(connected), func(id model.NodeID) bool {
+	carriers := m.carriers(connected)
+	onlyOthersReach := slices.ContainsFunc(connected, m.reachesWitness) && !slices.ContainsFunc(carriers, m.reachesWitness)
+	return m.quorateSet(connected) && (!m.quorateSet(carriers) || onlyOthersReach)
+}
+
+// carriers returns the nodes of the set that carry this node's view.
+func (m *Machine) carriers(set []model.NodeID) []model.NodeID {
+	return slices.DeleteFunc(slices.Clone(set), func(id model.NodeID) bool {
 		p := m.peer(id)
 		return p != nil && !p.View.Equal(m.v.View)
 	})
-	return m.quorateSet(connected) && !m.quorateSet(carriers)
+}
+
+// witnessCandidates returns the members that may be the taker of the witness. A view normally drops the members that cannot act in
+// it. A view that is held does not, so they are left out here (R14a).
+func (m *Machine) witnessCandidates() []model.NodeID {
+	if m.holdsView() && enforced(R14a) {
+		return m.carriers(ids(m.bestSet()))
+	}
+	return ids(m.v.View.Members)
 }

@@ -21,5 +21,6 @@ const (
 
 	R13  Rule = "R13"  // a node in a blackout resumes only in the view that it kept
 	R13a Rule = "R13a" // only a view in which the node has acted is kept
+	R14a Rule = "R14a" // in a kept view, only a connected node that carries it is the taker of the witness
 	R15  Rule = "R15"  // after a blackout the view waits for its other members
 )

@@ -45,6 +45,7 @@ func TestMutation(t *testing.T) {
 
 		membership.R13:  {excludedMinority, 5},
 		membership.R13a: {keptUnusedView, 5},
+		membership.R14a: {rebootedTaker, 5},
 		membership.R15:  {staggeredReturn, 5},
 	} {
 		t.Run(string(rule), func(t *testing.T) {
