@@ -55,6 +55,9 @@ func TestWrongCorosyncFile(t *testing.T) {
 		"totem {;cluster_name: theirs;}":    "belongs to cluster theirs, but the CIB to cluster ours",
 		"nodelist {;node {;name: other;};}": "the nodelist of corosync.conf does not have node a",
 		"nodelist {;node {;name: a;};}":     "corosync.conf has no IP address of node a",
+
+		"nodelist {;node {;name: a;ring 1_addr: 10.0.0.1;};}": `the setting "ring 1_addr" for node a, but corosync knows only`,
+		"nodelist {;node {;name: a;ring8_addr: 10.0.0.1;};}":  `the setting "ring8_addr" for node a, but corosync knows only`,
 	} {
 		if got := imported(t, cib, strings.ReplaceAll(conf, ";", "\n")); !strings.Contains(got, want) || strings.Contains(got, "with --corosync") {
 			t.Errorf("%q: want %q and no advice to use --corosync:\n%s", conf, want, got)

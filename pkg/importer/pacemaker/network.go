@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"regexp"
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -27,6 +28,9 @@ const (
 // placeholders are addresses that RFC 5737 sets apart for documents: nobody has them, so nothing works by accident.
 var placeholders = netip.MustParsePrefix("192.0.2.0/24")
 
+// validRing matches the eight links that corosync supports. A ring's name becomes the name of a network.
+var validRing = regexp.MustCompile(`^ring[0-7]$`)
+
 // addresses finds the addresses of a node: given, or in corosync.conf, or placeholders.
 func (im *importer) addresses(n *node) []v1alpha1.NodeAddress {
 	var list []v1alpha1.NodeAddress
@@ -38,6 +42,10 @@ func (im *importer) addresses(n *node) []v1alpha1.NodeAddress {
 	}
 	rings := im.corosync.rings(n)
 	for _, ring := range slices.Sorted(maps.Keys(rings)) {
+		if !validRing.MatchString(ring) {
+			im.report.add(Todo, n.at, "correct the setting and import again", "corosync.conf has the setting %q for node %s, but corosync knows only ring0_addr to ring7_addr", bounded(ring+"_addr", 60), n.name)
+			continue
+		}
 		a, err := netip.ParseAddr(rings[ring])
 		if err != nil || !a.IsGlobalUnicast() || a.Zone() != "" {
 			im.report.add(Todo, n.at, "give the address with --address, or write it into the Node", "corosync.conf has the name %q for %s of node %s, not an address", rings[ring], ring, n.name)
