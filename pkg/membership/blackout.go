@@ -99,11 +99,11 @@ func (m *Machine) reviewBlackout(now time.Duration) {
 		return
 	}
 	b := &m.v.Blackout
-	switch {
-	case !m.delaysView():
+	switch wait := m.yieldAfter(); {
+	case wait == 0:
 		b.YieldAt = 0
-	case b.YieldAt == 0:
-		b.YieldAt = now + 2*m.cfg.Hold()
+	case b.YieldAt == 0 || now+wait < b.YieldAt:
+		b.YieldAt = now + wait
 	}
 	expired := b.Until <= now || b.YieldAt != 0 && b.YieldAt <= now
 	if expired || m.v.Leaving || m.viewSuperseded() && enforced(R13) {
@@ -127,16 +127,22 @@ func (m *Machine) viewSuperseded() bool {
 	return !m.quorateSet(ids(remaining))
 }
 
-// delaysView reports whether the nodes that hear each other could have quorum in a new view. A set that needs the witness counts only
-// if its members that carry this view could not win the witness by themselves: they are too few, or only other nodes reach it.
-func (m *Machine) delaysView() bool {
+// yieldAfter returns how long the node may keep a new view from forming, or 0 if the nodes that hear each other could not have quorum
+// in one (R14).
+func (m *Machine) yieldAfter() time.Duration {
 	connected := ids(m.bestSet())
-	if m.quorateWith(connected, 0) {
-		return true
-	}
 	carriers := m.carriers(connected)
-	onlyOthersReach := slices.ContainsFunc(connected, m.reachesWitness) && !slices.ContainsFunc(carriers, m.reachesWitness)
-	return m.quorateSet(connected) && (!m.quorateSet(carriers) || onlyOthersReach)
+	wait := 2 * m.cfg.Hold()
+	switch {
+	case !m.quorateSet(connected):
+		return 0
+	case m.quorateWith(connected, 0) || !m.quorateSet(carriers):
+		return wait
+	case len(carriers) < len(connected) && slices.ContainsFunc(connected, m.reachesWitness):
+		// The carriers may win the witness and resume. They get the time of the slowest challenge (R8i).
+		return wait + reluctance*m.cfg.witnessWait()
+	}
+	return 0
 }
 
 // carriers returns the nodes of the set that carry this node's view.

@@ -25,11 +25,15 @@ func blackoutTimeout(seed uint64, weights Weights) time.Duration {
 	return freezeTimeout
 }
 
-// TestStormBlackouts adds blackouts to the faults, in clusters that wait them out.
-func TestStormBlackouts(t *testing.T) {
+func blackoutWeights() Weights {
 	weights := DefaultWeights
 	weights.Blackout, weights.BadDisk = 12, 2
-	runSeeds(t, weights, true, *seedsFlag/10)
+	return weights
+}
+
+// TestStormBlackouts adds blackouts to the faults, in clusters that wait them out.
+func TestStormBlackouts(t *testing.T) {
+	runSeeds(t, blackoutWeights(), true, *seedsFlag/10)
 }
 
 // TestStormBlackoutsLostDisks checks safety only, like TestStormLostDisks.

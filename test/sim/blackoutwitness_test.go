@@ -58,8 +58,16 @@ func TestR14YieldsToANodeThatReachesTheWitness(t *testing.T) {
 		s := rebootDuringBlackout(seed)
 		s.Calm()
 		s.witness().hung[2] = true
-		s.await(6*time.Second, "one view", s.whole)
+		s.await(8*time.Second, "one view", s.whole)
 		s.survivors()
 		return s.result()
 	})
+}
+
+// In this storm a node outside the kept view holds the witness in a view whose number is spent. It defends the witness and cannot act.
+func TestR14YieldsToAHolderThatCannotAct(t *testing.T) {
+	const seed = 4948
+	if err := storm(seed, blackoutWeights(), true, nil); err != nil {
+		t.Fatal(err)
+	}
 }
