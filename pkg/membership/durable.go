@@ -219,9 +219,15 @@ func (m *Machine) resumeUnwritten() {
 }
 
 // mutedReady is Ready while the node is muted. Events are handed out, because a stop must not wait for the disk; Left waits for
-// the message that releases the peers. There is no Volatile: it must never be ahead of the generation on disk.
+// the message that releases the peers. A Volatile must never be ahead of the generation on disk, so the only one handed out is the
+// last one again, marked as ended (R12a).
 func (m *Machine) mutedReady() Ready {
 	rd := Ready{Persist: m.nextWrite()}
+	if m.resumable != nil && enforced(R12a) {
+		ended := *m.resumable
+		ended.Ended = true
+		rd.Volatile, m.resumable = &ended, nil
+	}
 	var held []Event
 	for _, e := range m.events {
 		if _, left := e.(Left); left {

@@ -44,6 +44,8 @@ type Machine struct {
 	heldWitness uint64
 	// savedUntil is the end of keeping that follows from the last Volatile handed out.
 	savedUntil time.Duration
+	// resumable is the Volatile that a next process would find; nil if there is none, or once it is marked as ended (R12a).
+	resumable *Volatile
 	// state is the version of the newest copy of the cluster's state.
 	state uint64
 	// witnessForgotten says that it has been lost for so long that a record takes its vote away.

@@ -26,15 +26,19 @@ type Holding struct {
 }
 
 // resume goes on where the same incarnation stopped. If the generation was burnt on disk and the process died before it could say so in
-// memory, the burning is what counts.
+// memory, the burning is what counts. If it ended only in memory, it ends again (R12a).
 func (m *Machine) resume(v *Volatile, now time.Duration) {
 	m.v = *v.clone()
 	m.v.unpack()
 	m.v.Leaving = false // the shutdown may have been called off
 	m.v.Acted = m.v.Acted && !m.inBlackout()
 	m.resumeUnwritten()
-	if m.v.Generation != m.p.Generation {
-		m.dropGeneration(now, m.v.Generation)
+	m.resumable, m.v.Ended = v.clone(), false
+	switch {
+	case v.Generation != m.p.Generation:
+		m.dropGeneration(now, v.Generation)
+	case v.Ended:
+		m.loseQuorum(now)
 	}
 }
 
@@ -62,6 +66,6 @@ func (m *Machine) saved() *Volatile {
 	if a := &m.a; a.holding && a.until != quorum.Lapsed {
 		v.Holding = &Holding{Witness: a.witness, Identity: a.identity, Until: a.until, Saved: a.saved}
 	}
-	m.savedUntil = m.grantedUntil()
+	m.savedUntil, m.resumable = m.grantedUntil(), v
 	return v
 }

@@ -19,6 +19,7 @@ const (
 	R11 Rule = "R11" // no record, no vote
 	R12 Rule = "R12" // only what is durable is announced
 
+	R12a Rule = "R12a" // a generation that has ended stays ended, also before that is durable
 	R13  Rule = "R13"  // a node in a blackout resumes only in the view that it kept
 	R13a Rule = "R13a" // only a view in which the node has acted is kept
 	R14a Rule = "R14a" // in a kept view, only a connected node that carries it is the taker of the witness

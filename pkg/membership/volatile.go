@@ -57,6 +57,8 @@ type Volatile struct {
 	UsedView uint64 `json:"usedView,omitempty"`
 	// Unwritten is the persistent state while a write of it is pending.
 	Unwritten *Persistent `json:"unwritten,omitempty"`
+	// Ended says that Generation has ended, although the next one may not be on disk yet (R12a).
+	Ended bool `json:"ended,omitempty"`
 }
 
 // SentAt is the local time at which a sequence number was used.

@@ -129,6 +129,16 @@ func (c *checker) resumed(h *Host, st membership.Status) {
 	}
 }
 
+// ended notes the end of a generation that has kept, before it is durable: the agent stops its resources at once (R12a).
+func (c *checker) ended(h *Host, events []membership.Event) {
+	for _, e := range events {
+		if lost, ok := e.(membership.QuorumLost); ok {
+			self := model.Member{ID: h.id, Generation: lost.Burnt}
+			c.burnt[self] = c.burnt[self] || c.claims[self].everKept
+		}
+	}
+}
+
 // event checks what a step has done for good.
 func (c *checker) event(h *Host, e membership.Event) {
 	switch e := e.(type) {

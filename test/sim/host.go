@@ -190,6 +190,10 @@ func (h *Host) step(do func(now time.Duration)) {
 	}
 	do(h.local())
 	rd := h.machine.Ready()
+	if rd.Volatile != nil {
+		h.tmpfs = rd.Volatile
+	}
+	h.w.check.ended(h, rd.Events)
 	if h.agent != nil && slices.ContainsFunc(rd.Events, isLoss) {
 		h.agent.Lost() // only stops follow from it, and they do not wait for a disk
 	}
@@ -225,9 +229,6 @@ func (h *Host) drain() {
 }
 
 func (h *Host) finish(rd *membership.Ready) {
-	if rd.Volatile != nil {
-		h.tmpfs = rd.Volatile
-	}
 	left := false
 	for _, e := range rd.Events {
 		h.w.trace("host %d %s", h.id, eventString(e))

@@ -43,6 +43,7 @@ func TestMutation(t *testing.T) {
 		membership.R12: {storms(DefaultWeights), 50},
 		membership.R11: {afterFormation, 1},
 
+		membership.R12a: {crashBeforeTheWrite, 5},
 		membership.R13:  {excludedMinority, 5},
 		membership.R13a: {keptUnusedView, 5},
 		membership.R14a: {rebootedTaker, 5},

@@ -174,3 +174,23 @@ func TestAgentRestartsAfterWithdrawnRecord(t *testing.T) {
 		}
 	}
 }
+
+// crashBeforeTheWrite ends a generation while the state disk hangs, and restarts the agent. The others still carry its view.
+func crashBeforeTheWrite(seed uint64) error {
+	s := newScript(Options{Seed: seed, Nodes: 3, Blackout: freezeTimeout})
+	s.CutAll()
+	s.pass(2 * time.Second)
+	h := s.Host(3)
+	h.SetDisk(DiskFault{Hangs: true})
+	h.Abandon()
+	for range 1 + seed%3 {
+		h.Crash()
+		h.Restart()
+	}
+	s.Calm()
+	s.await(5*time.Second, "one view", s.whole)
+	s.survivors(1, 2)
+	return s.result()
+}
+
+func TestR12aEndedGenerationStaysEnded(t *testing.T) { eachSeed(t, 20, crashBeforeTheWrite) }

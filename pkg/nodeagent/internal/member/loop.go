@@ -212,12 +212,12 @@ func (l *Loop) flush() {
 	if ready.Persist != nil || len(ready.Messages)+len(ready.Events) > 0 {
 		l.shown = 0 // what the others look at may have changed
 	}
+	err := l.write(ready.Volatile)
 	if slices.ContainsFunc(ready.Events, func(e membership.Event) bool { _, lost := e.(membership.QuorumLost); return lost }) {
 		// Only stops follow from this, and they must not wait for a disk.
 		l.cfg.Lease.setStopping()
 		l.publish()
 	}
-	err := l.write(ready.Volatile)
 	if ready.Persist != nil {
 		l.persist(ready.Persist)
 	}
