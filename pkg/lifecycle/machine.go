@@ -410,6 +410,11 @@ func (m *Machine) Down() bool {
 	return !slices.ContainsFunc(m.resources, func(r *resource) bool { return !r.gone() })
 }
 
+// MayRun reports whether something of the group can be on this node, or may start without a new assignment.
+func (m *Machine) MayRun() bool {
+	return !m.Down() || m.saved.Desired.Run && (m.burn == nil || m.halted)
+}
+
 // gone reports whether nothing of the resource can be here, or come here by a start that is late. A late Reserve does not count: the
 // next owner's higher epoch makes what it still does harmless (O20), and a hung disk must not keep its group here.
 func (r *resource) gone() bool {

@@ -108,6 +108,9 @@ func TestOtherGroupsStopAndReturn(t *testing.T) {
 				b.beginBlackout(change)
 				b.wantFreeze(FreezeState{Settled: true})
 				b.wantApp(0, 1)
+				if !b.m.Active() {
+					b.t.Error("the guardian would not watch a group that is about to start again")
+				}
 				b.endBlackout()
 				b.wantApp(1, 2)
 			})
@@ -120,6 +123,9 @@ func TestFrozenGroupIsKilledWithTheGeneration(t *testing.T) {
 		b.beginBlackout(nil)
 		if left := b.m.StopAll(t.Context(), b.now()+time.Second); len(left) > 0 {
 			t.Fatalf("left: %v", left)
+		}
+		if b.m.Active() {
+			t.Error("the monitor is active after its generation has ended")
 		}
 		b.wantKilledWithoutStop()
 		b.endBlackout()

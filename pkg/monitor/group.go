@@ -164,6 +164,12 @@ func (g *group) down() bool {
 	return g.machine.Down()
 }
 
+func (g *group) mayRun() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.machine.MayRun()
+}
+
 func (g *group) lastReport() GroupReport {
 	g.mu.Lock()
 	defer g.mu.Unlock()

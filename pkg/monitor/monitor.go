@@ -179,10 +179,9 @@ func (m *Monitor) Named(namespace, name string) []GroupReport {
 	return reports
 }
 
-// Active reports whether anything runs or may run here: the guardian is told.
-func (m *Monitor) Active() bool {
-	return slices.ContainsFunc(m.all(), func(g *group) bool { return !g.down() })
-}
+// Active reports whether anything runs or may run here: the guardian is told. That includes a group that is between a stop and
+// a restart (O11).
+func (m *Monitor) Active() bool { return slices.ContainsFunc(m.all(), (*group).mayRun) }
 
 // StopAll stops everything because quorum is lost (see lifecycle.BurnBy). It returns when all is gone, or at the deadline (a time since boot), or when ctx ends, with what is left;
 // what is left is killed again and again. Nothing of this generation starts again: see SetIdentity.
@@ -201,7 +200,7 @@ func (m *Monitor) StopAll(ctx context.Context, deadline time.Duration) []Leftove
 		m.mu.Lock()
 		changed := m.changed
 		m.mu.Unlock()
-		if !m.Active() {
+		if !slices.ContainsFunc(m.all(), func(g *group) bool { return !g.down() }) {
 			break
 		}
 		select {

@@ -156,6 +156,9 @@ func (k *checker) began(inst *instance) {
 	if inst.epoch < k.highest[ofNode(inst)] && !k.excused(inst.node) && !lateMount {
 		k.c.Fail("S5: node %d starts %s of epoch %d after epoch %d", self.ID, inst.name, inst.epoch, k.highest[ofNode(inst)])
 	}
+	if !inst.node.lease.Active {
+		k.c.Fail("O11: node %d starts %s while its guardian does not watch", self.ID, inst.name)
+	}
 	k.highest[ofNode(inst)] = max(k.highest[ofNode(inst)], inst.epoch)
 	g := inst.node.agent.groups[inst.group]
 	if g == nil {

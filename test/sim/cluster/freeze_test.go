@@ -108,3 +108,27 @@ func TestGuardianKillsFrozenGroupsOfADeadAgent(t *testing.T) {
 		t.Errorf("%s is left without an agent", inst.name)
 	}
 }
+
+// A restarted agent that cannot reach the API server knows its group only from the run state. A blackout stops the group, and the
+// monitor starts it again by itself. The guardian must be watching when the agent then hangs (S4).
+func TestGuardianWatchesAnAdoptedGroupThatRestarts(t *testing.T) {
+	scenario{layout: Layout{nodes: 3, groups: bareProcess}, freeze: true, script: func(s *stage) {
+		owner := s.nodes[2]
+		s.api.setDown(true)
+		s.CutAll()
+		s.await("the stop", func() bool { return len(owner.all()) == 0 })
+		owner.host.Crash()
+		owner.host.Restart()
+		s.pass(time.Second)
+		if !owner.lease.Active {
+			t.Error("the guardian does not watch a group that is about to start again")
+		}
+		s.Heal()
+		s.await("the restart", func() bool { return len(owner.all()) > 0 })
+		owner.host.Freeze()
+		s.pass(3 * time.Second)
+		if len(owner.all()) > 0 {
+			t.Error("the process has outlived its hung agent")
+		}
+	}}.test(t)
+}

@@ -34,7 +34,7 @@ func (m monitorOf) SetIdentity(id model.NodeID, generation model.Generation, _ s
 	self := model.Member{ID: id, Generation: generation}
 	switch {
 	case m.facts.Self == self:
-	case m.Active():
+	case !m.down():
 		return fmt.Errorf("a group still runs in generation %d", m.facts.Self.Generation)
 	default:
 		for _, g := range m.groups {
@@ -180,11 +180,20 @@ func (m monitorOf) Named(_, name string) []monitor.GroupReport {
 
 func (m monitorOf) Active() bool {
 	for _, g := range m.groups {
-		if !g.machine.Down() {
+		if g.machine.MayRun() {
 			return true
 		}
 	}
 	return false
+}
+
+func (m monitorOf) down() bool {
+	for _, g := range m.groups {
+		if !g.machine.Down() {
+			return false
+		}
+	}
+	return true
 }
 
 func (m monitorOf) StopAll(_ context.Context, deadline time.Duration) []monitor.Leftover {
@@ -192,7 +201,7 @@ func (m monitorOf) StopAll(_ context.Context, deadline time.Duration) []monitor.
 	for _, g := range m.sorted() {
 		g.step(burn)
 	}
-	m.waitUntil(deadline, func() bool { return !m.Active() })
+	m.waitUntil(deadline, m.down)
 	var left []monitor.Leftover
 	for _, g := range m.sorted() {
 		if !g.machine.Down() {
