@@ -3,6 +3,7 @@ package tickle
 import (
 	"encoding/binary"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,8 +20,7 @@ const (
 	closedTimeout = 100 * time.Millisecond
 )
 
-// Closed finds the TCP sockets that the kernel still keeps, as in TIME_WAIT, although their programs have closed them and all their
-// data is delivered.
+// Closed finds the TCP sockets that the kernel still keeps, as in TIME_WAIT, although their programs have closed them.
 //
 // Such a socket does harm when its address returns to this host. If the client has reused its port with another owner meanwhile, as
 // NFS clients do, the socket answers the client's segments with ACKs. The client then hangs, instead of being reset.
@@ -33,55 +33,103 @@ type Closed struct {
 type Scan struct {
 	began time.Time
 	done  chan struct{}
-	found map[netip.Addr]Sockets
+	found map[netip.Addr][]socket
 }
 
-// Sockets are the requests that destroy some sockets. Each has the socket's cookie, so it cannot hit a later one.
-type Sockets [][requestSize]byte
+// socket is a closed socket.
+type socket struct {
+	// id is the request that destroys it. It has the socket's cookie, so it cannot hit a later one.
+	id [requestSize]byte
+	// unacknowledged counts the bytes that the client has not confirmed. The FIN counts as one.
+	unacknowledged uint32
+}
 
 // Scan starts a search, or returns a recent one. The search finds nothing if the kernel cannot list sockets.
 func (c *Closed) Scan() *Scan {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.last == nil || time.Since(c.last.began) > scanReuse {
-		c.last = &Scan{began: time.Now(), done: make(chan struct{}), found: map[netip.Addr]Sockets{}}
+		c.last = &Scan{began: time.Now(), done: make(chan struct{}), found: map[netip.Addr][]socket{}}
 		go c.last.run()
 	}
 	return c.last
 }
 
+// Forget makes the next Scan a new one. Call it after removing an address.
+func (c *Closed) Forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.last = nil
+}
+
 func (s *Scan) run() {
 	defer close(s.done)
-	const idOffset, idSize, unsentOffset, inodeOffset = 4, 48, 60, 68 // in struct inet_diag_msg
-	_ = eachSocket(closedStates, func(local, _ netip.AddrPort, m []byte) {
-		// The FIN counts as one unsent byte.
-		inUse := binary.NativeEndian.Uint32(m[inodeOffset:]) != 0 || binary.NativeEndian.Uint32(m[unsentOffset:]) > 1
-		if ip := local.Addr(); !inUse && len(s.found[ip]) < MaxPerAddress {
-			request := [requestSize]byte{m[0], unix.IPPROTO_TCP}
-			copy(request[requestSize-idSize:], m[idOffset:])
-			s.found[ip] = append(s.found[ip], request)
+	eachClosed(closedStates, func(local netip.AddrPort, found socket) {
+		if ip := local.Addr(); len(s.found[ip]) < MaxPerAddress {
+			s.found[ip] = append(s.found[ip], found)
 		}
 	})
 }
 
-// Of returns the closed sockets of an address, or none if the search takes too long. Call it before adding the address, so that the
-// result has no socket of a new connection.
-func (s *Scan) Of(ip netip.Addr) Sockets {
-	select {
-	case <-s.done:
-		return s.found[ip]
-	case <-time.After(closedTimeout):
-		return nil
-	}
+func eachClosed(states uint32, visit func(local netip.AddrPort, found socket)) {
+	const idOffset, idSize, queueOffset, inodeOffset = 4, 48, 60, 68 // in struct inet_diag_msg
+	_ = eachSocket(states, func(local, _ netip.AddrPort, m []byte) {
+		if binary.NativeEndian.Uint32(m[inodeOffset:]) != 0 {
+			return // half closed, and still in use
+		}
+		found := socket{id: [requestSize]byte{m[0], unix.IPPROTO_TCP}, unacknowledged: binary.NativeEndian.Uint32(m[queueOffset:])}
+		copy(found.id[requestSize-idSize:], m[idOffset:])
+		visit(local, found)
+	})
 }
 
-// Destroy removes the sockets as far as the kernel supports it. Call it once the address passes traffic, so that a client that has
-// missed its FIN gets a reset.
-func (s Sockets) Destroy() {
-	deadline := time.Now().Add(closedTimeout)
-	for i := 0; i < len(s) && time.Now().Before(deadline); i++ {
-		request := nl.NewNetlinkRequest(nl.SOCK_DESTROY, unix.NLM_F_ACK)
-		request.AddRawData(s[i][:])
-		_, _ = request.Execute(unix.NETLINK_INET_DIAG, 0) // the socket may have expired
+func (s socket) destroy() error {
+	request := nl.NewNetlinkRequest(nl.SOCK_DESTROY, unix.NLM_F_ACK)
+	request.AddRawData(s.id[:])
+	_, err := request.Execute(unix.NETLINK_INET_DIAG, 0)
+	return err
+}
+
+// Leftovers are the closed sockets from an address's earlier stay on this host.
+type Leftovers struct {
+	scan *Scan
+	ip   netip.Addr
+	// withData includes the sockets that have data left to deliver.
+	withData bool
+}
+
+// Of returns the closed sockets of an address. Call it before adding the address. Sockets with undelivered data are included only if
+// the address may have been on another host, and if the search ends in time, because a later one could find new connections.
+func (s *Scan) Of(ip netip.Addr, moved bool) Leftovers {
+	return Leftovers{scan: s, ip: ip, withData: closesInTime(s.done) && moved}
+}
+
+// Destroy removes the sockets as far as the kernel supports it, in the background if that takes long. Call it once the address passes
+// traffic, so that a client that has missed its FIN gets a reset.
+func (l Leftovers) Destroy() {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for _, s := range l.sockets(destroysOrphans) {
+			_ = s.destroy() // the socket may have expired
+		}
+	}()
+	closesInTime(done)
+}
+
+// sockets waits for the search, and returns what to destroy.
+func (l Leftovers) sockets(destroysOrphans func() bool) []socket {
+	<-l.scan.done
+	return slices.DeleteFunc(slices.Clone(l.scan.found[l.ip]), func(s socket) bool {
+		return s.unacknowledged > 1 && !l.withData || s.unacknowledged > 0 && !destroysOrphans()
+	})
+}
+
+func closesInTime(done <-chan struct{}) bool {
+	select {
+	case <-done:
+		return true
+	case <-time.After(closedTimeout):
+		return false
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
+	"sync"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -11,7 +13,8 @@ import (
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
 )
 
-// TestClosed destroys a socket in TIME_WAIT, and spares one that is half closed and one that still has data to deliver.
+// TestClosed destroys a socket in TIME_WAIT after a restart of its address, and spares one that is half closed and one that still has
+// data to deliver.
 func TestClosed(t *testing.T) {
 	pair := netpair.New(t)
 	ip := netip.MustParsePrefix(netpair.Local4).Addr()
@@ -28,12 +31,15 @@ func TestClosed(t *testing.T) {
 		t.Cleanup(func() { client.Close(); accepted.Close() })
 		return client, accepted.(*net.TCPConn)
 	}
-	closed := func() Sockets {
-		scan := (&Closed{}).Scan()
-		<-scan.done
-		return scan.Of(ip)
+	closed := func() []socket {
+		return (&Closed{}).Scan().Of(ip, false).sockets(destroysOrphans)
 	}
-	closed().Destroy() // those of other tests
+	destroy := func(list []socket) {
+		for _, s := range list {
+			_ = s.destroy()
+		}
+	}
+	destroy(closed()) // those of other tests
 
 	finished, server := connect()
 	must(t, server.Close())
@@ -56,7 +62,7 @@ func TestClosed(t *testing.T) {
 	if len(found) != 1 {
 		t.Fatalf("found %d sockets, want the finished one", len(found))
 	}
-	found.Destroy()
+	destroy(found)
 	if left := closed(); len(left) != 0 {
 		t.Errorf("%d sockets are left", len(left))
 	}
@@ -67,4 +73,44 @@ func TestClosed(t *testing.T) {
 	must(t, err)
 	_, err = io.ReadFull(halfServer, make([]byte, 1))
 	must(t, err)
+}
+
+func TestWhichSocketsAreDestroyed(t *testing.T) {
+	ip := netip.MustParseAddr("192.0.2.1")
+	finished, finLost, dataLost := socket{}, socket{unacknowledged: 1}, socket{unacknowledged: 129}
+	for name, tc := range map[string]struct {
+		moved, late, oldKernel bool
+		want                   []socket
+	}{
+		"the address returns":      {moved: true, want: []socket{finished, finLost, dataLost}},
+		"the address restarts":     {want: []socket{finished, finLost}},
+		"the search ends late":     {moved: true, late: true, want: []socket{finished, finLost}},
+		"the kernel keeps orphans": {moved: true, oldKernel: true, want: []socket{finished}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scan := &Scan{done: make(chan struct{}), found: map[netip.Addr][]socket{ip: {finished, finLost, dataLost}, ip.Next(): {finished}}}
+			end := sync.OnceFunc(func() { close(scan.done) })
+			if !tc.late {
+				end()
+			}
+			leftovers := scan.Of(ip, tc.moved)
+			end()
+			if got := leftovers.sockets(func() bool { return !tc.oldKernel }); !slices.Equal(got, tc.want) {
+				t.Errorf("got %v, want %v", got, tc.want)
+			}
+		})
+	}
+}
+
+// TestProbeNoticesASocketThatStays stands in for a kernel that reports success and keeps the socket. The probe must not leave it behind.
+func TestProbeNoticesASocketThatStays(t *testing.T) {
+	netpair.New(t)
+	var orphan socket
+	err := probeOrphans(func(s socket) error { orphan = s; return nil })
+	if err == nil || orphan.unacknowledged != 1 {
+		t.Fatalf("the probe of %+v returned %v", orphan, err)
+	}
+	if err := orphan.destroy(); err == nil {
+		t.Error("the probe has left its socket behind")
+	}
 }

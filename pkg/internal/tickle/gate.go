@@ -115,8 +115,7 @@ func newSink(ip netip.Addr) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	dropAll := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
-	if err = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, dropAll); err == nil {
+	if err = dropAll(fd); err == nil {
 		err = unix.Listen(fd, 0)
 	}
 	if err != nil {

@@ -47,6 +47,7 @@ func (t *Type) hold(inst *resourcetype.Instance, h *held) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.held[inst.Resource.UID] = h
+	t.stays[h.record.Address.Addr()] = stayOf(inst)
 }
 
 func (t *Type) heldBy(inst *resourcetype.Instance) *held {

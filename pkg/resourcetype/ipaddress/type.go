@@ -43,12 +43,15 @@ type Type struct {
 	announcers map[string]context.CancelFunc
 	// held are the online addresses, by the resource's UID.
 	held map[string]*held
+	// stays has the last stay of each address on this host.
+	stays map[netip.Addr]stay
 }
 
 // New returns the type with a guard for its addresses.
 func New(guard addressguard.Guard) *Type {
 	return &Type{
 		guard: guard, timing: DefaultTiming(), announcers: map[string]context.CancelFunc{}, held: map[string]*held{}, onRepair: func(string) {},
+		stays: map[netip.Addr]stay{},
 	}
 }
 
@@ -151,7 +154,7 @@ func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at plac
 			return unmetIfConflict(err)
 		}
 	}
-	leftovers := scan.Of(ip)
+	leftovers := scan.Of(ip, t.mayHaveMoved(inst, ip))
 	if t.tickler != nil {
 		t.tickler.Expect(ip)
 	}
@@ -263,6 +266,7 @@ func (t *Type) Terminate(_ context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	t.recent.forget()
+	t.closed.Forget()
 	if err := tidy(inst, &r); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,6 +42,7 @@ func TestClientsWriteThroughFailovers(t *testing.T) {
 		}
 	}
 	step("agent restart", c.restartAgent)
+	step("planned move with undelivered replies", c.moveWithUndeliveredReplies)
 	step("planned move", c.move)
 	for cut := range cuts {
 		step(fmt.Sprintf("power cut %d", cut+1), c.cutPower)
@@ -85,12 +87,39 @@ func (c *clients) restartAgent(t *testing.T, ctx context.Context) {
 }
 
 func (c *clients) move(t *testing.T, ctx context.Context) {
-	target := otherOwner(commonOwner(t, ctx))
+	owner := commonOwner(t, ctx)
+	c.disrupt(t, ctx, func() { moveAway(t, ctx, owner) })
+}
+
+// moveWithUndeliveredReplies leaves sockets with unacknowledged data on the old owner. The next step returns the addresses to that
+// host, where those sockets must not keep the clients that reuse their ports from being reset.
+func (c *clients) moveWithUndeliveredReplies(t *testing.T, ctx context.Context) {
+	owner := commonOwner(t, ctx)
+	run := func(command ...string) string {
+		out, err := bed.Exec(ctx, owner, command...)
+		must(t, err)
+		return out
+	}
 	c.disrupt(t, ctx, func() {
-		for _, g := range groups {
-			must(t, bed.Cluster.Move(ctx, fileserver.Timeout, g.Name, target))
-		}
+		run("nft", "add table ip lossy; add chain ip lossy out { type filter hook postrouting priority 0; }; "+
+			"add rule ip lossy out ip daddr "+guestAddress+" tcp sport 2049 drop")
+		defer run("nft", "delete table ip lossy")
+		must(t, observe.Wait(ctx, fileserver.Timeout, "each NFS connection has an undelivered reply", func(context.Context) (bool, string, error) {
+			sockets := run("ss", "-Htn", "state", "established", "sport", "2049", "dst", guestAddress)
+			return sockets != "" && !emptySendQueue.MatchString(sockets), sockets, nil
+		}))
+		moveAway(t, ctx, owner)
 	})
+}
+
+// emptySendQueue matches a line of ss whose second column is 0.
+var emptySendQueue = regexp.MustCompile(`(?m)^\d+ +0 `)
+
+func moveAway(t *testing.T, ctx context.Context, owner string) {
+	t.Helper()
+	for _, g := range groups {
+		must(t, bed.Cluster.Move(ctx, fileserver.Timeout, g.Name, otherOwner(owner)))
+	}
 }
 
 func (c *clients) cutPower(t *testing.T, ctx context.Context) {
