@@ -118,8 +118,12 @@ func TestSpecChangesWhileRunning(t *testing.T) {
 	c.awaitValue("SHOW max_connections", "120")
 	a.awaitReplicas(resourcetype.ReplicaInSync, b, c)
 	switchover()
+	// The standby keeps the primary's higher limit, so only its start time shows that it has taken the new value.
+	started := b.exec("SELECT pg_postmaster_start_time()")
 	everywhere("max_connections", "50")
 	a.awaitReason("PendingRestart")
+	b.awaitValue("SELECT pg_postmaster_start_time() > '"+started+"'", "t")
+	a.awaitReplicas(resourcetype.ReplicaInSync, b, c)
 	switchover()
 	a.awaitValue("SHOW max_connections", "50")
 	a.insert("one")
@@ -140,6 +144,24 @@ func TestSpecChangesWhileRunning(t *testing.T) {
 	if strings.Contains(string(log), "rotated") || strings.Contains(string(log), "password=") {
 		t.Error("the log contains a password")
 	}
+}
+
+// TestPromotionBeforeTheStandbyRestarts promotes a standby that has not seen a new parameter. The promotion must not depend on a start
+// with an untried value, and the new primary must report that the value is not in effect.
+func TestPromotionBeforeTheStandbyRestarts(t *testing.T) {
+	a, b, c := newReplicated(t)
+	b.exclusively(func() { b.off = true })
+	b.setParameter("shared_buffers", "7TB")
+	a.demote()
+	b.promote(a, c)
+	b.boot()
+	a.follow(b)
+	c.follow(b)
+	if state := b.awaitReason("PendingRestart"); !strings.Contains(state.Message, "shared_buffers") {
+		t.Errorf("message: %s", state.Message)
+	}
+	b.insert("one")
+	c.awaitRows("one")
 }
 
 func TestStandbyOutlivesAParameterThatCannotStart(t *testing.T) {
