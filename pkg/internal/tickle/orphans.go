@@ -1,6 +1,7 @@
 package tickle
 
 import (
+	"context"
 	"errors"
 	"net"
 	"net/netip"
@@ -25,7 +26,7 @@ func probeOrphans(destroy func(socket) error) error {
 		return err
 	}
 	defer func() { _ = listener.Close() }()
-	conn, err := net.DialTimeout("tcp4", listener.Addr().String(), probeTimeout)
+	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(context.Background(), "tcp4", listener.Addr().String())
 	if err != nil {
 		return err
 	}
