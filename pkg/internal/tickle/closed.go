@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 )
@@ -42,6 +43,8 @@ type socket struct {
 	id [requestSize]byte
 	// unacknowledged counts the bytes that the client has not confirmed. The FIN counts as one.
 	unacknowledged uint32
+	// heard is when the connection was established or last received data, or later.
+	heard time.Time
 }
 
 // Scan starts a search, or returns a recent one. The search finds nothing if the kernel cannot list sockets.
@@ -73,14 +76,27 @@ func (s *Scan) run() {
 
 func eachClosed(states uint32, visit func(local netip.AddrPort, found socket)) {
 	const idOffset, idSize, queueOffset, inodeOffset = 4, 48, 60, 68 // in struct inet_diag_msg
-	_ = eachSocket(states, func(local, _ netip.AddrPort, m []byte) {
+	_ = eachSocket(states, 1<<(netlink.INET_DIAG_INFO-1), func(local, _ netip.AddrPort, m []byte) {
 		if binary.NativeEndian.Uint32(m[inodeOffset:]) != 0 {
 			return // half closed, and still in use
 		}
 		found := socket{id: [requestSize]byte{m[0], unix.IPPROTO_TCP}, unacknowledged: binary.NativeEndian.Uint32(m[queueOffset:])}
 		copy(found.id[requestSize-idSize:], m[idOffset:])
+		found.heard = time.Now().Add(-silence(m[replySize:]))
 		visit(local, found)
 	})
+}
+
+// silence returns how long a socket has received no data, or 0 if its attributes do not say.
+func silence(attributes []byte) time.Duration {
+	const lastDataOffset = 52 // tcpi_last_data_recv in struct tcp_info
+	list, _ := nl.ParseRouteAttr(attributes)
+	for _, a := range list {
+		if a.Attr.Type == netlink.INET_DIAG_INFO && len(a.Value) >= lastDataOffset+4 {
+			return time.Duration(binary.NativeEndian.Uint32(a.Value[lastDataOffset:])) * time.Millisecond
+		}
+	}
+	return 0
 }
 
 func (s socket) destroy() error {
@@ -94,14 +110,16 @@ func (s socket) destroy() error {
 type Leftovers struct {
 	scan *Scan
 	ip   netip.Addr
-	// withData includes the sockets that have data left to deliver.
-	withData bool
+	// moved is true if the address may have been on another host.
+	moved bool
+	// late is true if the search went on after the address was added, so that it can find new connections.
+	late bool
 }
 
 // Of returns the closed sockets of an address. Call it before adding the address. Sockets with undelivered data are included only if
-// the address may have been on another host, and if the search ends in time, because a later one could find new connections.
+// the address may have been on another host.
 func (s *Scan) Of(ip netip.Addr, moved bool) Leftovers {
-	return Leftovers{scan: s, ip: ip, withData: closesInTime(s.done) && moved}
+	return Leftovers{scan: s, ip: ip, moved: moved, late: !closesInTime(s.done)}
 }
 
 // Destroy removes the sockets as far as the kernel supports it, in the background if that takes long. Call it once the address passes
@@ -121,7 +139,8 @@ func (l Leftovers) Destroy() {
 func (l Leftovers) sockets(destroysOrphans func() bool) []socket {
 	<-l.scan.done
 	return slices.DeleteFunc(slices.Clone(l.scan.found[l.ip]), func(s socket) bool {
-		return s.unacknowledged > 1 && !l.withData || s.unacknowledged > 0 && !destroysOrphans()
+		abandoned := l.moved && (!l.late || s.heard.Before(l.scan.began))
+		return s.unacknowledged > 1 && !abandoned || s.unacknowledged > 0 && !destroysOrphans()
 	})
 }
 

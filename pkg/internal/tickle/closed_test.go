@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -50,13 +51,24 @@ func TestClosed(t *testing.T) {
 	half, halfServer := connect()
 	must(t, halfServer.CloseWrite())
 
+	began := time.Now()
 	slow, server := connect()
+	must(t, slow.(*net.TCPConn).SetReadBuffer(64<<10)) // the kernel would enlarge the buffer until everything fits
+	must(t, server.SetWriteBuffer(1<<20))
 	raw, err := server.SyscallConn()
 	must(t, err)
 	sent := 0
 	must(t, raw.Control(func(fd uintptr) { sent, err = unix.Write(int(fd), make([]byte, 16<<20)) })) // it fills both buffers
 	must(t, err)
 	must(t, server.Close())
+
+	time.Sleep(100 * time.Millisecond)
+	scan := (&Closed{}).Scan()
+	<-scan.done
+	withData := slices.DeleteFunc(scan.found[ip], func(s socket) bool { return s.unacknowledged <= 1 })
+	if len(withData) != 1 || time.Since(withData[0].heard) < 80*time.Millisecond || withData[0].heard.Before(began.Add(-time.Second)) {
+		t.Errorf("the sockets with data are %+v, want one that was last heard soon after %s", withData, began)
+	}
 
 	found := closed()
 	if len(found) != 1 {
@@ -77,18 +89,21 @@ func TestClosed(t *testing.T) {
 
 func TestWhichSocketsAreDestroyed(t *testing.T) {
 	ip := netip.MustParseAddr("192.0.2.1")
-	finished, finLost, dataLost := socket{}, socket{unacknowledged: 1}, socket{unacknowledged: 129}
+	began := time.Unix(1000, 0)
+	finished, finLost := socket{}, socket{unacknowledged: 1}
+	dataLost, recent := socket{unacknowledged: 129, heard: began.Add(-time.Second)}, socket{unacknowledged: 129, heard: began.Add(time.Second)}
 	for name, tc := range map[string]struct {
 		moved, late, oldKernel bool
 		want                   []socket
 	}{
-		"the address returns":      {moved: true, want: []socket{finished, finLost, dataLost}},
+		"the address returns":      {moved: true, want: []socket{finished, finLost, dataLost, recent}},
 		"the address restarts":     {want: []socket{finished, finLost}},
-		"the search ends late":     {moved: true, late: true, want: []socket{finished, finLost}},
+		"the search ends late":     {moved: true, late: true, want: []socket{finished, finLost, dataLost}},
 		"the kernel keeps orphans": {moved: true, oldKernel: true, want: []socket{finished}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			scan := &Scan{done: make(chan struct{}), found: map[netip.Addr][]socket{ip: {finished, finLost, dataLost}, ip.Next(): {finished}}}
+			scan := &Scan{began: began, done: make(chan struct{})}
+			scan.found = map[netip.Addr][]socket{ip: {finished, finLost, dataLost, recent}, ip.Next(): {finished}}
 			end := sync.OnceFunc(func() { close(scan.done) })
 			if !tc.late {
 				end()

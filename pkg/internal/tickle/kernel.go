@@ -28,7 +28,7 @@ const openStates = 1<<unix.BPF_TCP_ESTABLISHED | 1<<unix.BPF_TCP_CLOSE_WAIT | 1<
 
 func (kernel) connections(of map[netip.Addr]bool) (lists, error) {
 	found := lists{}
-	err := eachSocket(openStates, func(local, remote netip.AddrPort, _ []byte) {
+	err := eachSocket(openStates, 0, func(local, remote netip.AddrPort, _ []byte) {
 		// A client on this host has the virtual IP as its own address, and a link-local one is not reachable without its zone.
 		if ip := local.Addr(); of[ip] && remote.Addr() != ip && !remote.Addr().IsLinkLocalUnicast() {
 			found[ip] = append(found[ip], connection{client: remote, port: local.Port()})
@@ -39,7 +39,7 @@ func (kernel) connections(of map[netip.Addr]bool) (lists, error) {
 
 func (kernel) listeners() (map[netip.AddrPort]bool, error) {
 	found := map[netip.AddrPort]bool{}
-	err := eachSocket(1<<unix.BPF_TCP_LISTEN, func(local, _ netip.AddrPort, _ []byte) {
+	err := eachSocket(1<<unix.BPF_TCP_LISTEN, 0, func(local, _ netip.AddrPort, _ []byte) {
 		if local.Addr().IsUnspecified() {
 			local = netip.AddrPortFrom(netip.Addr{}, local.Port())
 		}
@@ -53,10 +53,10 @@ const requestSize, replySize = 56, 72
 
 // eachSocket visits the TCP sockets in the given states. An IPv4 connection of a dual-stack socket is reported as IPv4. Unlike
 // netlink.SocketDiagTCP, it lets the kernel skip the other states, of which TIME_WAIT is the most frequent on a busy server.
-func eachSocket(states uint32, visit func(local, remote netip.AddrPort, message []byte)) error {
+func eachSocket(states uint32, extensions byte, visit func(local, remote netip.AddrPort, message []byte)) error {
 	for family, size := range map[byte]int{unix.AF_INET: 4, unix.AF_INET6: 16} {
 		query := make([]byte, requestSize)
-		query[0], query[1] = family, unix.IPPROTO_TCP
+		query[0], query[1], query[2] = family, unix.IPPROTO_TCP, extensions
 		binary.NativeEndian.PutUint32(query[4:], states)
 		request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
 		request.AddRawData(query)

@@ -27,8 +27,10 @@ func TestUndeliveredData(t *testing.T) {
 			client, server, sent := closeWithUndeliveredData(t, pair, "10.9.0.50")
 
 			must(t, typ.Offline(t.Context(), inst))
+			time.Sleep(500 * time.Millisecond)
 			inst.Epoch = nextEpoch
 			must(t, typ.Online(t.Context(), inst))
+			time.Sleep(500 * time.Millisecond) // sockets may be destroyed in the background
 
 			if nextEpoch != 1 {
 				for deadline := time.Now().Add(10 * time.Second); socketExists(t, server); time.Sleep(10 * time.Millisecond) {
@@ -56,6 +58,8 @@ func closeWithUndeliveredData(t *testing.T, pair *netpair.Pair, ip string) (clie
 	must(t, client.SetDeadline(time.Now().Add(time.Minute)))
 	conn, err := listener.AcceptTCP()
 	must(t, err)
+	must(t, client.(*net.TCPConn).SetReadBuffer(64<<10)) // the kernel would enlarge the buffer until everything fits
+	must(t, conn.SetWriteBuffer(1<<20))
 	raw, err := conn.SyscallConn()
 	must(t, err)
 	must(t, raw.Control(func(fd uintptr) { sent, err = unix.Write(int(fd), make([]byte, 16<<20)) })) // it fills both buffers
