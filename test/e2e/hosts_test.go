@@ -1,11 +1,13 @@
 package e2e
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/lab"
+	"github.com/quorate/quorate/test/observe"
 )
 
 // A host dies: its group goes on elsewhere, where the plugin has said it would, with all that it had acknowledged, and comes back when the
@@ -84,6 +86,14 @@ func TestFrozenHost(t *testing.T) {
 	g := movedFrom(t, ctx, shop, "node-a")
 	must(t, theLab.Thaw(ctx, "node-a"))
 	time.Sleep(2 * time.Second)
+	// The probe must not stop in the middle of the failback, or it cannot tell who ends that outage.
+	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, "node-a"))
+	must(t, cluster.WaitOnline(ctx, recovery, shop.group, "node-a"))
+	must(t, observe.Wait(ctx, recovery, "node-a serves shop again", func(ctx context.Context) (bool, string, error) {
+		v, err := request(ctx, shop)
+		return v.Host == "node-a", v.Host, err
+	}))
+	time.Sleep(500 * time.Millisecond)
 	report := stop(t, p)
 	if len(report.Outages) == 0 || report.Outages[0].HostAfter != g.Status.Assignment.Node {
 		t.Errorf("want an outage, ended by %s; got %+v", g.Status.Assignment.Node, report.Outages)
@@ -94,7 +104,6 @@ func TestFrozenHost(t *testing.T) {
 			t.Errorf("another outage than that of a failback: %+v", o)
 		}
 	}
-	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, "node-a"))
 }
 
 // A host that hears nobody stops within its deadline, although clients still reach it; another takes over.
