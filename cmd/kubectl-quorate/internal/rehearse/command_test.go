@@ -61,7 +61,12 @@ func TestWithAPIServer(t *testing.T) {
 	check(t, run("--dry-run"), 0, "b: last ran the group", "c: last ran the group")
 
 	w.Hosts["b"].Broken = map[string]bool{"shop-app": true}
-	check(t, run("--yes"), 3, "the drill failed at b", "the group is online on a", "counts toward failover.threshold")
+	failed := run("--yes")
+	check(t, failed, 3, "the drill failed at b", "the group is online on a")
+	// The drill may return the group before the manager has counted the failure.
+	if counted := w.G("shop").Status.Failures; strings.Contains(failed.Printed, "counts toward failover.threshold") != (len(counted) > 0) {
+		t.Errorf("the group's failures are %+v, but the drill printed:\n%s", counted, failed.Printed)
+	}
 	check(t, run("--dry-run"), 0, "b: failed")
 
 	g := w.G("shop")
