@@ -212,11 +212,10 @@ func FuzzRead(f *testing.F) {
 	f.Add(200, []byte(`{"name":"you"}`))
 	f.Add(409, []byte(`{"code":"Refused","message":"no"}`))
 	f.Add(500, []byte(`oops`))
+	f.Add(0, []byte(`{"":""}`))
 	f.Fuzz(func(t *testing.T, status int, raw []byte) {
-		w := httptest.NewRecorder()
-		w.Body.Write(raw)
-		w.Code = status
-		err := read(w.Result(), &greeting{})
+		// httptest's recorder would turn status 0 into 200.
+		err := read(&http.Response{StatusCode: status, Body: io.NopCloser(bytes.NewReader(raw))}, &greeting{})
 		if status != http.StatusOK && (err == nil || err.Error() == "") {
 			t.Errorf("%d %q: no error", status, raw)
 		}
