@@ -14,8 +14,14 @@ fuzz() {
   grep -q '^ *context deadline exceeded$' "$log" && ! grep -qE 'Failing input|seed corpus entry|panic' "$log"
 }
 
-grep -rlE '^func Fuzz' --include='*_test.go' api cmd controllers internal pkg test | xargs -n1 dirname | sort -u | while read -r dir; do
+failed=()
+dirs=$(grep -rlE '^func Fuzz' --include='*_test.go' api cmd controllers internal pkg test | xargs -n1 dirname | sort -u)
+for dir in $dirs; do
   for target in $(grep -hoE '^func Fuzz[A-Za-z0-9_]+' "$dir"/*_test.go | sed 's/^func //'); do
-    fuzz "$dir" "$target"
+    fuzz "$dir" "$target" || failed+=("$dir:$target")
   done
 done
+if [ ${#failed[@]} -gt 0 ]; then
+  echo "These fuzz targets failed: ${failed[*]}" >&2
+  exit 1
+fi
