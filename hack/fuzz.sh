@@ -21,7 +21,4 @@ for dir in $dirs; do
     fuzz "$dir" "$target" || failed+=("$dir:$target")
   done
 done
-if [ ${#failed[@]} -gt 0 ]; then
-  echo "These fuzz targets failed: ${failed[*]}" >&2
-  exit 1
-fi
+[ ${#failed[@]} = 0 ] || fail "these fuzz targets failed: ${failed[*]}"
