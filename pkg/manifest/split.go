@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"slices"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
@@ -76,10 +77,11 @@ func (f *file) split() iter.Seq[*document] {
 			switch err := decoder.Decode(&skipped{}); {
 			case errors.Is(err, io.EOF):
 				return
-			case err != nil && count < 2:
-				f.splitYAML(rest, line, yield)
-				return
 			case err != nil:
+				if start, found := yamlStart(rest); found && count < 2 {
+					f.splitYAML(rest[start:], line+countLines(rest[:start]), yield)
+					return
+				}
 				d.failure = new(d.problem(d.line, "invalid JSON: "+err.Error()))
 				yield(d)
 				return
@@ -91,6 +93,21 @@ func (f *file) split() iter.Seq[*document] {
 			}
 		}
 	}
+}
+
+// yamlStart returns where kubectl continues with YAML in a text that is not JSON: after the white space of the first line. kubectl reads
+// four bytes for each character there, and reports the JSON error if fewer are left or if it meets the replacement character.
+func yamlStart(text []byte) (start int, found bool) {
+	for len(text)-start >= utf8.UTFMax {
+		r, size := utf8.DecodeRune(text[start:])
+		if len(bytes.TrimSpace(text[start:start+size])) > 0 {
+			return start, r != utf8.RuneError
+		}
+		if start += size; r == '\n' {
+			return start, true
+		}
+	}
+	return 0, false
 }
 
 // skipped is a JSON value that is only checked for its syntax.
@@ -122,7 +139,10 @@ func (f *file) splitYAML(text []byte, line int, yield func(*document) bool) {
 		end += len(row)
 		line++
 	}
-	if d.text = text[start:]; len(d.text) > 0 || d.failure != nil {
+	if d.text = text[start:]; len(d.text) > 0 && !bytes.HasSuffix(d.text, []byte("\n")) {
+		d.text = append(slices.Clip(d.text), '\n') // kubectl ends the last line, which changes the value of a block scalar there
+	}
+	if len(d.text) > 0 || d.failure != nil {
 		yield(d)
 	}
 }

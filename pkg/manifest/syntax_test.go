@@ -32,6 +32,9 @@ var syntaxCases = map[string]struct {
 }{
 	"JSON stream":              {jsonGroup("a", "") + jsonGroup("b", "") + jsonGroup("c", `, "mode": "x"`), 3, "x.yaml:6: ResourceGroup default/c: spec.mode"},
 	"JSON, then YAML":          {jsonGroup("a", "") + "---\n" + aGroup + "  mode: x\n", 2, "x.yaml:9: ResourceGroup default/web: spec.mode"},
+	"JSON, then a comment":     {jsonGroup("a", "") + "# end\n", 1, ""},
+	"JSON, then a short line":  {jsonGroup("a", "") + "#\n", 1, "x.yaml:3: invalid JSON"},
+	"separator after a brace":  {strings.TrimSpace(jsonGroup("a", "")) + " ---\n" + aGroup + "  mode: x\n", 2, "x.yaml:8: ResourceGroup default/web: spec.mode"},
 	"truncated JSON stream":    {jsonGroup("a", "") + jsonGroup("b", "") + `{"kind":`, 2, "x.yaml:5: invalid JSON"},
 	"JSON stream as YAML":      {"# c\n{kind: A, apiVersion: v1}\n{kind: B, apiVersion: v1}\n", 0, "kubectl would ignore the text"},
 	"JSON key twice":           {jsonGroup("a", `, "clusterName": "b"`), 1, `x.yaml:2: key "clusterName" already set`},
@@ -152,13 +155,37 @@ func FuzzRead(f *testing.F) {
 		for _, cluster := range set.Clusters() {
 			set.Check(set.Objects(cluster, true))
 		}
-		normal := &file{Source: Source{Content: text}}
-		if values, err := Decode(text); err == nil && normal.normalize() == nil && len(set.Warnings()) == 0 {
-			if want, err := decodeAsKubectl(string(normal.Content)); err != nil || !reflect.DeepEqual(values, want) {
-				t.Errorf("got %#v, and kubectl's decoder %#v, %v", values, want, err)
-			}
+		if len(set.Warnings()) == 0 {
+			compareWithKubectl(t, text)
 		}
 	})
+}
+
+// Tries every short text, alone and after a JSON value, where kubectl changes to YAML.
+func TestShortTexts(t *testing.T) {
+	var extend func(text string, parts int)
+	extend = func(text string, parts int) {
+		compareWithKubectl(t, []byte(text))
+		if parts == 0 || t.Failed() {
+			return
+		}
+		for _, part := range []string{" ", "\t", "\n", "\u00a0", "\ufffd", "#", "a", "b: 1\n", "b: |\n", "---", "{}", "{c}"} {
+			extend(text+part, parts-1)
+		}
+	}
+	extend("{}", 4)
+	extend("", 3)
+}
+
+// compareWithKubectl requires that kubectl's decoder reads the same values from a text that Decode accepts.
+func compareWithKubectl(t *testing.T, text []byte) {
+	t.Helper()
+	normal := &file{Source: Source{Content: text}}
+	if values, err := Decode(text); err == nil && normal.normalize() == nil {
+		if want, err := decodeAsKubectl(string(normal.Content)); err != nil || !reflect.DeepEqual(values, want) {
+			t.Errorf("%q: got %#v, and kubectl's decoder %#v, %v", text, values, want, err)
+		}
+	}
 }
 
 func decodeAsKubectl(text string) (values []any, err error) {

@@ -58,6 +58,8 @@ func directedVariations(t *testing.T, valid string) []variation {
 		"merge first": group + "  <<: {priority: 7}\n  priority: 1000\n", "merge last": group + "  priority: 1000\n  <<: {priority: 3000}\n",
 		"two merges": group + "  <<: [{priority: 0}, {priority: 7}]\n", "unknown anchor": group + "  description: *a\n",
 		"JSON, then YAML": strings.Replace(one, "web", "db", 1) + "\n---\n" + group, "JSON stream, then YAML": two + "\n---\n" + group,
+		"JSON, then a comment": one + "\n# end\n", "JSON, then a short line": one + "\n#\n", "separator after a brace": strings.Replace(one, "web", "db", 1) + " ---\n" + group,
+		"literal block without a line end": group + "  description: |\n    a", "folded block without a line end": group + "  description: >+\n    a\n    ",
 		"truncated JSON": two + "\n{", "JSON array": "[" + one + "]", "JSON with a trailing comma": strings.TrimSuffix(one, "}") + ",}",
 		"typed list":        "apiVersion: quorate.io/v1alpha1\nkind: ResourceGroupList\nitems: [" + item + "]\n",
 		"item without kind": "apiVersion: v1\nkind: List\nitems: [" + item + "]\n", "scalar item": "apiVersion: v1\nkind: List\nitems: [1]\n",
