@@ -1,29 +1,40 @@
 #!/usr/bin/env bash
-# Checks this tree against the release in test/compat/release.txt (docs/reference/compatibility.md).
-#   compat.sh         everything
-#   compat.sh api     only the exported Go API; the other checks are ordinary Go tests
-#   compat.sh freeze  makes HEAD the release and writes its samples (as root: it runs a lab)
+# Compares this tree with the releases in test/compat/releases.txt (docs/reference/compatibility.md).
+#   compat.sh                          everything, like make test-compat
+#   compat.sh api [VERSION]            only the exported Go API; the other checks are ordinary Go tests
+#   compat.sh packages                 lists the packages that may have format tests
+#   compat.sh freeze VERSION [COMMIT]  records COMMIT (default: HEAD) as a release, and writes its samples (as root: it runs a lab)
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 export QUORATE_BIN="${QUORATE_BIN:-$BIN}" KUBEBUILDER_ASSETS="${KUBEBUILDER_ASSETS:-$BIN/controlplane}"
 
-git() { command git -c 'safe.directory=*' "$@"; }
-mapfile -t codecs < <(find ./cmd ./pkg -name frozen_test.go -printf '%h\n' | sort)
+git() { command git --git-dir="$ROOT/.git" "$@"; }
+releases=test/compat/releases.txt
+module="$(go list -m)"
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 
+# Some tests use internal/frozen through a helper, so indirect imports count.
+format_packages() {
+  go list -test -f "{{range .Deps}}{{if eq . \"$module/internal/frozen\"}}{{\$.ImportPath}}{{end}}{{end}}" ./... |
+    sed -n "s|^$module\(.*\)\.test\$|.\1|p"
+}
+
 check_api() {
-  local release module released changes
-  release="$(cat test/compat/release.txt)"
-  module="$(go list -m)"
-  git cat-file -e "$release^{commit}" || fail "this clone lacks the released commit $release: run git fetch --unshallow"
+  local version=$1 commit released changes
+  commit="$(awk -v version="$version" '$1 == version { print $2 }' $releases)"
+  [ -n "$commit" ] || fail "$releases has no release $version"
+  if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
+    echo "SKIP: needs the git history of $version"
+    return
+  fi
   build_tool "$ROOT/hack/apidiff" golang.org/x/exp/cmd/apidiff apidiff
   # Export data depends on the versions of Go and apidiff, so it is cached beside the tool.
-  released="$(dirname "$(readlink "$BIN/apidiff")")/$release.api"
+  released="$(dirname "$(readlink "$BIN/apidiff")")/$commit.api"
   if [ ! -s "$released" ]; then
-    say "reading the Go API of ${release:0:7} (once)"
-    git archive "$release" | tar -x -C "$work"
-    (cd "$work" && "$BIN/apidiff" -m -w "$released.$$" "$module")
+    say "reading the Go API of $version (once)"
+    git archive --prefix="$version/" "$commit" | tar -x -C "$work"
+    (cd "$work/$version" && "$BIN/apidiff" -m -w "$released.$$" "$module")
     mv "$released.$$" "$released"
   fi
   "$BIN/apidiff" -m -w "$work/current.api" "$module"
@@ -31,23 +42,32 @@ check_api() {
   changes="$("$BIN/apidiff" -m -incompatible "$released" "$work/current.api" 2>"$work/log")" || fail "apidiff: $(cat "$work/log")"
   # The functional levels are constants whose documented purpose is to grow.
   changes="$(sed -E '/^- \.\/pkg\/version\.(Lowest)?Level: value changed from [0-9]+ to [0-9]+$/d' <<<"$changes")"
-  [ -z "$changes" ] || fail "the Go API is incompatible with ${release:0:7}:"$'\n'"$changes"
-  say "the Go API is compatible with ${release:0:7}"
+  [ -z "$changes" ] || fail "the Go API is incompatible with $version:"$'\n'"$changes"
+  say "the Go API is compatible with $version"
+}
+
+freeze() {
+  local version=$1 commit changed samples=test/compat/testdata
+  [[ $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+$ ]] || fail "name the release, as in: hack/compat.sh freeze v1.2.0"
+  [ "$(id -u)" -eq 0 ] || fail "run this as root: some samples come from a lab"
+  commit="$(git rev-parse --verify "$2^{commit}")"
+  if grep -qwF -e "$version" -e "$commit" $releases; then fail "$releases already lists $version or its commit"; fi
+  changed="$(git diff --name-only "$commit" -- api charts cmd config controllers internal pkg go.mod \
+    ':!*_test.go' ':!*/testdata/*' ':!internal/frozen')"
+  [ -z "$changed" ] || fail "samples must come from the released code, but these files differ from it:"$'\n'"$changed"
+  # The gate fails if a test skips, which would leave a format without a sample.
+  QUORATE_FREEZE="$work/samples" hack/test.sh formats
+  chmod -R a+rX "$work/samples"
+  mv -T "$work/samples" "$samples/${commit:0:8}"
+  rm -rf "$samples/unreleased"
+  sed '/^$/,$d' test/compat/reviewed/v0.1.0.txt >"test/compat/reviewed/$version.txt"
+  echo "$version $commit" >>$releases
 }
 
 case "${1:-all}" in
-api) check_api ;;
-all)
-  failed=0
-  go test -run '^TestFrozen' "${codecs[@]}" || failed=1
-  go test -count=1 ./test/compat || failed=1
-  check_api
-  exit "$failed"
-  ;;
-freeze)
-  [ -z "$(git status --porcelain)" ] || fail "commit your changes first: samples must come from the released commit"
-  QUORATE_FREEZE="$ROOT/test/compat/testdata/$(git rev-parse --short=7 HEAD)" go test -count=1 -run '^TestFrozen' "${codecs[@]}" ./test/compat
-  git rev-parse HEAD >test/compat/release.txt
-  ;;
-*) fail "usage: hack/compat.sh [api|freeze]" ;;
+all) hack/test.sh formats compat ;;
+api) for version in ${2:-$(cut -d' ' -f1 $releases)}; do check_api "$version"; done ;;
+packages) format_packages ;;
+freeze) freeze "${2:-}" "${3:-HEAD}" ;;
+*) fail "usage: hack/compat.sh [api [VERSION] | packages | freeze VERSION [COMMIT]]" ;;
 esac

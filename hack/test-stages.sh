@@ -35,8 +35,19 @@ stage_system() {
   go_test $(packages ./... | grep -vE "$COMPUTE|^\./test/e2e(/|$)")
 }
 
-# The other checks of make test-compat are Go tests, which the stages above run.
-stage_compat() { gate -check apidiff -- hack/compat.sh api; }
+# The stages above include these tests.
+stage_formats() {
+  # shellcheck disable=SC2046
+  go_test -run '^TestFrozen' $(hack/compat.sh packages | grep -vx ./test/compat)
+  go_test ./test/compat
+}
+
+stage_compat() {
+  local version
+  for version in $(cut -d' ' -f1 test/compat/releases.txt); do
+    gate -check "apidiff-$version" -- hack/compat.sh api "$version"
+  done
+}
 
 MUTANT_PACKAGES=(./pkg/membership ./pkg/nodeagent/internal/checkpoint/protocol ./pkg/nodeagent/internal/fencing
   ./pkg/nodeagent/internal/promotion/roles ./pkg/policy ./test/sim ./test/sim/balance ./test/sim/cluster)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/internal/frozen"
 )
 
 // describeFlags returns a line for each flag that each command accepts: the command, the flag, its shorthand, its type, its
@@ -32,18 +32,18 @@ func describeFlags(c *cobra.Command) []string {
 	return lines
 }
 
-// TestReleasedFlags requires every flag of the release. The file is the result of describeFlags for that commit.
-func TestReleasedFlags(t *testing.T) {
-	released, err := os.ReadFile("testdata/flags-0189834.list")
-	if err != nil || len(released) == 0 {
-		t.Fatalf("%d bytes, %v", len(released), err)
-	}
+// TestFrozenFlags requires every flag of every release.
+func TestFrozenFlags(t *testing.T) {
+	t.Setenv("HOME", "/HOME") // kubectl derives defaults from it
 	current := describeFlags(command("quoratectl", cli.NewEnv()))
-	for line := range strings.SplitSeq(strings.TrimSpace(string(released)), "\n") {
-		if !slices.Contains(current, line) {
-			t.Errorf("removed or changed: %s", line)
+	write := func() ([]byte, error) { return []byte(strings.Join(current, "\n") + "\n"), nil }
+	frozen.Each(t, "cli/flags.list", write, func(t *testing.T, s frozen.Sample) {
+		for line := range strings.SplitSeq(strings.TrimSpace(string(s.Bytes)), "\n") {
+			if !slices.Contains(current, line) {
+				t.Errorf("removed or changed: %s", line)
+			}
 		}
-	}
+	})
 }
 
 // TestNoFlagShadowsAGlobalOne matters because cobra silently prefers a command's own flag.

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/importer/report"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/audit"
 	"github.com/quorate/quorate/pkg/explain"
@@ -22,6 +23,7 @@ func TestFrozenOutput(t *testing.T) {
 	frozen.JSON[explain.Explained](t, "cli/explain.json")
 	frozen.JSON[show.Replay](t, "cli/explain-replay.json")
 	frozen.JSON[pacemaker.Report](t, "cli/import.json")
+	frozen.JSON[report.Report](t, "cli/import-keepalived.json")
 	frozen.JSON[ocf.Metadata](t, "cli/ocf-describe.json")
 	frozen.JSON[whatif.Result](t, "cli/simulate.json")
 	frozen.JSON[overview.Overview](t, "cli/status.json")

@@ -30,6 +30,9 @@ func freezeDir() string { return os.Getenv("QUORATE_FREEZE") }
 // Each runs check on every release's sample of that name. It calls write only when a release is being frozen.
 func Each(t *testing.T, name string, write func() ([]byte, error), check func(*testing.T, Sample)) {
 	t.Helper()
+	if !strings.HasPrefix(t.Name(), "TestFrozen") {
+		t.Fatal("start the test's name with TestFrozen: hack/compat.sh selects the format tests by that name")
+	}
 	releases := filepath.Join(moduleRoot(t), "test", "compat", "testdata", "*")
 	if freezeDir() != "" {
 		releases = freezeDir()

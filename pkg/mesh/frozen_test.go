@@ -23,12 +23,14 @@ func TestFrozenMessages(t *testing.T) {
 	}
 	frozen.Format(t, "wire/mesh-lead", c.encode, c.decode, func(p *parcel) {
 		p.Word, p.Balancer, p.Follow, p.Lead.Entries[0].Request = nil, "", nil, nil
+		p.Lead.Entries[0].Fencing = nil
 		explained := p.Lead.Replies[0]
 		explained.Entry, explained.Refused = nil, ""
 		p.Lead.Replies = []autonomy.Reply{explained, {ID: "other", Refused: "no such group"}}
 	})
 	frozen.Format(t, "wire/mesh-follow", c.encode, c.decode, func(p *parcel) {
 		p.Word, p.Balancer, p.Lead, p.Follow.Journal[0].Request = nil, "", nil, nil
+		p.Follow.Journal[0].Fencing = nil
 		p.Follow.Asks[0].ID = replica.RequestPrefix + "1"
 	})
 	frozen.Format(t, "wire/mesh-balance", c.encode, c.decode, func(p *parcel) {
@@ -97,4 +99,16 @@ func TestFrozenConnection(t *testing.T) {
 			frozen.WantContent(t, s.Bytes, sent)
 		})
 	}
+}
+
+// The sample is the feature byte that announces channels, the frame's kind, and the message.
+func TestFrozenChannel(t *testing.T) {
+	type message struct{ Channel, Key, Data string }
+	frozen.Format(t, "wire/mesh-channel", func(m *message) ([]byte, error) {
+		c := channelMessage{channel: m.Channel, key: m.Key, data: []byte(m.Data)}
+		return append([]byte{featureChannels, byte(kindChannel)}, c.encode()...), nil
+	}, func(raw []byte) (*message, error) {
+		c, err := decodeChannelMessage(raw[2:])
+		return &message{Channel: c.channel, Key: c.key, Data: string(c.data)}, err
+	})
 }

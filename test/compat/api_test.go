@@ -63,7 +63,9 @@ func TestFrozenOnAPIServer(t *testing.T) {
 func (a *apiServer) testManifests(t *testing.T) {
 	frozen.Each(t, "api/manifests.jsonl", func() (lines []byte, _ error) {
 		files, err := filepath.Glob(root + "/config/samples/*.yaml")
-		for _, file := range files {
+		must(t, err)
+		nested, err := filepath.Glob(root + "/config/samples/*/*.yaml")
+		for _, file := range append(files, nested...) {
 			raw, err := os.ReadFile(file)
 			must(t, err)
 			for document := range bytes.SplitSeq(raw, []byte("\n---\n")) {

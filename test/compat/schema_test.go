@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/quorate/quorate/internal/frozen"
 )
 
 func parseSchema(t *testing.T, text []byte) schema {
@@ -32,16 +34,22 @@ func crdSchema(t *testing.T, crd schema) schema {
 	return folded
 }
 
-// TestSchemas compares the CRDs and the schema of the chart's values with those of the release.
+// TestSchemas compares the CRDs and the schema of the chart's values with those of each release.
 func TestSchemas(t *testing.T) {
+	for _, release := range frozen.Releases(t) {
+		t.Run(release.Version, func(t *testing.T) { compareSchemas(t, release) })
+	}
+}
+
+func compareSchemas(t *testing.T, release frozen.Release) {
 	read := func(path string) []byte {
 		raw, err := os.ReadFile(path)
 		must(t, err)
 		return raw
 	}
-	commit := strings.TrimSpace(string(read("release.txt")))
+	released := release.Checkout(t, "charts", "config/crd")
 	both := func(path string) (old, next schema) {
-		return parseSchema(t, run(t, "git", "-c", "safe.directory=*", "show", commit+":"+path)), parseSchema(t, read(root+"/"+path))
+		return parseSchema(t, read(released+"/"+path)), parseSchema(t, read(root+"/"+path))
 	}
 	old, next := both("charts/quorate/values.schema.json")
 	found := breaking("values", old, next)
@@ -49,13 +57,14 @@ func TestSchemas(t *testing.T) {
 		old, next := both("config/crd/bases/quorate.io_" + kind + ".yaml")
 		found = append(found, breaking(kind, crdSchema(t, old), crdSchema(t, next))...)
 	}
-	reviewed := slices.DeleteFunc(strings.Split(string(read("reviewed.txt")), "\n"), func(line string) bool {
+	list := "reviewed/" + release.Version + ".txt"
+	reviewed := slices.DeleteFunc(strings.Split(string(read(list)), "\n"), func(line string) bool {
 		return line == "" || line[0] == '#'
 	})
 	if unreviewed := extra("\n", found, reviewed); len(unreviewed) > 0 {
-		t.Errorf("these changes may break users of the release; undo them, or justify them in reviewed.txt:%s", strings.Join(unreviewed, ""))
+		t.Errorf("these changes may break users of the release; undo them, or justify them in %s:%s", list, strings.Join(unreviewed, ""))
 	}
-	for _, stale := range extra("reviewed.txt lists a change that does not exist:", reviewed, found) {
+	for _, stale := range extra(list+" lists a change that does not exist:", reviewed, found) {
 		t.Error(stale)
 	}
 }

@@ -37,10 +37,14 @@ func TestFrozenReplica(t *testing.T) {
 		entries, err := replica.ReadPage(raw)
 		return &page{Entries: entries, Token: replica.TokenOf(entries)}, err
 	}, func(p *page) {
+		fencing := p.Entries[0]
+		fencing.Request, fencing.Status = nil, nil
+		fencing.Fencing.Proof.Proof = v1alpha1.ProofPowerFenced
+		p.Entries[0].Fencing = nil
 		decision, move := p.Entries[0], p.Entries[0]
 		decision.Request, move.Status = nil, nil
 		move.Request.ID, move.Request.Verb, move.Request.Changes[0].Field = replica.RequestPrefix+"1", replica.VerbMove, replica.FieldMove
-		p.Entries = []replica.Entry{decision, move}
+		p.Entries = []replica.Entry{decision, move, fencing}
 	})
 }
 

@@ -5,11 +5,14 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/quorate/quorate/internal/frozen"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
 // Agents of different versions exchange offers, and read each other's link files.
 func TestFrozenFormats(t *testing.T) {
+	frozen.JSON[offer](t, "wire/drbd-offer.json")
+	frozen.JSON[drbd.Link](t, "run/drbd-link.json")
 	wantJSON(t, `{"size":4096,"secret":"S","generations":{"current":80,"bitmap":64,"history":[48,4]}}`,
 		offer{Size: 4096, Secret: "S", Generations: drbd.Generations{Current: 80, Bitmap: 64, History: [2]uint64{48, 4}}})
 	wantJSON(t, `{"local":"10.0.0.1:7789","peer":"","secret":"S"}`, drbd.Link{Local: netip.MustParseAddrPort("10.0.0.1:7789"), Secret: "S"})

@@ -24,6 +24,15 @@ func TestFrozenCheckpoints(t *testing.T) {
 		a.Roots = []string{"/etc/app", "/etc/absent"}
 		a.Entries[0].Path, a.Entries[0].Mode = "/etc/app", 0o750|fs.ModeSetgid
 	})
+	frozen.Format(t, "state/checkpoint-tree.tar", (*archive.Archive).Encode, archive.Decode, func(a *archive.Archive) {
+		owner := a.Entries[0].Owner
+		a.Roots = []string{"/etc/app"}
+		a.Entries = []archive.Entry{
+			{Path: "/etc/app", Mode: fs.ModeDir | fs.ModeSticky | 0o770, Owner: owner},
+			{Path: "/etc/app/café", Mode: fs.ModeSetuid | 0o700, Owner: owner, Data: []byte("content")},
+			{Path: "/etc/app/link", Mode: fs.ModeSymlink | 0o777, Data: []byte("café")},
+		}
+	})
 }
 
 func FuzzUnpack(f *testing.F) {

@@ -8,18 +8,29 @@ import (
 	"github.com/quorate/quorate/pkg/autonomy"
 )
 
-func TestFrozenJournal(t *testing.T) {
-	valid := func(s *autonomy.State) { s.Copy.Format, s.Journal[0].Request, s.Journal[0].Fencing = 1, nil, nil }
-	frozen.Format(t, "state/"+FileName, encodeJournal, decodeJournal, valid)
-	frozen.Format(t, "witness/journal.gz", encodeKept, func(raw []byte) (*autonomy.State, error) {
+func frozenJournal(t *testing.T, name string, valid func(*autonomy.State)) {
+	t.Helper()
+	frozen.Format(t, "state/"+name, encodeJournal, decodeJournal, valid)
+	frozen.Format(t, "witness/"+name, encodeKept, func(raw []byte) (*autonomy.State, error) {
 		s, _, err := decodeKept(raw)
 		return s, err
 	}, valid)
 }
 
+func TestFrozenJournal(t *testing.T) {
+	frozenJournal(t, FileName, func(s *autonomy.State) {
+		s.Copy.Format = 1
+		s.Journal[0].Request = nil
+		s.Journal[0].Fencing = nil
+	})
+}
+
 func TestFrozenJournalWithFencing(t *testing.T) {
-	frozen.Format(t, "state/journal-fencing.gz", encodeJournal, decodeJournal, func(s *autonomy.State) {
+	frozenJournal(t, "journal-fencing.gz", func(s *autonomy.State) {
+		s.Copy.Format = 1
 		e := &s.Journal[0]
-		s.Copy, e.Request, e.Status, e.Fencing.Proof.Proof = nil, nil, nil, v1alpha1.ProofPowerFenced
+		e.Request = nil
+		e.Status = nil
+		e.Fencing.Proof.Proof = v1alpha1.ProofPowerFenced
 	})
 }
