@@ -69,8 +69,9 @@ echo replaced
 `
 
 // TestGuardianHandoverWithWatchdog runs in the emulated guest, because the lab's hosts have no watchdog device.
-func TestGuardianHandoverWithWatchdog(t *testing.T) {
-	buildReleases(t, agent)
+func TestGuardianHandoverWithWatchdog(t *testing.T) { fromEachRelease(t, guardianHandover, agent) }
+
+func guardianHandover(t *testing.T) {
 	dir := t.TempDir()
 	active, err := runstate.Lease{KeepingUntil: time.Hour, Generation: 1, Active: true, SelfFence: 10 * time.Second}.Marshal()
 	must(t, errors.Join(err, os.WriteFile(dir+"/lease", active, 0o600),

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/replicatedpg"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -26,8 +27,8 @@ var (
 	must         = beside.Must
 )
 
-// buildReleases sets older and newer, and builds the named programs of older.
-func buildReleases(t *testing.T, names ...string) {
+// fromEachRelease runs a test once for each release. It sets older and newer, and builds the named programs of older.
+func fromEachRelease(t *testing.T, test func(*testing.T), names ...string) {
 	t.Helper()
 	if os.Getenv("QUORATE_TEST_FULL") == "" {
 		t.Skip("long test: make test-upgrade or QUORATE_TEST_FULL=1 runs it")
@@ -35,8 +36,12 @@ func buildReleases(t *testing.T, names ...string) {
 	var err error
 	newer, err = current(t.Context())
 	must(t, err)
-	older, err = earlier(t.Context(), t.TempDir(), names...)
-	must(t, err)
+	for _, from := range origins(t) {
+		t.Run(from.Version, func(t *testing.T) {
+			older = earlier(t, from, names...)
+			test(t)
+		})
+	}
 }
 
 // startOldCluster brings up three hosts of the older release, with a disk witness and autonomy.
@@ -48,7 +53,10 @@ func startOldCluster(t *testing.T) {
 	must(t, errors.Join(older.install(programs, agent), older.install(programs, manager),
 		newer.install(programs, "quorate-lab"), newer.install(programs, "quorate-visits")))
 	var err error
-	bed, err = beside.NewBed(ctx, lab.Options{Name: "upg", Managers: 3, BinDir: programs, ConfigDir: older.config}, older.samples)
+	options := lab.Options{
+		Name: "upg", Managers: 3, BinDir: programs, ConfigDir: older.config, LocalDiskSize: replicatedpg.LocalDiskSize,
+	}
+	bed, err = beside.NewBed(ctx, options, older.samples)
 	if bed != nil {
 		t.Cleanup(func() {
 			code := 0

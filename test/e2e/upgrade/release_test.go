@@ -9,14 +9,16 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"testing"
 
+	"github.com/quorate/quorate/internal/frozen"
 	"github.com/quorate/quorate/test/lab"
 )
 
 const (
 	root = "../../.."
-	// beforeFile names the commit whose programs are upgraded, beforeVariable another one.
-	beforeFile, beforeVariable = root + "/test/compat/release.txt", "QUORATE_UPGRADE_FROM"
+	// beforeVariable names one release or commit to upgrade from, instead of all releases.
+	beforeVariable = "QUORATE_UPGRADE_FROM"
 
 	agent, manager = "quorate-agent", "quorate-manager"
 )
@@ -35,43 +37,37 @@ func current(ctx context.Context) (*release, error) {
 	return r, err
 }
 
-// earlier takes the tree of an earlier commit out of the repository into a directory, and builds the named programs there.
-func earlier(ctx context.Context, dir string, names ...string) (*release, error) {
-	commit := os.Getenv(beforeVariable)
-	if commit == "" {
-		content, err := os.ReadFile(beforeFile)
-		if err != nil {
-			return nil, err
+// origins returns the releases to upgrade from.
+func origins(t *testing.T) []frozen.Release {
+	t.Helper()
+	releases := frozen.Releases(t)
+	chosen := os.Getenv(beforeVariable)
+	if chosen == "" {
+		return releases
+	}
+	for _, r := range releases {
+		if r.Version == chosen || strings.HasPrefix(r.Commit, chosen) {
+			return []frozen.Release{r}
 		}
-		commit = strings.TrimSpace(string(content))
 	}
-	git := []string{"git", "-c", "safe.directory=*", "-C", root} // root may look into somebody else's clone
-	if _, err := command(ctx, "", append(git, "cat-file", "-e", commit+"^{commit}")...); err != nil {
-		return nil, fmt.Errorf("this clone does not have commit %s, whose programs are upgraded: fetch it (git fetch --unshallow), or name another one in %s: %w",
-			commit, beforeVariable, err)
-	}
-	archive, tree := filepath.Join(dir, "tree.tar"), filepath.Join(dir, "tree")
-	if err := os.Mkdir(tree, 0o755); err != nil {
-		return nil, err
-	}
-	if _, err := command(ctx, "", append(git, "archive", "--output="+archive, commit)...); err != nil {
-		return nil, err
-	}
-	if _, err := command(ctx, "", "tar", "-xf", archive, "-C", tree); err != nil {
-		return nil, err
-	}
+	return []frozen.Release{{Version: chosen, Commit: chosen}}
+}
+
+// earlier builds the named programs of a release.
+func earlier(t *testing.T, from frozen.Release, names ...string) *release {
+	t.Helper()
+	tree := from.Checkout(t)
 	r := &release{
-		version: "before-" + commit[:min(len(commit), 12)], bin: filepath.Join(dir, "built"),
+		version: "before-" + from.Version, bin: t.TempDir(),
 		config: filepath.Join(tree, "config"), samples: filepath.Join(tree, "config", "samples", "demo"),
 	}
 	for _, name := range names {
 		source := "./cmd/" + strings.TrimPrefix(name, "quorate-")
 		flags := "-s -w -X github.com/quorate/quorate/pkg/version.Version=" + r.version
-		if _, err := command(ctx, tree, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", filepath.Join(r.bin, name), source); err != nil {
-			return nil, fmt.Errorf("building %s of commit %s: %w", name, commit, err)
-		}
+		_, err := command(t.Context(), tree, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", filepath.Join(r.bin, name), source)
+		must(t, err)
 	}
-	return r, nil
+	return r
 }
 
 func command(ctx context.Context, dir string, args ...string) (string, error) {

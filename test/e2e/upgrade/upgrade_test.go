@@ -20,8 +20,9 @@ var sites = []beside.Site{beside.Shop, beside.News}
 
 // TestRollingUpgrade upgrades a cluster as docs/upgrade.md says: definitions, managers, then one agent after the other. No client notices, no process is
 // started anew and no group moves. While old and new programs work together, and at the end, the groups of a host that dies go on elsewhere.
-func TestRollingUpgrade(t *testing.T) {
-	buildReleases(t, agent, manager)
+func TestRollingUpgrade(t *testing.T) { fromEachRelease(t, rollingUpgrade, agent, manager) }
+
+func rollingUpgrade(t *testing.T) {
 	startOldCluster(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
 	t.Cleanup(func() {
@@ -36,18 +37,18 @@ func TestRollingUpgrade(t *testing.T) {
 	beside.Audit(t, bed.Lab)
 	kubeconfig := beside.AdminKubeconfig(t, bed.Lab)
 	wantAgents(t, ctx, map[string]*release{"node-a": older, "node-b": older, "node-c": older})
+	workloads = startWorkloads(t, ctx)
 
 	// Somebody is early: a new agent tells an API server with the old definitions what these know. Then the old one takes over again.
 	unnoticed(t, ctx, "a new agent on node-a, too early", func() { replaceAgent(t, ctx, "node-a", newer) })
 	unnoticed(t, ctx, "the old agent on node-a again", func() { replaceAgent(t, ctx, "node-a", older) })
-
-	upgradeWithPendingJournal(t, ctx)
 
 	unnoticed(t, ctx, "new definitions, roles and policies", func() { must(t, newer.define(ctx, kubeconfig)) })
 	unnoticed(t, ctx, "new managers", func() {
 		replaceManagers(t, ctx, newer)
 		wantUpgraded(t, ctx, metav1.ConditionFalse, "node-a ("+older.version+"), node-b ("+older.version+"), node-c ("+older.version+")")
 	})
+	upgradeWithPendingJournal(t, ctx)
 	unnoticed(t, ctx, "a new agent on node-a", func() { replaceAgent(t, ctx, "node-a", newer) })
 	unnoticed(t, ctx, "a new agent on node-b", func() { replaceAgent(t, ctx, "node-b", newer) })
 
@@ -63,7 +64,12 @@ func TestRollingUpgrade(t *testing.T) {
 
 	unnoticed(t, ctx, "a rollback of node-b", func() { replaceAgent(t, ctx, "node-b", older) })
 	unnoticed(t, ctx, "a rollback of the managers", func() { replaceManagers(t, ctx, older) })
+	unnoticed(t, ctx, "a rollback of the other agents", func() {
+		replaceAgent(t, ctx, "node-a", older)
+		replaceAgent(t, ctx, "node-c", older)
+	})
 	guardianStops(t, ctx, beside.News)
+	checkWorkloads(t, ctx)
 }
 
 func replaceManagers(t *testing.T, ctx context.Context, r *release) {
@@ -145,7 +151,7 @@ func unnoticed(t *testing.T, ctx context.Context, what string, replace func()) {
 // bearings are where each group runs, since when, and which process answers its clients.
 func bearings(t *testing.T, ctx context.Context) string {
 	t.Helper()
-	text := ""
+	text := checkWorkloads(t, ctx)
 	for _, s := range sites {
 		g, err := bed.Cluster.Group(ctx, s.Group)
 		must(t, err)
@@ -164,6 +170,7 @@ func dies(t *testing.T, ctx context.Context, s beside.Site, host, next string) {
 	if host != s.Home {
 		must(t, bed.Cluster.Move(ctx, beside.Recovery, s.Group, host))
 	}
+	moveWorkloads(t, ctx, host)
 	was := bed.Visited(t, ctx, s)
 	_, err := bed.Kill(ctx, host)
 	must(t, err)
@@ -174,4 +181,5 @@ func dies(t *testing.T, ctx context.Context, s beside.Site, host, next string) {
 	t.Logf("%s died, and %s is served by %s", host, s.Group, now.Host)
 	must(t, bed.Start(ctx, host))
 	must(t, bed.Cluster.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeUp, bed.Hosts...))
+	checkWorkloads(t, ctx)
 }
