@@ -1,14 +1,22 @@
 package controllers_test
 
 import (
+	"context"
 	"os"
 	"strings"
+	"sync"
 	"testing"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/controllertest"
+	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/controllers/node"
 )
 
 // outcome is what must not depend on where the manager died.
@@ -113,6 +121,33 @@ func TestEnrolmentSurvivesDeath(t *testing.T) {
 		w.Remove()
 		if !died {
 			break
+		}
+	}
+}
+
+// TestNodeIDsHaveNoGap: an agent reports between the manager's read of its Node and the write of the id.
+func TestNodeIDsHaveNoGap(t *testing.T) {
+	w := controllertest.NewWorld(t, env, "gap")
+	nodes := []string{"gap-a", "gap-b", "gap-c"}
+	for i, n := range nodes {
+		w.Join(n, i+1)
+	}
+	report := sync.OnceFunc(func() { w.Hosts["gap-b"].Report() })
+	racing := interceptor.NewClient(env.Manager, interceptor.Funcs{
+		SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+			report()
+			return c.SubResource(sub).Patch(ctx, o, p, opts...)
+		},
+	})
+	r := &node.Reconciler{Client: racing, Inventory: &inventory.Reader{Client: env.Manager, Liveness: w}, Recorder: w.Events, Clock: w.Clock}
+	for _, want := range [][]int32{{1, 0, 3}, {1, 2, 3}} {
+		if _, err := r.Reconcile(t.Context(), reconcile.Request{NamespacedName: client.ObjectKey{Name: "gap"}}); err != nil {
+			t.Fatal(err)
+		}
+		for i, n := range nodes {
+			if got := w.Node(n).Status.ID; got != want[i] {
+				t.Errorf("%s has id %d, want %d", n, got, want[i])
+			}
 		}
 	}
 }

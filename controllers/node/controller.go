@@ -38,6 +38,9 @@ type Reconciler struct {
 	Inventory *inventory.Reader
 	Recorder  events.EventRecorder
 	Clock     clock.PassiveClock
+
+	// reserved needs no lock, because the controller has one worker.
+	reserved *reservations
 }
 
 // SetupWithManager starts the reconciler with the manager.

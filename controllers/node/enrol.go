@@ -18,28 +18,24 @@ func (r *Reconciler) reserveIDs(ctx context.Context, o *snapshot.Objects) (map[s
 	if o.Cluster == nil || o.AwaitsIdentity() {
 		return nil, nil
 	}
-	last := o.Cluster.Status.LastNodeID
-	for _, n := range o.Nodes {
-		last = max(last, n.Status.ID)
+	if r.reserved == nil {
+		r.reserved = &reservations{}
 	}
-	if published, _ := snapshot.HighestView(o.Nodes); published != nil {
-		for _, m := range published.Members {
-			last = max(last, m.ID)
-		}
-	}
+	last := highestID(o)
 	ids := map[string]int32{}
-	for _, n := range o.Nodes {
-		if n.Status.Agent != nil {
-			last = max(last, n.Status.Agent.NodeID)
-		}
-	}
 	for _, n := range o.Nodes {
 		if known := knownToAgent(o, n); known != 0 {
 			ids[n.Name] = known
 			continue
 		}
 		// Without an id the host is in nobody's settings, and does not join. Once given, an id stays.
-		if n.Status.ID == 0 && n.DeletionTimestamp == nil && last < int32(model.MaxNodeID) && assessment.Refusal(o, n) == "" {
+		joins := n.Status.ID == 0 && n.DeletionTimestamp == nil && assessment.Refusal(o, n) == ""
+		if !joins {
+			continue
+		}
+		if id := r.reserved.idFor(o, n); id != 0 {
+			ids[n.Name] = id
+		} else if last < int32(model.MaxNodeID) {
 			last++
 			ids[n.Name] = last
 		}
@@ -53,7 +49,27 @@ func (r *Reconciler) reserveIDs(ctx context.Context, o *snapshot.Objects) (map[s
 		return nil, fmt.Errorf("reserving node ids of cluster %s: %w", o.Name, err)
 	}
 	o.Cluster = written
+	r.reserved.remember(o, ids)
 	return ids, nil
+}
+
+// highestID is the highest id that the Cluster, a Node, a view or an agent knows.
+func highestID(o *snapshot.Objects) int32 {
+	last := o.Cluster.Status.LastNodeID
+	for _, n := range o.Nodes {
+		last = max(last, n.Status.ID)
+	}
+	if published, _ := snapshot.HighestView(o.Nodes); published != nil {
+		for _, m := range published.Members {
+			last = max(last, m.ID)
+		}
+	}
+	for _, n := range o.Nodes {
+		if n.Status.Agent != nil {
+			last = max(last, n.Status.Agent.NodeID)
+		}
+	}
+	return last
 }
 
 // knownToAgent is the id under which a host that the API has forgotten keeps its promises; 0 when there is none, or when another node
@@ -63,11 +79,16 @@ func knownToAgent(o *snapshot.Objects, n *v1alpha1.Node) int32 {
 	if n.Status.ID != 0 || n.DeletionTimestamp != nil || agent == nil || agent.NodeID == 0 || o.Cluster == nil || agent.ClusterID != o.Cluster.Status.ClusterID {
 		return 0
 	}
-	taken := slices.ContainsFunc(o.Nodes, func(other *v1alpha1.Node) bool {
-		return other != n && (other.Status.ID == agent.NodeID || other.Status.Agent != nil && other.Status.Agent.NodeID == agent.NodeID)
-	})
-	if taken {
+	if heldByAnother(o, n, agent.NodeID) {
 		return 0
 	}
 	return agent.NodeID
+}
+
+// heldByAnother reports whether a node other than n has the id, in its status or according to its agent.
+func heldByAnother(o *snapshot.Objects, n *v1alpha1.Node, id int32) bool {
+	return slices.ContainsFunc(o.Nodes, func(other *v1alpha1.Node) bool {
+		reported := other.Status.Agent != nil && other.Status.Agent.NodeID == id
+		return other != n && (other.Status.ID == id || reported)
+	})
 }
