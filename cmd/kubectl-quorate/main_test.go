@@ -10,7 +10,11 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/pkg/version"
 )
+
+// The expected outputs must not change with each release.
+func init() { version.Version = "dev" }
 
 // TestMistakesAndHelp: a mistake is told in a sentence and means 2, help is there for each way to call the command.
 func TestMistakesAndHelp(t *testing.T) {

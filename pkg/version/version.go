@@ -1,8 +1,8 @@
 // Package version names the build, and says at which functional levels of a cluster it can work (docs/upgrade.md).
 package version
 
-// Version is set by the linker (-X); it is "dev" in a plain go build.
-var Version = "dev"
+// Version is set by the linker (-X). Otherwise it comes from the build information.
+var Version string
 
 // Level is the highest functional level at which this build can work, and LowestLevel the lowest.
 //
