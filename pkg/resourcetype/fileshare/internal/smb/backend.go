@@ -58,6 +58,9 @@ func (samba) Prepare(ctx context.Context, srv *backend.Server, share *backend.Sh
 		if err := prepareAccounts(srv, id, &share.Spec, users, usersErr); err != nil {
 			return err
 		}
+		if missing := missingForDomain(&share.Spec); len(missing) > 0 {
+			return errors.New(missing[0].Message)
+		}
 		if err := prepareDomain(ctx, srv, id, share, inst); err != nil {
 			return err
 		}

@@ -27,9 +27,6 @@ func prepareDomain(ctx context.Context, srv *backend.Server, id *identity, share
 	if m == nil {
 		return nil
 	}
-	if missing := missingForDomain(&share.Spec); len(missing) > 0 {
-		return errors.New(missing[0].Message)
-	}
 	if err := smbconf.CheckMemberName(srv.NetworkName); err != nil {
 		return fmt.Errorf("spec.fileShare.smb.domain: %w", err)
 	}
