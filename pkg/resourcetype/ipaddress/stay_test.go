@@ -16,15 +16,16 @@ import (
 
 // TestUndeliveredData closes a connection whose client reads slowly, and then stops and starts the address. The rest of the data must
 // arrive after a restart. After a move the socket must be gone, because the client may be using its port for another connection.
+// No other test uses this address: a socket that is still closing would send ARP requests from it.
 func TestUndeliveredData(t *testing.T) {
 	for name, nextEpoch := range map[string]model.Epoch{"restart": 1, "return from another host": 3} {
 		t.Run(name, func(t *testing.T) {
 			pair := netpair.New(t)
-			typ, inst := New(leasedGuard()), instance("a", "10.9.0.50/24")
+			typ, inst := New(leasedGuard()), instance("a", "10.9.0.59/24")
 			inst.Epoch = 1
 			must(t, typ.Online(t.Context(), inst))
 			defer func() { must(t, typ.Terminate(t.Context(), inst)) }()
-			client, server, sent := closeWithUndeliveredData(t, pair, "10.9.0.50")
+			client, server, sent := closeWithUndeliveredData(t, pair, "10.9.0.59")
 
 			must(t, typ.Offline(t.Context(), inst))
 			time.Sleep(500 * time.Millisecond)
