@@ -61,6 +61,10 @@ func System(ctx context.Context, k Kubectl, configDir, cluster string) error {
 
 // byHand makes the objects of template, with a new key.
 func byHand(ctx context.Context, k Kubectl, cluster string) error {
+	// The samples contain this namespace too. Without a saved configuration, kubectl apply would warn about it.
+	if err := k.Run(ctx, "", "create", "namespace", protocol.SampleNamespace, "--save-config"); err != nil {
+		return err
+	}
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails
 	objects := strings.NewReplacer(
@@ -70,15 +74,11 @@ func byHand(ctx context.Context, k Kubectl, cluster string) error {
 	return k.Run(ctx, objects, "apply", "--server-side", "-f", "-")
 }
 
-// template holds what an installation makes by hand: a namespace for groups, and the key that agents share. The first role makes a lab
+// template holds what an installation makes by hand: the key that agents share. The first role makes a lab
 // whose cluster is not called demo work like one that is; with the second the lab's operator may replace the key, which elsewhere is an
 // act of who administers the Kubernetes cluster. With the others names in the samples' namespace are signed with the Secret lab-tsig, and the operator
 // sees their Services.
 const template = `apiVersion: v1
-kind: Namespace
-metadata: {name: SAMPLES}
----
-apiVersion: v1
 kind: Secret
 metadata: {name: CLUSTER-heartbeat-key, namespace: SYSTEM}
 data: {key: "KEY"}
