@@ -1,7 +1,7 @@
 // Command controlplane is the real Kubernetes control plane that the lab and the tests run against: etcd, kube-apiserver and
 // kubectl in one binary. The name it is called by (a symbolic link), or its first argument, picks the component.
 //
-// It is a module of its own because k8s.io/kubernetes pins older client libraries than the rest of the project uses.
+// It is a module of its own so that the product does not depend on k8s.io/kubernetes.
 package main
 
 import (
