@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/controllers/controllertest"
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // env is shared by all tests of the package: starting a control plane takes seconds.
@@ -15,6 +16,7 @@ var env *controllertest.Environment
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
+	need.Package(need.APIServer)
 	var err error
 	if env, err = controllertest.Start(context.Background(), "../config"); err != nil {
 		fmt.Fprintln(os.Stderr, "controllers:", err)

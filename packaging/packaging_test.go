@@ -2,12 +2,13 @@ package packaging
 
 import (
 	"bytes"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const settings = "etc/default/quorate-agent"
@@ -30,6 +31,7 @@ func build(t *testing.T, version string) string {
 	if err := os.WriteFile(filepath.Join(bin, "quorate-agent"), []byte("#!/bin/sh\necho "+version+"\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	need.Test(t, need.Built("nfpm", "nfpm"))
 	command(t, []string{"QUORATE_BIN=" + bin, "DIST=" + dist, "VERSION=" + version}, "../hack/deb.sh")
 	files, err := filepath.Glob(filepath.Join(dist, "quorate-agent_*.deb"))
 	if err != nil || len(files) != 1 {
@@ -38,22 +40,11 @@ func build(t *testing.T, version string) string {
 	return files[0]
 }
 
-func needs(t *testing.T, programs ...string) {
-	t.Helper()
-	for _, name := range programs {
-		if _, err := exec.LookPath(name); errors.Is(err, exec.ErrNotFound) {
-			t.Skipf("needs %s, which Debian-like machines have", name)
-		}
-	}
-}
-
 // TestInstall installs the package below a directory, upgrades it and removes it. The administrator's settings stay as they are, and the
 // machine's own systemd hears of nothing.
 func TestInstall(t *testing.T) {
-	needs(t, "dpkg", "dpkg-deb")
-	if os.Geteuid() != 0 {
-		t.Skip("only root can install packages")
-	}
+	need.Test(t, need.Programs("dpkg", "dpkg-deb"))
+	need.Test(t, need.Root)
 	root := t.TempDir()
 	for _, dir := range []string{"var/lib/dpkg/info", "var/lib/dpkg/updates", "var/log"} {
 		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
@@ -116,7 +107,7 @@ func TestInstall(t *testing.T) {
 
 // TestVersions: what is built later sorts later.
 func TestVersions(t *testing.T) {
-	needs(t, "dpkg", "dpkg-deb")
+	need.Test(t, need.Programs("dpkg", "dpkg-deb"))
 	last := "0~"
 	for _, version := range []string{"abcdef0", "v0.1.0-rc.1", "v0.1.0-rc.1-2-gabcdef0", "v0.1.0", "v0.1.0-2-gabcdef0", "v0.1.1"} {
 		got := strings.TrimSpace(command(t, nil, "dpkg-deb", "--field", build(t, version), "Version"))
@@ -127,7 +118,7 @@ func TestVersions(t *testing.T) {
 
 // TestUnit has systemd read the unit.
 func TestUnit(t *testing.T) {
-	needs(t, "systemd-analyze")
+	need.Test(t, need.Programs("systemd-analyze"))
 	file := filepath.Join(t.TempDir(), "quorate-agent.service")
 	// It looks for the program, which is not installed here.
 	unit := bytes.ReplaceAll([]byte(Unit), []byte("/usr/bin/quorate-agent"), []byte("/usr/bin/env"))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-logr/logr/testr"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/explain"
 	"github.com/quorate/quorate/pkg/localapi"
@@ -29,6 +30,7 @@ type fakeAgent struct {
 
 func newFakeAgent(t *testing.T) *fakeAgent {
 	t.Helper()
+	need.Test(t, need.Root)
 	f := &fakeAgent{dir: t.TempDir(), reply: func(q *nodeagent.AskRequest) (*nodeagent.AskReply, error) {
 		return &nodeagent.AskReply{Entry: &replica.Entry{Namespace: "demo", Name: q.Name, UID: "u", Request: &replica.Request{
 			ID: q.ID, Verb: q.Verb, Changes: []replica.Change{{Field: replica.FieldMove, To: q.Target + "/" + q.ID}},

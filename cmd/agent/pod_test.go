@@ -20,6 +20,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/pkg/onhost"
@@ -67,7 +68,7 @@ func first() (int, error) {
 	name := os.Getenv(asFirst)
 	_ = os.Unsetenv(asFirst)
 	test, err := os.StartProcess("/proc/self/exe", os.Args, &os.ProcAttr{
-		Env: append(os.Environ(), onHost+"="+name), Files: []*os.File{nil, os.Stdout, os.Stderr},
+		Env: append(os.Environ(), onHost+"="+name, need.NoSkip), Files: []*os.File{nil, os.Stdout, os.Stderr},
 	})
 	if err != nil {
 		return 1, err
@@ -90,9 +91,7 @@ func onOwnHost(t *testing.T) bool {
 	if os.Getenv(onHost) != "" {
 		return true
 	}
-	if os.Geteuid() != 0 {
-		t.Skip("only root can start containers")
-	}
+	need.Test(t, need.Namespaces, need.Cgroups, need.Programs("runc"))
 	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run", "^"+t.Name()+"$", "-test.v")
 	name := "quorate-test-" + strconv.Itoa(os.Getpid())
 	cmd.Env = append(os.Environ(), asFirst+"="+name)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/nodeagent"
 )
 
@@ -36,9 +37,7 @@ func (h *host) answer(args ...string) string {
 
 // TestQuorumStatus asks a running agent over its socket; there is no API server.
 func TestQuorumStatus(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("the agent's socket serves only root")
-	}
+	need.Test(t, need.Root)
 	hosts := newHosts(t, 2)
 	if out, err := hosts[0].ask("quorum", "status"); err == nil || !strings.Contains(out, "no agent answers") {
 		t.Errorf("without an agent: %q, %v", out, err)

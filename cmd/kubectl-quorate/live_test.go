@@ -26,6 +26,8 @@ import (
 	"github.com/quorate/quorate/controllers/controllertest"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 // TestLook asks a real API server, beside the real controllers and simulated agents, with everything that only looks.
 func TestLook(t *testing.T) {
 	env := clitest.StartAPI(t)

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/controllertest"
 	"github.com/quorate/quorate/controllers/leadership"
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // asManager makes the test binary the manager: leadership is about processes, so the test runs several.
@@ -36,6 +37,7 @@ func TestMain(m *testing.M) {
 }
 
 func run(m *testing.M) int {
+	need.Package(need.APIServer)
 	var err error
 	if env, err = controllertest.Start(context.Background(), "../../config"); err != nil {
 		fmt.Fprintln(os.Stderr, "cmd/manager:", err)

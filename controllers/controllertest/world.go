@@ -64,7 +64,10 @@ func NewWorld(t *testing.T, env *Environment, name string, nodes ...string) *Wor
 		T: t, Env: env, Name: name, Clock: clocktesting.NewFakePassiveClock(time.Now().Truncate(time.Second)), Hosts: map[string]*Host{},
 	}
 	w.NewManager()
-	w.Create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
+	// A namespace outlives its test, because no controller finishes its deletion.
+	if err := env.Admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); client.IgnoreAlreadyExists(err) != nil {
+		t.Fatal(err)
+	}
 	w.Create(NewCluster(name), &v1alpha1.QuorumConfig{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1alpha1.QuorumConfigSpec{ClusterName: name}})
 	for i, n := range nodes {
 		w.Join(n, i+1)

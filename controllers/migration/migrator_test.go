@@ -18,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/controllertest"
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const (
@@ -121,6 +122,7 @@ func (b bed) list(ctx context.Context, crd *apiextensionsv1.CustomResourceDefini
 // TestMigration: all objects of all kinds are stored in a second version, by a manager with its own rights that is stopped on the way. Then the first
 // version can be taken away: every object can be read, and agents can write.
 func TestMigration(t *testing.T) {
+	need.Test(t, need.APIServer)
 	env, err := controllertest.Start(t.Context(), "../../config")
 	if err != nil {
 		t.Fatal(err)

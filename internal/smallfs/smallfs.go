@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const inodes = 64
@@ -24,6 +26,7 @@ type FS struct {
 // Mount mounts a tmpfs of size bytes.
 func Mount(t *testing.T, size int) *FS {
 	t.Helper()
+	need.Test(t, need.Namespaces)
 	f := &FS{Dir: t.TempDir(), t: t, size: size}
 	f.must(unix.Mount("tmpfs", f.Dir, "tmpfs", 0, fmt.Sprintf("size=%d,nr_inodes=%d", size, inodes)))
 	t.Cleanup(func() { f.must(unix.Unmount(f.Dir, unix.MNT_DETACH)) })

@@ -13,6 +13,7 @@ import (
 	"github.com/google/nftables"
 	"github.com/vishvananda/netlink"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
 )
@@ -21,6 +22,7 @@ func TestMain(m *testing.M) { netpair.Main(m) }
 
 func newGuard(t *testing.T) *addressguard.Kernel {
 	t.Helper()
+	need.Test(t, need.Network)
 	k, err := addressguard.New(t.Context())
 	must(t, err)
 	t.Cleanup(func() {

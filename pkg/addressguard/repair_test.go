@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
 	"github.com/quorate/quorate/pkg/internal/netrepair"
@@ -44,6 +45,7 @@ func (c *client) expect(answers bool, when string) {
 }
 
 func TestRepair(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	repairtest.BothWays(t, func(t *testing.T, pin bool) {
 		k, _ := repairing(t, pin)
 		c := served(t, k, families["IPv4"])
@@ -68,6 +70,7 @@ func TestRepair(t *testing.T) {
 
 // TestSavedRulesetStillGuards: nft's listing of the rules means the same as the rules.
 func TestSavedRulesetStillGuards(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	k, _ := repairing(t, false)
 	c := served(t, k, families["IPv6"])
 	must(t, repairtest.Shell(repairtest.ReloadSaved))
@@ -78,6 +81,7 @@ func TestSavedRulesetStillGuards(t *testing.T) {
 
 // TestFlushThenHang: only a pinned guard holds without the agent, and no repair revives an expired lease.
 func TestFlushThenHang(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	repairtest.BothWays(t, func(t *testing.T, pin bool) {
 		k, _ := repairing(t, pin)
 		c := served(t, k, families["IPv4"])
@@ -94,6 +98,7 @@ func TestFlushThenHang(t *testing.T) {
 }
 
 func TestGuardOutlivesAgent(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	first, tables := repairing(t, true)
 	c := served(t, first, families["IPv4"])
 	must(t, tables.Close())

@@ -10,11 +10,13 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/dnsupdate/dnsupdatetest"
 )
 
 // TestBIND has the whole life of a name on a real server.
 func TestBIND(t *testing.T) {
+	need.Test(t, need.Root, need.Programs("/usr/sbin/named"))
 	port, err := net.ListenPacket("udp", "127.0.0.1:0")
 	must(t, err)
 	address := port.LocalAddr().String()

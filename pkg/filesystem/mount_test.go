@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/mountns"
 )
 
@@ -33,6 +34,7 @@ func TestMountPointRefusesLinks(t *testing.T) {
 
 // All mounts at a path are seen, not only the one on top.
 func TestFindMountsBelowOthers(t *testing.T) {
+	need.Test(t, need.Namespaces)
 	dir := t.TempDir()
 	for _, source := range []string{"below", "above"} {
 		if err := unix.Mount(source, dir, "tmpfs", 0, ""); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 )
@@ -33,6 +34,7 @@ type lan struct {
 // newLan runs on a thread of its own, which the test keeps: namespaces belong to threads.
 func newLan(t *testing.T) *lan {
 	t.Helper()
+	need.Test(t, need.Network)
 	runtime.LockOSThread()
 	origin, err := netns.Get()
 	if err != nil {

@@ -18,6 +18,8 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/go-logr/logr/funcr"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 type greeting struct {
@@ -72,9 +74,7 @@ func serve(t *testing.T, runDir string) (*Client, func() string) {
 
 func needRoot(t *testing.T) {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Skip("only root is served")
-	}
+	need.Test(t, need.Root)
 }
 
 func TestCalls(t *testing.T) {

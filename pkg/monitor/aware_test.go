@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 )
@@ -29,6 +30,7 @@ func awareGroup(epoch model.Epoch, config string) GroupDesired {
 
 func awareBed(t *testing.T, config string) *bed {
 	t.Helper()
+	need.Test(t, need.Root)
 	b := newBed(t)
 	b.apply(awareGroup(1, config))
 	b.eventually("online", isOnline)

@@ -15,6 +15,7 @@ import (
 	"github.com/go-logr/logr"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/lifecycle"
@@ -108,6 +109,7 @@ type realHost struct {
 
 func newRealHost(t *testing.T) *realHost {
 	t.Helper()
+	need.Test(t, need.LoopDevices, need.Cgroups, need.Programs("mkfs.ext4"))
 	dir := t.TempDir()
 	h := &realHost{t: t, config: filepath.Join(dir, "config"), mount: filepath.Join(dir, "mnt")}
 	h.c = agentConfig{RunDir: filepath.Join(dir, "run"), StateDir: filepath.Join(dir, "state"), CgroupRoot: cgrouptest.Root(t)}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // autogroupOf is the session's share of the CPU, as the kernel shows it; the test is skipped where there is none.
@@ -50,9 +52,7 @@ func TestOwnSessionIsFavoured(t *testing.T) {
 		return
 	}
 	autogroupOf(t)
-	if os.Geteuid() != 0 {
-		t.Skip("only root may raise a share")
-	}
+	need.Test(t, need.Namespaces)
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestOwnSessionIsFavoured$")
 	cmd.Env = append(os.Environ(), "QUORATE_TEST_LEADS=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}

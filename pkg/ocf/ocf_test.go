@@ -8,11 +8,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // real is an installed agent: the project's set-up installs the package resource-agents.
 func real(t *testing.T, name string) Agent {
 	t.Helper()
+	need.Test(t, need.OCFAgents)
 	a, err := Find(DefaultRoot, "heartbeat", name)
 	if err != nil {
 		t.Fatalf("%v (make setup installs the package resource-agents)", err)
@@ -32,6 +35,7 @@ func output(t *testing.T) *os.File {
 
 // TestEveryAgent reads the meta-data of every agent that is installed. QUORATE_TEST_FULL=1 tries all, otherwise every eighth.
 func TestEveryAgent(t *testing.T) {
+	need.Test(t, need.OCFAgents)
 	all, err := List(DefaultRoot)
 	if err != nil || len(all) < 80 {
 		t.Fatalf("%d agents are installed, %v: want those of the package resource-agents", len(all), err)
@@ -127,6 +131,7 @@ func FuzzParseMetadata(f *testing.F) {
 }
 
 func TestFind(t *testing.T) {
+	need.Test(t, need.OCFAgents)
 	if _, err := Find(DefaultRoot, "heartbeat", "pgsq"); !errors.Is(err, ErrNotFound) || !strings.Contains(err.Error(), "did you mean heartbeat/pgsql?") {
 		t.Errorf("Find() = %v", err)
 	}
@@ -187,6 +192,7 @@ func script(t *testing.T, text string) Agent {
 
 // TestAgentsThatMisbehave: what hangs is ended, with what it said; a reason is told; a daemon that keeps the output open holds up nothing.
 func TestAgentsThatMisbehave(t *testing.T) {
+	need.Test(t, need.Root)
 	for name, tc := range map[string]struct{ text, want string }{
 		"hangs":             {"echo trying >&2; sleep 1000", "timed out: context deadline exceeded: find out what it is waiting for, or raise the resource's pendingTimeout"},
 		"hangs, and talks":  {"echo trying >&2; sleep 1000", "; it reported: trying"},

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // dualSupply is a host on two outlets, with the drivers fence_a and fence_b.
@@ -107,6 +109,7 @@ func TestOnTriesEveryDevice(t *testing.T) {
 
 // TestRealDevices switches two outlets with ClusterLabs' fence_dummy, whose device is a file.
 func TestRealDevices(t *testing.T) {
+	need.Test(t, need.FenceAgents)
 	t.Parallel()
 	l, outlets := Level{Number: 1}, []string{filepath.Join(t.TempDir(), "a"), filepath.Join(t.TempDir(), "b")}
 	for _, file := range outlets {

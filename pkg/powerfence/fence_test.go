@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const plain = `<resource-agent name="fence_x"><parameters><parameter name="action" required="1"/><parameter name="ip" required="1"/>
@@ -59,9 +61,7 @@ func (d *device) run(ctx context.Context, path string, input []byte) (output, er
 // driverDir makes a directory with programs that the fake runner never runs.
 func driverDir(t *testing.T, names ...string) string {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Skip("fence agents have to belong to root")
-	}
+	need.Test(t, need.Root)
 	dir := t.TempDir()
 	for _, name := range names {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nexit 1\n"), 0o755); err != nil {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const ipmiPassword = "Kirschbaum7"
@@ -16,11 +18,7 @@ const ipmiPassword = "Kirschbaum7"
 // startBMC runs OpenIPMI's simulator of a baseboard management controller on loopback. Its chassis is a script over a file.
 func startBMC(t *testing.T) (port string, power func() string) {
 	t.Helper()
-	for _, tool := range []string{"ipmi_sim", "ipmitool", "fence_ipmilan"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("%s is not installed: make setup", tool)
-		}
-	}
+	need.Test(t, need.Programs("ipmi_sim", "ipmitool", "fence_ipmilan"))
 	socket, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // TestRealAgent runs ClusterLabs' fence_dummy, whose device is a file.
 func TestRealAgent(t *testing.T) {
 	t.Parallel()
-	if _, err := os.Stat("/usr/sbin/fence_dummy"); err != nil {
-		t.Skip("package fence-agents is not installed: make setup")
-	}
+	need.Test(t, need.FenceAgents)
 	device := filepath.Join(t.TempDir(), "device")
 	if err := os.WriteFile(device, []byte("on"), 0o600); err != nil {
 		t.Fatal(err)

@@ -15,6 +15,8 @@ import (
 	"github.com/google/nftables/expr"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // world is this host with a client and a machine of an internal network beside it, and two containers of one private network.
@@ -34,6 +36,7 @@ var plans = map[string]plan{
 
 func newWorld(t *testing.T, p plan) *world {
 	t.Helper()
+	need.Test(t, need.Network)
 	w := &world{runDir: t.TempDir(), gateway: netip.MustParsePrefix(p.gateway), clusterAddr: netip.MustParseAddr(p.cluster)}
 	w.client, w.internal = beside(t, "lan", p.client, p.toClient), beside(t, "san", p.internal, p.toInternal)
 	w.toClient, w.toInternal = netip.MustParsePrefix(p.toClient).Addr(), netip.MustParsePrefix(p.toInternal).Addr()
@@ -217,6 +220,7 @@ func handles(t *testing.T, f *family) (found []uint64) {
 
 // TestRouter: a host that forwards of its own will is left as it is, also when that begins or ends while there is a network.
 func TestRouter(t *testing.T) {
+	need.Test(t, need.Network)
 	must(t, setSwitch("ipv4", wholeHost, "forwarding", "1"))
 	t.Cleanup(func() { must(t, setSwitch("ipv4", wholeHost, "forwarding", "0")) })
 	w := newWorld(t, plans["ipv4"])
@@ -263,6 +267,7 @@ func TestForwardAll(t *testing.T) {
 
 // TestInterrupted: whatever an agent that died has left, the next one to join or to leave puts right.
 func TestInterrupted(t *testing.T) {
+	need.Test(t, need.Network)
 	gateway, runDir := netip.MustParsePrefix("172.30.0.1/24"), t.TempDir()
 	died := errors.New("died")
 	steps := map[string]func() error{

@@ -3,11 +3,13 @@ package privatenet
 import (
 	"testing"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/internal/netrepair/repairtest"
 )
 
 func TestRepair(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	for name, p := range plans {
 		t.Run(name, func(t *testing.T) {
 			repairtest.BothWays(t, func(t *testing.T, pin bool) { testRepair(t, newWorld(t, p), pin) })

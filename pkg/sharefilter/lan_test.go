@@ -16,6 +16,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/sharefilter"
@@ -77,6 +78,7 @@ type lan struct {
 
 func newLAN(t *testing.T, hosts int) *lan {
 	t.Helper()
+	need.Test(t, need.Network)
 	attrs := netlink.NewLinkAttrs()
 	attrs.Name = "switch"
 	sw := &netlink.Bridge{LinkAttrs: attrs}

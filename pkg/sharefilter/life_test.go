@@ -14,6 +14,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/sharefilter"
 )
@@ -147,6 +148,7 @@ func TestForeignAddress(t *testing.T) {
 
 // TestCheckNamesWhatIsMissing breaks one thing after another; Install and Set mend it.
 func TestCheckNamesWhatIsMissing(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	eachFamily(t, func(t *testing.T, cfg sharefilter.Config) {
 		l := newLAN(t, 1)
 		h := l.hosts[0]

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/internal/netrepair/repairtest"
@@ -38,6 +39,7 @@ func (h *host) shell(script string) {
 
 // TestRepair: each client is answered by its own member alone; with pinned tables even before the repair.
 func TestRepair(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	repairtest.BothWays(t, func(t *testing.T, pin bool) {
 		eachFamily(t, func(t *testing.T, cfg sharefilter.Config) {
 			l := newLAN(t, 2)
@@ -80,6 +82,7 @@ func TestRepair(t *testing.T) {
 
 // TestSavedRulesetLoads: nft can load its own listing of every kind of rule.
 func TestSavedRulesetLoads(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	eachFamily(t, func(t *testing.T, cfg sharefilter.Config) {
 		l := newLAN(t, 1)
 		h := l.hosts[0]

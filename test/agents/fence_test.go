@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/importer/pacemaker"
 	"github.com/quorate/quorate/pkg/powerfence"
 )
@@ -76,6 +77,7 @@ func check(t *testing.T, driver string, names ...string) error {
 }
 
 func TestFenceAgents(t *testing.T) {
+	need.Test(t, need.FenceAgents)
 	t.Parallel()
 	drivers := []string{"fence_apc_snmp", "fence_sbd"}
 	if full() {
@@ -149,6 +151,7 @@ func importDevice(t *testing.T, driver string, required []parameter) *pacemaker.
 }
 
 func TestRefusedFenceParameters(t *testing.T) {
+	need.Test(t, need.FenceAgents)
 	t.Parallel()
 	type parameters = []powerfence.Parameter
 	for want, l := range map[string]powerfence.Level{

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/importer/pacemaker"
 	"github.com/quorate/quorate/pkg/manifest"
 	"github.com/quorate/quorate/pkg/powerfence"
@@ -69,6 +70,7 @@ var (
 
 // TestSamples gives each sample the Secrets that its comments tell the reader to create.
 func TestSamples(t *testing.T) {
+	need.Test(t, need.FenceAgents, need.OCFAgents)
 	t.Parallel()
 	checked := 0
 	err := filepath.WalkDir("../../config/samples", func(path string, _ fs.DirEntry, err error) error {
@@ -100,6 +102,7 @@ func TestSamples(t *testing.T) {
 
 // TestImports checks what the importer makes of its own example configurations.
 func TestImports(t *testing.T) {
+	need.Test(t, need.FenceAgents, need.OCFAgents)
 	t.Parallel()
 	pattern := "optin.xml"
 	if full() {

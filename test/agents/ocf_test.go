@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/ocf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	ocftype "github.com/quorate/quorate/pkg/resourcetype/ocf"
@@ -38,6 +39,7 @@ func problemsOf(t *testing.T, spec *v1alpha1.OCF) []resourcetype.Problem {
 }
 
 func TestOCFAgents(t *testing.T) {
+	need.Test(t, need.OCFAgents)
 	t.Parallel()
 	all, err := ocf.List(ocf.DefaultRoot)
 	if err != nil || len(all) < 100 {

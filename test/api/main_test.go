@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const config = "../../config"
@@ -39,10 +40,7 @@ func TestMain(m *testing.M) {
 }
 
 func run(m *testing.M) int {
-	if os.Getenv("KUBEBUILDER_ASSETS") == "" {
-		fmt.Fprintln(os.Stderr, "test/api needs a real API server, named by KUBEBUILDER_ASSETS: run make test")
-		return 1
-	}
+	need.Package(need.APIServer)
 	testEnv = &envtest.Environment{
 		CRDDirectoryPaths:     []string{filepath.Join(config, "crd", "bases")},
 		ErrorIfCRDPathMissing: true,

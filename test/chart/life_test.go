@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // server is a real API server with nothing on it.
@@ -25,6 +27,7 @@ type server struct {
 
 func newServer(t *testing.T) *server {
 	t.Helper()
+	need.Test(t, need.APIServer, need.Helm)
 	env := &envtest.Environment{ControlPlaneStartTimeout: time.Minute, ControlPlaneStopTimeout: time.Minute}
 	cfg, err := env.Start()
 	if err != nil {

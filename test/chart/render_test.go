@@ -12,6 +12,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const (
@@ -22,11 +24,8 @@ const (
 // helm is where the program is: beside kubectl. It is built by itself (hack/controlplane.sh helm), and whoever runs this package alone may have none.
 func helm(t *testing.T) string {
 	t.Helper()
-	file := filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "helm")
-	if _, err := os.Stat(file); err != nil {
-		t.Skipf("needs helm beside kubectl, in the directory that KUBEBUILDER_ASSETS names: %v", err)
-	}
-	return file
+	need.Test(t, need.Helm)
+	return filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "helm")
 }
 
 // run runs a command and returns its standard output; the error has what it said.

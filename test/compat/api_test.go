@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
@@ -41,6 +42,7 @@ type apiServer struct {
 }
 
 func TestFrozenOnAPIServer(t *testing.T) {
+	need.Test(t, need.APIServer, need.Binaries)
 	env := &envtest.Environment{
 		CRDDirectoryPaths: []string{root + "/config/crd/bases"}, CRDInstallOptions: envtest.CRDInstallOptions{MaxTime: time.Minute},
 		ControlPlaneStartTimeout: 2 * time.Minute, ControlPlaneStopTimeout: time.Minute,

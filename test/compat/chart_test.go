@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const root = "../.."
@@ -32,6 +33,7 @@ func run(t *testing.T, name string, args ...string) []byte {
 // TestFrozenChartValues renders this chart with the release's values in place of its defaults, as
 // `helm upgrade --reuse-values` does. Every object that the release installed must still be there.
 func TestFrozenChartValues(t *testing.T) {
+	need.Test(t, need.Helm)
 	frozen.Each(t, "chart/values.yaml", func() ([]byte, error) {
 		return os.ReadFile(root + "/charts/quorate/values.yaml")
 	}, func(t *testing.T, s frozen.Sample) {

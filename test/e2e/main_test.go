@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -47,11 +48,8 @@ func TestMain(m *testing.M) {
 
 // run brings the lab up, runs the tests, and takes the lab down whatever happens.
 func run(m *testing.M) (code int) {
+	need.Package(need.Cluster)
 	bin := os.Getenv("QUORATE_BIN")
-	if bin == "" {
-		fmt.Fprintln(os.Stderr, "QUORATE_BIN is not set: run these tests with `make test` or `make test-e2e`")
-		return 1
-	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	manifests, err := filepath.Abs(samples)

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/loopbackdisk"
@@ -38,6 +39,7 @@ type host struct {
 // newHosts makes an array with one blank disk, and two hosts that reach it.
 func newHosts(t *testing.T) (disks *array.Array, a, b *host) {
 	t.Helper()
+	need.Test(t, need.FUSE, need.LoopDevices)
 	if !array.Enforcing {
 		t.Skip("nothing is enforced in this build")
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quorum"
 	"github.com/quorate/quorate/pkg/witness"
@@ -19,6 +20,7 @@ import (
 // newWitness makes an array with one blank disk. It opens the disk as a witness, for any number of hosts.
 func newWitness(t *testing.T) (*array.Array, witnesstest.Open) {
 	t.Helper()
+	need.Test(t, need.FUSE, need.LoopDevices)
 	if !array.Enforcing {
 		t.Skip("nothing is enforced in this build")
 	}

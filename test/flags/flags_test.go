@@ -1,13 +1,14 @@
 package flags
 
 import (
-	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const page = "../../docs/reference/flags.md"
@@ -31,8 +32,9 @@ func between(t *testing.T, text, start, end string) string {
 
 func help(t *testing.T, command string) string {
 	t.Helper()
+	need.Test(t, need.Binaries)
 	words := strings.Fields(command)
-	cmd := exec.CommandContext(t.Context(), filepath.Join(cmp.Or(os.Getenv("QUORATE_BIN"), "../../bin"), words[0]), append(words[1:], "--help")...)
+	cmd := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("QUORATE_BIN"), words[0]), append(words[1:], "--help")...)
 	cmd.Env = []string{} // some defaults come from the environment
 	out, err := cmd.Output()
 	if err != nil {

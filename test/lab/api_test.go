@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/protocol"
 )
@@ -16,7 +17,7 @@ import (
 // TestControlPlane: a real API server with our kinds, in which the operator is no cluster administrator, and which can be taken away
 // and given back.
 func TestControlPlane(t *testing.T) {
-	needRoot(t)
+	need.Test(t, need.Lab, need.APIServer)
 	if testing.Short() {
 		t.Skip("starts a real API server")
 	}
@@ -52,6 +53,7 @@ func TestControlPlane(t *testing.T) {
 		"the operator reads no Secret":    {[]string{"auth", "can-i", "get", "secrets", "-n", protocol.Namespace}, "no"},
 		"the operator writes groups":      {[]string{"auth", "can-i", "create", "resourcegroups.quorate.io"}, "yes"},
 		"the operator writes no status":   {[]string{"auth", "can-i", "update", "resourcegroups.quorate.io", "--subresource=status"}, "no"},
+		"kubectl apply does not warn":     {[]string{"apply", "view-last-applied", "namespace", "demo"}, "name: demo"},
 		"the namespace of samples exists": {[]string{"get", "namespace", "demo", "-o", "name"}, "namespace/demo"},
 	} {
 		if got, _ := kubectl(10*time.Second, tc.args...); got != tc.want {

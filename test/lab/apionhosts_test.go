@@ -7,13 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/lab"
 )
 
 // TestControlPlaneOnAHost: an API server that dies with its host, and comes up with it again, with all that it had acknowledged; but not
 // while it is stopped.
 func TestControlPlaneOnAHost(t *testing.T) {
-	needRoot(t)
+	need.Test(t, need.Lab, need.APIServer)
 	if testing.Short() {
 		t.Skip("starts a real API server")
 	}

@@ -122,9 +122,6 @@ func removeLeftovers(ctx context.Context, layout protocol.Layout) error {
 
 // complete finds the directories that the caller did not name and checks that they hold what is needed.
 func complete(o *Options) error {
-	if os.Geteuid() != 0 {
-		return errors.New("the lab creates namespaces, mounts and loop devices: run it as root")
-	}
 	if o.Hosts < 1 || o.Hosts > 26 {
 		return fmt.Errorf("hosts: %d: use 1 to 26", o.Hosts)
 	}
@@ -162,7 +159,13 @@ func complete(o *Options) error {
 			return fmt.Errorf("manifests: %w", err)
 		}
 	}
-	return checkBinaries(o)
+	if err := checkBinaries(o); err != nil {
+		return err
+	}
+	if os.Geteuid() != 0 {
+		return errors.New("the lab creates namespaces, mounts and loop devices: run it as root")
+	}
+	return nil
 }
 
 // checkBinaries checks that what hosts run is there.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/cgroup"
 	"github.com/quorate/quorate/test/lab/cli"
@@ -67,9 +68,7 @@ func serve(address string) {
 
 func needRoot(t *testing.T) {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Skip("the lab needs root")
-	}
+	need.Test(t, need.Lab)
 }
 
 // start starts a lab without API server, and takes it down and looks for remains at the test's end.

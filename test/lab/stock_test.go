@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/protocol"
 )
@@ -20,6 +21,7 @@ const stockHost = "node-a"
 
 // TestStockHosts boots hosts with systemd but without agents; test/e2e/stock adds the package.
 func TestStockHosts(t *testing.T) {
+	need.Test(t, need.Built("stock-host", "stock-host"))
 	needRoot(t)
 	const name = "t-stock"
 	must(t, lab.Down(t.Context(), name))

@@ -6,12 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 const repository = "../.."
 
 // TestRules has promtool check the rules, and run the cases of testdata/alerts.yaml on them.
 func TestRules(t *testing.T) {
+	need.Test(t, need.Built("promtool", "prometheus"))
 	promtool, err := Tool(repository, "promtool")
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // marker is set in the environment of the copy that runs in the namespace.
@@ -23,6 +25,9 @@ func Main(m *testing.M) {
 			os.Exit(1)
 		}
 		os.Exit(m.Run())
+	}
+	if need.Namespaces() != "" {
+		os.Exit(m.Run()) // nothing can be mounted, and the tests that would do so skip
 	}
 	cmd := exec.CommandContext(context.Background(), "/proc/self/exe", os.Args[1:]...)
 	cmd.Args[0] = os.Args[0]

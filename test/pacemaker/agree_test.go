@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 var (
@@ -28,6 +30,7 @@ type count struct {
 // where Pacemaker had put everything. Each unit is in the same place, or one of the classes says why not. Both placements keep the hard
 // rules of the CIB.
 func TestAgreesWithPacemaker(t *testing.T) {
+	need.Test(t, need.Programs("/usr/sbin/crm_simulate"))
 	if _, err := Find(); errors.Is(err, ErrMissing) {
 		t.Fatal(err)
 	}

@@ -26,6 +26,8 @@ type gate struct {
 	// running has the output of the tests and packages that have no result yet.
 	running map[testID]*strings.Builder
 	results []result
+	// text is the command's output apart from its events.
+	text strings.Builder
 }
 
 func (g *gate) print(text string) { _, _ = io.WriteString(g.out, text) }
@@ -42,6 +44,7 @@ func (g *gate) read(from io.Reader) error {
 			g.handle(e)
 		} else {
 			g.print(string(line))
+			g.text.Write(line)
 		}
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -74,8 +77,8 @@ func (g *gate) handle(e event) {
 			g.endPackage(r, output, e.FailedBuild != "")
 			return
 		}
-		if r.Outcome == skipped && !g.skips.expect(r.testID, lastMessage(output)) {
-			r.Outcome, r.Reason = failed, "unexpected skip: "+lastMessage(output)
+		if r.Outcome == skipped {
+			r = g.skips.judge(r, lastMessage(output))
 		}
 		g.record(r, output)
 	}
@@ -103,6 +106,8 @@ func (g *gate) endPackage(r result, output string, unbuilt bool) {
 		r.Outcome = failed
 	case r.failed():
 		r.Reason = "failed outside of a test"
+	case !ran && wholeSkip(output) != "":
+		r = g.skips.judge(r, wholeSkip(output))
 	case !ran && !strings.Contains(output, "no tests to run"):
 		r.Outcome, r.Reason = failed, "exited without running its tests"
 	}
@@ -138,11 +143,14 @@ func (g *gate) finish(command string, exit error, required []string) {
 	case g.has(result.failed):
 	case exit != nil:
 		fail(exit.Error())
+	case g.has(result.leftOut):
 	case !g.has(func(r result) bool { return r.Test != "" && r.Outcome == passed }):
 		fail("no test ran")
 	}
 	for _, name := range required {
-		if !g.has(func(r result) bool { return r.Test == name && r.Outcome != skipped }) {
+		ran := g.has(func(r result) bool { return r.Test == name && r.Outcome != skipped })
+		leftOut := g.has(func(r result) bool { return r.leftOut() && (r.Test == name || r.Test == "") })
+		if !ran && !leftOut {
 			fail("required test " + name + " did not run")
 		}
 	}

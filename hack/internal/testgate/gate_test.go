@@ -16,27 +16,35 @@ func TestGate(t *testing.T) {
 	}
 	sample := "-- go tool test2json -p sample " + binary + " -test.v=test2json -test.run "
 	const goTest = "-- go test -json -vet=off -count=1 ./testdata/sample -run "
-	for name, tc := range map[string]struct{ args, main, full, totals, says string }{
-		"pass":                 {args: sample + "Pass|Long", totals: "2 passed, 0 failed, 1 skipped", says: "sample TestPass"},
-		"assertion":            {args: sample + "Pass|Fail", totals: "2 passed, 1 failed, 0 skipped", says: "rows were lost"},
-		"timeout and failure":  {args: goTest + "Fail|Hang -timeout 2s", totals: "0 passed, 2 failed, 0 skipped", says: "TestHang: did not finish"},
-		"crash":                {args: goTest + "Pass|Panic", totals: "2 passed, 1 failed, 0 skipped", says: "boom"},
-		"exit 0 in a test":     {args: goTest + "Pass|Exit", totals: "3 passed, 1 failed, 0 skipped", says: "did not finish"},
-		"unexpected skips":     {args: sample + "NoHelm|NoRoot", totals: "1 passed, 2 failed, 0 skipped", says: "sub: unexpected skip: no root"},
-		"long skip in full":    {args: sample + "Pass|Long", full: "1", totals: "2 passed, 1 failed, 0 skipped", says: "unexpected skip"},
-		"required but skipped": {args: "-require TestLong " + sample + "Pass|Long", totals: "2 passed, 1 failed, 1 skipped", says: "TestLong did not run"},
-		"empty selection":      {args: sample + "Renamed", totals: "0 passed, 1 failed, 0 skipped", says: "no test ran"},
-		"early TestMain":       {args: sample + "Pass", main: "early", totals: "0 passed, 1 failed, 0 skipped", says: "without running"},
-		"failed teardown":      {args: sample + "Pass", main: "teardown", totals: "2 passed, 1 failed, 0 skipped", says: "outside of a test"},
-		"unbuilt":              {args: "-- go test -json ./testdata/unbuilt", totals: "0 passed, 1 failed, 0 skipped", says: "undefined: missing"},
-		"truncated events":     {args: `-- echo {"Action":"start","Package":"p"}`, totals: "0 passed, 1 failed, 0 skipped", says: "p: did not finish"},
-		"missing command":      {args: "-- ./missing", totals: "0 passed, 1 failed, 0 skipped", says: "no such file"},
-		"passing check":        {args: "-check c -- echo hello", totals: "1 passed, 0 failed, 0 skipped", says: "hello"},
-		"failing check":        {args: "-check c -- false", totals: "0 passed, 1 failed, 0 skipped", says: "exit status 1"},
+	for name, tc := range map[string]struct{ args, main, full, partial, totals, says string }{
+		"pass":                  {args: sample + "Pass|Long", totals: "2 passed, 0 failed, 1 skipped", says: "sample TestPass"},
+		"assertion":             {args: sample + "Pass|Fail", totals: "2 passed, 1 failed, 0 skipped", says: "rows were lost"},
+		"timeout and failure":   {args: goTest + "Fail|Hang -timeout 2s", totals: "0 passed, 2 failed, 0 skipped", says: "TestHang: did not finish"},
+		"crash":                 {args: goTest + "Pass|Panic", totals: "2 passed, 1 failed, 0 skipped", says: "boom"},
+		"exit 0 in a test":      {args: goTest + "Pass|Exit", totals: "3 passed, 1 failed, 0 skipped", says: "did not finish"},
+		"unexpected skips":      {args: sample + "NoHelm|NoRoot", totals: "1 passed, 2 failed, 0 skipped", says: "sub: unexpected skip: no root"},
+		"long skip in full":     {args: sample + "Pass|Long", full: "1", totals: "2 passed, 1 failed, 0 skipped", says: "unexpected skip"},
+		"required but skipped":  {args: "-require TestLong " + sample + "Pass|Long", totals: "2 passed, 1 failed, 1 skipped", says: "TestLong did not run"},
+		"empty selection":       {args: sample + "Renamed", totals: "0 passed, 1 failed, 0 skipped", says: "no test ran"},
+		"early TestMain":        {args: sample + "Pass", main: "early", totals: "0 passed, 1 failed, 0 skipped", says: "without running"},
+		"failed teardown":       {args: sample + "Pass", main: "teardown", totals: "2 passed, 1 failed, 0 skipped", says: "outside of a test"},
+		"unbuilt":               {args: "-- go test -json ./testdata/unbuilt", totals: "0 passed, 1 failed, 0 skipped", says: "undefined: missing"},
+		"truncated events":      {args: `-- echo {"Action":"start","Package":"p"}`, totals: "0 passed, 1 failed, 0 skipped", says: "p: did not finish"},
+		"missing command":       {args: "-- ./missing", totals: "0 passed, 1 failed, 0 skipped", says: "no such file"},
+		"missing program":       {args: sample + "Pass|Needs", totals: "2 passed, 1 failed, 0 skipped", says: "unexpected skip: needs the program absent"},
+		"skipped package":       {args: sample + "Pass", main: "needs", totals: "0 passed, 1 failed, 0 skipped", says: "unexpected skip: needs the program absent"},
+		"skipped check":         {args: "-check c -- echo SKIP: needs root", totals: "0 passed, 1 failed, 0 skipped", says: "unexpected skip"},
+		"partial, left out":     {args: "-require TestNeeds " + sample + "Pass|Needs", partial: "1", totals: "2 passed, 0 failed, 1 skipped", says: "  needs the program absent\n      sample TestNeeds\n"},
+		"partial, other skip":   {args: sample + "NoRoot", partial: "1", totals: "1 passed, 1 failed, 0 skipped", says: "unexpected skip"},
+		"partial, failure":      {args: sample + "Needs|Fail", partial: "1", totals: "0 passed, 1 failed, 1 skipped", says: "rows were lost"},
+		"partial, renamed test": {args: "-require TestGone " + sample + "Needs", partial: "1", totals: "0 passed, 1 failed, 1 skipped", says: "TestGone did not run"},
+		"passing check":         {args: "-check c -- echo hello", totals: "1 passed, 0 failed, 0 skipped", says: "hello"},
+		"failing check":         {args: "-check c -- false", totals: "0 passed, 1 failed, 0 skipped", says: "exit status 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("SAMPLE_MAIN", tc.main)
 			t.Setenv("QUORATE_TEST_FULL", tc.full)
+			t.Setenv("QUORATE_TEST_PARTIAL", tc.partial)
 			flags := []string{"-results", filepath.Join(t.TempDir(), "results"), "-skips", "../../test-skips.txt"}
 			var out strings.Builder
 			ran, summed := run(append(flags, strings.Fields(tc.args)...), &out), run(flags, &out)
@@ -61,13 +69,28 @@ func TestLaterPassDoesNotHideFailure(t *testing.T) {
 	}
 }
 
+func TestMissingHistoryIsListed(t *testing.T) {
+	t.Setenv("QUORATE_TEST_PARTIAL", "")
+	flags := "-results " + filepath.Join(t.TempDir(), "results") + " -skips ../../test-skips.txt "
+	var out strings.Builder
+	for _, args := range []string{"-check other true", "-check apidiff-v1 echo SKIP: needs the git history of v1", ""} {
+		if err := run(strings.Fields(flags+args), &out); err != nil {
+			t.Errorf("%s: %v", args, err)
+		}
+	}
+	const want = "  needs the git history of v1\n      check apidiff-v1\n\n1 passed, 0 failed, 1 skipped\n"
+	if !strings.HasSuffix(out.String(), want) {
+		t.Error(&out)
+	}
+}
+
 func TestInvalidSkipRules(t *testing.T) {
 	for _, line := range []string{"always", "always  ", "sometimes x", "short ("} {
 		file := filepath.Join(t.TempDir(), "skips")
 		if err := os.WriteFile(file, []byte("# comment\n"+line), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := loadSkipRules(file, false); err == nil || !strings.Contains(err.Error(), "skips:2: ") {
+		if _, err := loadSkipRules(file, false, false); err == nil || !strings.Contains(err.Error(), "skips:2: ") {
 			t.Errorf("%q: got %v, want an error for line 2", line, err)
 		}
 	}

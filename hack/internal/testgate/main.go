@@ -34,12 +34,16 @@ func run(args []string, out io.Writer) error {
 	skips := flags.String("skips", os.DevNull, "file with the expected skips")
 	require := flags.String("require", "", "names of tests that must pass, separated by white space")
 	check := flags.String("check", "", "count the command as one test of this name; it need not print events")
+	failure := flags.String("fail", "", "record a failure of the whole run, with this reason")
 	verbose := flags.Bool("v", false, "print the output of passing tests too")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 	if *file == "" {
 		return errors.New("flag -results is required")
+	}
+	if *failure != "" {
+		return appendResults(*file, []result{{testID: testID{Package: "run"}, Outcome: failed, Reason: *failure}})
 	}
 	if flags.NArg() == 0 {
 		results, err := loadResults(*file)
@@ -48,7 +52,7 @@ func run(args []string, out io.Writer) error {
 		}
 		return summarize(out, results)
 	}
-	rules, err := loadSkipRules(*skips, os.Getenv("QUORATE_TEST_FULL") != "")
+	rules, err := loadSkipRules(*skips, os.Getenv("QUORATE_TEST_FULL") != "", os.Getenv("QUORATE_TEST_PARTIAL") != "")
 	if err != nil {
 		return err
 	}
@@ -56,7 +60,11 @@ func run(args []string, out io.Writer) error {
 	began := time.Now()
 	err = g.execute(flags.Args())
 	if *check != "" && err == nil {
-		g.record(result{testID: testID{"check", *check}, Outcome: passed, Seconds: time.Since(began).Seconds()}, "")
+		r := result{testID: testID{"check", *check}, Outcome: passed, Seconds: time.Since(began).Seconds()}
+		if reason := wholeSkip(g.text.String()); reason != "" {
+			r = rules.judge(r, reason)
+		}
+		g.record(r, "")
 	}
 	g.finish(strings.Join(flags.Args(), " "), err, strings.Fields(*require))
 	if err := appendResults(*file, g.results); err != nil {

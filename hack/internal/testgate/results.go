@@ -35,11 +35,13 @@ type result struct {
 	testID
 	Outcome outcome
 	Seconds float64
-	// Reason explains a failure other than a failed assertion.
+	// Reason explains a failure other than a failed assertion, or a skip that the summary lists.
 	Reason string `json:",omitempty"`
 }
 
 func (r result) failed() bool { return r.Outcome == failed }
+
+func (r result) leftOut() bool { return r.Outcome == skipped && r.Reason != "" }
 
 func (r result) line() string {
 	text := fmt.Sprintf("%s %7.1fs  %s", strings.ToUpper(string(r.Outcome)), r.Seconds, r.testID)
@@ -77,8 +79,8 @@ func loadResults(file string) ([]result, error) {
 	return results, nil
 }
 
-// summarize prints the slowest tests, every failure and the totals. Subtests count as tests. A package counts as one
-// failure if none of its tests explains why it failed.
+// summarize prints the slowest tests, those left out, every failure and the totals. Subtests count as tests. A package
+// counts as one failure if none of its tests explains why it failed.
 func summarize(out io.Writer, results []result) error {
 	var text, failures strings.Builder
 	var tests []result
@@ -100,6 +102,7 @@ func summarize(out io.Writer, results []result) error {
 	for _, r := range tests[:min(slowest, len(tests))] {
 		text.WriteString(r.line())
 	}
+	text.WriteString(listLeftOut(results))
 	if count[failed] > 0 {
 		text.WriteString("\nFailures:\n" + failures.String())
 	}

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // TestChecksRun runs the generated health checks with the real shell and tools.
 func TestChecksRun(t *testing.T) {
+	need.Test(t, need.Programs("pgrep"))
 	dir := t.TempDir()
 	for name, content := range map[string]string{"zero": "0\n", "one": " 1\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {

@@ -16,6 +16,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // marker tells the test binary that it runs in its own network namespace.
@@ -29,7 +31,7 @@ const (
 	Peer6  = "fd09::2/64"
 )
 
-// Main is called by TestMain: it runs the tests in a new network namespace. It needs root.
+// Main is called by TestMain: it runs the tests in a new network namespace.
 func Main(m *testing.M) {
 	if os.Getenv(marker) != "" {
 		lo, err := netlink.LinkByName("lo")
@@ -42,6 +44,11 @@ func Main(m *testing.M) {
 		}
 		os.Exit(m.Run())
 	}
+	if need.Root() != "" {
+		os.Exit(m.Run()) // the tests that would change the network skip
+	}
+	// Root may be able to change the machine's own network, so no test runs outside a namespace.
+	need.Package(need.Namespaces)
 	cmd := exec.CommandContext(context.Background(), "/proc/self/exe", os.Args[1:]...)
 	cmd.Args[0] = os.Args[0]
 	cmd.Env = append(os.Environ(), marker+"=1")
@@ -69,6 +76,7 @@ type Pair struct {
 // New makes the peer and the cable, with both addresses of both families ready to use.
 func New(t *testing.T) *Pair {
 	t.Helper()
+	need.Test(t, need.Network)
 	p := &Pair{}
 	fatal := func(what string, err error) {
 		if err != nil {

@@ -11,12 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/cgroup"
 )
 
 // Root makes a control group for the test, wherever the machine has mounted cgroup2. It needs root.
 func Root(t *testing.T) string {
 	t.Helper()
+	need.Test(t, need.Cgroups)
 	mount, err := mountPoint()
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/google/nftables"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
 	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/internal/netrepair/repairtest"
@@ -24,6 +25,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestWatch(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
 	netpair.New(t)
 	tables, err := netrepair.Open(true)
 	must(t, err)

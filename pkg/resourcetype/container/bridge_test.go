@@ -12,11 +12,13 @@ import (
 	"github.com/vishvananda/netns"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // ownNetwork puts the test, with all that it starts from now on, into a network of its own with a bridge.
 func ownNetwork(t *testing.T) {
 	t.Helper()
+	need.Test(t, need.Network)
 	runtime.LockOSThread() // for good: the thread ends with the test
 	ns, err := netns.New()
 	if err != nil {

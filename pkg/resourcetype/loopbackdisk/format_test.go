@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
@@ -117,6 +118,7 @@ func fsTypeOf(spec string) string {
 // TestFormattingGoesOn kills the real mkfs before each of its writes: the next agent, at the same epoch or a later one, has the disk
 // online, and afterwards the record says nothing of a formatting any more.
 func TestFormattingGoesOn(t *testing.T) {
+	need.Test(t, need.LoopDevices, need.Programs("mkfs.ext4", "mkfs.xfs"))
 	for fsType, spec := range map[string]string{"ext4": sized, "xfs": `"size":"320Mi","fsType":"xfs"`} {
 		t.Run(fsType, func(t *testing.T) {
 			writes := countWrites(t, fsType, spec)

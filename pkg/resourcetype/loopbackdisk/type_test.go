@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
@@ -45,6 +46,7 @@ const diskSize = 64 << 20
 
 func newDisk(t *testing.T) *disk {
 	t.Helper()
+	need.Test(t, need.LoopDevices, need.Programs("mkfs.ext4", "mkfs.xfs"))
 	dir := t.TempDir()
 	d := &disk{fake: reservation.NewFake(), file: filepath.Join(dir, "disk.img"), mount: filepath.Join(dir, "mnt"), run: dir}
 	must(t, os.WriteFile(d.file, nil, 0o600))

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/crm/standin"
 	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/ocf"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -238,6 +239,7 @@ func TestUnusablePromotableAgents(t *testing.T) {
 
 // Stateful keeps its role in a file, so only its own actions can end it.
 func TestStatefulAgent(t *testing.T) {
+	need.Test(t, need.OCFAgents)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "state")
 	typ, inst := New(), promotableInstance(t, "heartbeat", "Stateful", "state="+file)

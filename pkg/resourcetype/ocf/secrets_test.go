@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
@@ -39,6 +40,7 @@ func nowhere(t *testing.T, inst *resourcetype.Instance, secret string) {
 
 // TestSecretParameters: Dummy gets the name of its state file from a Secret. Only the start is given the value, as by the monitor.
 func TestSecretParameters(t *testing.T) {
+	need.Test(t, need.OCFAgents)
 	t.Parallel()
 	state := filepath.Join(t.TempDir(), "hunter2")
 	inst := withSecret(t, instance(t, "heartbeat", "Dummy"), "state", state)

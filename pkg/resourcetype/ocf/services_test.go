@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -25,6 +26,7 @@ const apartVariable = "QUORATE_TEST_APART"
 // add addresses without touching the machine, and of which nothing is left. It returns true there.
 func apart(t *testing.T) bool {
 	t.Helper()
+	need.Test(t, need.Network, need.LoopDevices, need.Cgroups, need.OCFAgents)
 	if os.Getenv(apartVariable) != "" {
 		command(t, "ip", "link", "set", "lo", "up")
 		return true
@@ -32,7 +34,7 @@ func apart(t *testing.T) bool {
 	// The shell is the first process there: it puts away those whose parents have ended, as a host's init does.
 	const first = `mount --make-rprivate / && mount -t proc proc /proc && "$@"; exit $?`
 	cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", first, "sh", os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.count=1")
-	cmd.Env = append(os.Environ(), apartVariable+"=1")
+	cmd.Env = append(os.Environ(), apartVariable+"=1", need.NoSkip)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWNS | unix.CLONE_NEWNET | unix.CLONE_NEWPID}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -98,6 +100,7 @@ func life(t *testing.T, ctx context.Context, inst *resourcetype.Instance, there 
 
 // TestApache: a web server that makes a daemon of itself.
 func TestApache(t *testing.T) {
+	need.Test(t, need.Programs("apache2"))
 	t.Parallel()
 	if !apart(t) {
 		return

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/ocf"
 	"github.com/quorate/quorate/pkg/pidfd"
@@ -110,6 +111,7 @@ func noCgroup(t *testing.T, inst *resourcetype.Instance) {
 
 // TestRealAgents takes agents of the package resource-agents through a whole life.
 func TestRealAgents(t *testing.T) {
+	need.Test(t, need.OCFAgents)
 	dir := t.TempDir()
 	for name, parameters := range map[string][]string{
 		"Dummy":    {"state=" + filepath.Join(dir, "dummy.state")},

@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // TestValidateAll: Debian's nginx agent rejects its own defaults, and starts with them.
@@ -44,6 +46,7 @@ monitor) [ -e "$OCF_RESKEY_state" ] && exit ` + code + `; exit 7;; esac; exit 0`
 
 // TestDeclaredTypesAreAdvice: Filesystem declares force_unmount a boolean, and documents the value safe.
 func TestDeclaredTypesAreAdvice(t *testing.T) {
+	need.Test(t, need.OCFAgents)
 	t.Parallel()
 	inst := instance(t, "heartbeat", "Filesystem", "device=/dev/x", "directory=/x", "fstype=ext4", "force_unmount=safe")
 	if found := New().Check(t.Context(), inst.Spec); len(found) > 0 {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/blockdev"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/model"
@@ -44,6 +45,7 @@ type disk struct {
 
 func newDisk(t *testing.T, fsType string) *disk {
 	t.Helper()
+	need.Test(t, need.LoopDevices, need.Programs("mkfs.ext4", "mkfs.xfs"))
 	dir := t.TempDir()
 	file := filepath.Join(dir, "disk.img")
 	must(t, os.WriteFile(file, nil, 0o600))

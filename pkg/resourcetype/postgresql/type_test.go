@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -69,9 +70,7 @@ func TestLongNodeNamesGetDistinctSlots(t *testing.T) {
 }
 
 func TestInspect(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("the work directory must belong to root")
-	}
+	need.Test(t, need.Root)
 	const id = "\x00\x00\x00\x00\x00\x00\x00\x00"
 	database := func(dir string, more ...string) map[string]string {
 		files := map[string]string{dir + "/global/pg_control": id, dir + "/PG_VERSION": "15\n"}

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quorum"
 	"github.com/quorate/quorate/pkg/witness"
@@ -38,10 +39,7 @@ func run(m *testing.M) int {
 	if slices.ContainsFunc(os.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.fuzz=") }) {
 		return m.Run()
 	}
-	if os.Getenv("KUBEBUILDER_ASSETS") == "" {
-		fmt.Fprintln(os.Stderr, "pkg/witness/lease needs a real API server, named by KUBEBUILDER_ASSETS: run make test")
-		return 1
-	}
+	need.Package(need.APIServer)
 	testEnv = &envtest.Environment{}
 	defer func() {
 		if err := testEnv.Stop(); err != nil {

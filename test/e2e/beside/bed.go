@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -64,6 +65,7 @@ func NewBed(ctx context.Context, o lab.Options, samples string) (*Bed, error) {
 // Main runs a package's tests on a bed and takes it down whatever happens. ready waits until all is as tests want it. It returns the exit
 // code.
 func Main(m *testing.M, o lab.Options, samples string, ready func(context.Context, *Bed) error) (code int) {
+	need.Package(need.Cluster)
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
 	b, err := NewBed(ctx, o, samples)

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/install"
@@ -49,6 +50,7 @@ func TestMain(m *testing.M) {
 
 // run brings the lab up, runs the tests, and takes the lab down whatever happens.
 func run(m *testing.M) (code int) {
+	need.Package(need.Cluster)
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
 	samples, err := filepath.Abs("../../../config/samples/demo")

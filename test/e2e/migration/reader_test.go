@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/e2e/tutorial"
 	"github.com/quorate/quorate/test/lab"
@@ -37,6 +38,7 @@ type reader struct {
 // start boots three hosts with Pacemaker's packages and an API server without agents. The reader's directory has the agent's package.
 func start(t *testing.T) (*lab.Lab, *reader) {
 	t.Helper()
+	need.Test(t, need.Cluster)
 	root, err := filepath.Abs("../../..")
 	must(t, err)
 	page, err := os.ReadFile(filepath.Join(root, guide))

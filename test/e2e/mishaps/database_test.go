@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/e2e/internal/ledger"
 	"github.com/quorate/quorate/test/lab"
@@ -37,6 +38,7 @@ type database struct {
 
 func startDatabase(t *testing.T) *database {
 	t.Helper()
+	need.Test(t, need.Cluster)
 	ctx := t.Context()
 	bed, err := beside.NewBed(ctx, lab.Options{Name: "mishaps", Systemd: true, DiskSize: 512 << 20}, samples+"demo")
 	if bed != nil {

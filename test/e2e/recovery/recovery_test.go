@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -35,6 +36,7 @@ type scene struct {
 }
 
 func TestRecovery(t *testing.T) {
+	need.Test(t, need.Cluster)
 	if os.Getenv("QUORATE_TEST_FULL") == "" {
 		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -61,6 +62,7 @@ func TestUnpinned(t *testing.T) { survive(t, up(t, "--unpinned-rules"), false) }
 
 func up(t *testing.T, agentArgs ...string) *beside.Bed {
 	t.Helper()
+	need.Test(t, need.Cluster)
 	if os.Getenv("QUORATE_TEST_FULL") == "" {
 		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
 	}

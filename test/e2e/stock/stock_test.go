@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -18,6 +19,7 @@ var must = beside.Must
 type cluster struct{ *beside.Bed }
 
 func TestInstalledFromPackage(t *testing.T) {
+	need.Test(t, need.Cluster)
 	if os.Getenv("QUORATE_TEST_FULL") == "" {
 		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // shows is what a reader is to see, by the beginning of the line that shows it.
@@ -48,12 +50,10 @@ func TestSteps(t *testing.T) {
 // checkout returns the top directory, in which the pages' commands are typed.
 func checkout(t *testing.T) string {
 	t.Helper()
+	need.Test(t, need.Cluster)
 	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(root, "bin", "quorate-lab")); err != nil || os.Geteuid() != 0 {
-		t.Fatalf("this test works in bin/, as root: run make test (%v)", err)
 	}
 	return root
 }

@@ -114,6 +114,7 @@ func startShares(t *testing.T, ctx context.Context) workload {
 	must(t, servers.CreateSecret(ctx, "users", map[string]string{"writer": "secret"}))
 	must(t, servers.Start(ctx, files, lab.Options{}.WithDefaults().DiskSize, "smb", "nfs"))
 	export := files.Share("nfs", v1alpha1.ShareNFS)
+	export.Spec.FileShare.NFS = &v1alpha1.NFSOptions{LeaseSeconds: new(int32(10))}
 	must(t, servers.Add(ctx, files.SMBShare("smb", "users"), export))
 	type share interface {
 		Put(context.Context, string, []byte) error

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/lab/array"
 	"github.com/quorate/quorate/test/lab/loopdev"
 )
@@ -28,9 +29,7 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Skip("needs root to mount")
-	}
+	need.Test(t, need.FUSE, need.LoopDevices)
 	a, err := array.New(filepath.Join(t.TempDir(), "backing"), 1, diskSize)
 	if err != nil {
 		t.Fatal(err)

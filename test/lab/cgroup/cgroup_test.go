@@ -10,13 +10,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // TestCreateUsable: a new group in each hierarchy of version 1 takes a process, and is removed when that has gone.
 func TestCreateUsable(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("control groups need root: make test runs it with sudo")
-	}
+	need.Test(t, need.Cgroups)
 	all, err := Hierarchies()
 	if err != nil {
 		t.Fatal(err)

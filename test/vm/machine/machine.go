@@ -187,7 +187,7 @@ func Shell(ctx context.Context, dir string) error {
 
 func explain(err error) error {
 	if errors.Is(err, exec.ErrNotFound) {
-		return fmt.Errorf("%s is not installed: run hack/setup.sh, or apt-get install qemu-system-x86", qemu)
+		return fmt.Errorf("%s is not installed: run make vm, or apt-get install qemu-system-x86", qemu)
 	}
 	return err
 }

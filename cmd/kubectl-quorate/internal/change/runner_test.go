@@ -13,6 +13,8 @@ import (
 	"github.com/quorate/quorate/controllers/controllertest"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 // TestSteer runs the commands that change things on a real API server, beside the real controllers and simulated agents.
 func TestSteer(t *testing.T) {
 	env := clitest.StartAPI(t)

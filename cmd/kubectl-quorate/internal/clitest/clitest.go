@@ -2,6 +2,7 @@ package clitest
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/controllers/controllertest"
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // Commands builds the commands under test, like the function of that name in each command package.
@@ -61,15 +63,38 @@ func RunWhileSettling(t *testing.T, w *controllertest.World, commands Commands, 
 	}
 }
 
-// StartAPI starts an API server and points KUBECONFIG at it, with an operator's credentials.
+var (
+	// shared is the API server of all tests in the package. Each World removes its objects when its test ends.
+	shared *controllertest.Environment
+	inMain bool
+)
+
+// Main is the TestMain of a package that calls StartAPI. It stops the API server after the tests.
+func Main(m *testing.M) {
+	inMain = true
+	code := m.Run()
+	if shared != nil {
+		if err := shared.Stop(); err != nil {
+			fmt.Fprintln(os.Stderr, "stopping the control plane:", err)
+		}
+	}
+	os.Exit(code)
+}
+
+// StartAPI starts the package's API server unless it is running, and points KUBECONFIG at it, with an operator's credentials.
 func StartAPI(t *testing.T) *controllertest.Environment {
 	t.Helper()
-	env, err := controllertest.Start(t.Context(), filepath.Join(moduleRoot(t), "config"))
-	if err != nil {
-		t.Fatal(err)
+	if !inMain {
+		t.Fatal("call clitest.Main from TestMain, or the API server would outlive the tests")
 	}
-	t.Cleanup(func() { _ = env.Stop() }) // it may be gone already
-	config, err := env.OperatorKubeconfig()
+	need.Test(t, need.APIServer)
+	if shared == nil {
+		var err error
+		if shared, err = controllertest.Start(t.Context(), filepath.Join(moduleRoot(t), "config")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	config, err := shared.OperatorKubeconfig()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +103,7 @@ func StartAPI(t *testing.T) *controllertest.Environment {
 		t.Fatal(err)
 	}
 	t.Setenv("KUBECONFIG", path)
-	return env
+	return shared
 }
 
 func moduleRoot(t *testing.T) string {

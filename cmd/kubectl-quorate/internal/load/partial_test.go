@@ -22,6 +22,8 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 // BenchmarkStatus measures what `kubectl quorate status` computes for 64 nodes and 10,000 groups, as the API server sends them. cpu-ms/op does not
 // depend on what else the machine does.
 func BenchmarkStatus(b *testing.B) {

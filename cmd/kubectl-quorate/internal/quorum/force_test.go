@@ -12,6 +12,8 @@ import (
 	"github.com/quorate/quorate/controllers/controllertest"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 // TestQuorumForce: with quorum there is nothing to force. Without, the command says who is taken for dead, does nothing without a yes, and then has the
 // one that is left go on with those that it hears, and with the groups of the others.
 func TestQuorumForce(t *testing.T) {

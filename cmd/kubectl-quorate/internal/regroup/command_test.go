@@ -17,6 +17,8 @@ import (
 	"github.com/quorate/quorate/controllers/controllertest"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 var tree = []string{"shop-app", "shop-disk", "shop-ip"}
 
 // TestRegroup runs the command on a real API server, beside the real controllers and simulated agents.

@@ -10,6 +10,8 @@ import (
 	"github.com/quorate/quorate/controllers/controllertest"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 func check(t *testing.T, got clitest.Result, code int, texts ...string) {
 	t.Helper()
 	for _, text := range texts {

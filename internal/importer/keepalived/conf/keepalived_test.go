@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 var unknownKeyword = regexp.MustCompile(`Unknown keyword '(.*)'`)
@@ -36,6 +38,7 @@ func keywordsOf(t *testing.T, file string) []string {
 
 // keepalived names each unknown keyword after expansion, which shows how it has read a line.
 func TestAgreesWithKeepalived(t *testing.T) {
+	need.Test(t, need.Programs("/usr/sbin/keepalived"))
 	files := memory{"d/1.conf": "one\ninclude ../x.conf\n", "d/2.conf": "two\n", "d/.hidden.conf": "hidden\n", "x.conf": "x\n"}
 	files["main.conf"] = strings.Join([]string{
 		"global_defs", "{", "}", "first#b", "! c", " d!e", `"f # g"`, "'j#k'", "crlf\r",

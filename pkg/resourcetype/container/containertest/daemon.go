@@ -3,6 +3,7 @@ package containertest
 import (
 	"bytes"
 	"context"
+	"debug/elf"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // Daemon is a containerd of a test's own.
@@ -28,9 +31,7 @@ type Daemon struct {
 // runc, which hack/setup.sh installs.
 func Start(t *testing.T) *Daemon {
 	t.Helper()
-	if _, err := exec.LookPath("containerd"); err != nil {
-		t.Fatalf("containerd is not installed: run hack/setup.sh: %v", err)
-	}
+	need.Test(t, need.Namespaces, need.Cgroups, need.Programs("containerd", "runc"), staticBusybox)
 	// A socket's path may have 107 characters only, and a test's directory is longer.
 	state, err := os.MkdirTemp("/run", "quorate-ctd-") //nolint:usetesting // for the length, and to be on a tmpfs
 	if err != nil {
@@ -170,4 +171,18 @@ func (d *Daemon) clean(state string) {
 	if err := os.RemoveAll(state); err != nil {
 		d.t.Error(err)
 	}
+}
+
+// staticBusybox is a requirement of Box, whose image has no shared libraries.
+func staticBusybox() string {
+	const missing = "the package busybox-static"
+	program, err := elf.Open("/usr/bin/busybox")
+	if err != nil {
+		return missing
+	}
+	defer func() { _ = program.Close() }()
+	if program.Section(".interp") != nil {
+		return missing
+	}
+	return ""
 }

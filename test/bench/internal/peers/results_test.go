@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/probe"
 )
@@ -44,9 +45,7 @@ func TestReport(t *testing.T) {
 }
 
 func TestSharedPagesCountOnce(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("page frame numbers need root")
-	}
+	need.Test(t, need.Namespaces)
 	pid := os.Getpid()
 	once, err := residentMegabytes([]int{pid})
 	if err != nil {

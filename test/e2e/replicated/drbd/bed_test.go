@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -53,6 +54,7 @@ type bed struct {
 // newBed applies the sample's cluster and nodes. The guests have no power yet.
 func newBed(t *testing.T) *bed {
 	t.Helper()
+	need.Test(t, need.Cluster)
 	b := &bed{bin: cmp.Or(os.Getenv("QUORATE_BIN"), "../../../../bin"), dir: t.TempDir()}
 	b.ctx, b.abort = context.WithCancelCause(t.Context())
 	var err error

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -55,9 +56,7 @@ type scene struct {
 // begin starts three hosts with local disks, and a cluster without groups.
 func begin(t *testing.T, svc service) *scene {
 	t.Helper()
-	if os.Getenv("QUORATE_BIN") == "" {
-		t.Fatal("QUORATE_BIN is not set: run make test-replicated-ocf")
-	}
+	need.Test(t, need.Cluster)
 	l, err := lab.Up(t.Context(), lab.Options{Name: fmt.Sprintf("ocf-%d", os.Getpid()), LocalDiskSize: 2 << 30}, nil)
 	beside.Must(t, err)
 	t.Cleanup(func() {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/e2e/replicated/history"
 	pg "github.com/quorate/quorate/test/internal/replicatedpg"
@@ -32,9 +33,7 @@ type scene struct {
 // emptyLab starts three hosts that have no data.
 func emptyLab(t *testing.T) *scene {
 	t.Helper()
-	if os.Getenv("QUORATE_BIN") == "" {
-		t.Fatal("QUORATE_BIN is not set: run make test-replicated-postgres")
-	}
+	need.Test(t, need.Cluster)
 	l, err := lab.Up(t.Context(), lab.Options{Name: fmt.Sprintf("replicated-%d", os.Getpid()), LocalDiskSize: pg.LocalDiskSize}, nil)
 	beside.Must(t, err)
 	t.Cleanup(func() {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/fileserver"
 	"github.com/quorate/quorate/test/lab"
@@ -13,6 +14,7 @@ import (
 
 // Two guests on the client network reach each other and the lab's hosts, and have no route to anywhere else.
 func TestTwoOnTheClientNetwork(t *testing.T) {
+	need.Test(t, need.Cluster)
 	ctx := t.Context()
 	l, err := lab.Up(ctx, lab.Options{Name: fmt.Sprint("guests-", os.Getpid()), Hosts: 1, NoControlPlane: true}, nil)
 	beside.Must(t, err)

@@ -20,6 +20,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -39,6 +40,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(inside) != "" {
 		os.Exit(m.Run())
 	}
+	need.Package(need.Network, need.Binaries, need.Programs("ganesha.nfsd", "rpcbind", "nfs-cp"))
 	// Ganesha rejects Bind_Addr of a family in which the host has loopback addresses only.
 	setup := fmt.Sprintf(`mount -t tmpfs tmpfs /run; ip link set lo up; for a in %s %s %s; do ip address add $a dev lo; done
 		rpcbind -f & trap "kill $!" EXIT; until rpcinfo >/dev/null 2>&1; do sleep 0.05; done; "$@"`, first, second, sixth)

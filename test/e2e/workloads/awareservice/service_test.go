@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -29,6 +30,7 @@ func read(t *testing.T, path string) string {
 // startCluster boots two hosts without groups.
 func startCluster(t *testing.T) *beside.Bed {
 	t.Helper()
+	need.Test(t, need.Cluster)
 	manifests := t.TempDir()
 	for _, file := range []string{"common/00-cluster.yaml", "common/10-nodes.yaml", "quorum-disk/quorum.yaml"} {
 		must(t, os.WriteFile(filepath.Join(manifests, filepath.Base(file)), []byte(read(t, sample+file)), 0o600))

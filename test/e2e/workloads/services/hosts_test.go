@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -23,6 +24,7 @@ type cluster struct{ *beside.Bed }
 // startCluster boots two hosts with the sample's Cluster, its Nodes and the QuorumConfig of a variant, but without groups.
 func startCluster(t *testing.T, name, variant string) cluster {
 	t.Helper()
+	need.Test(t, need.Cluster)
 	manifests := t.TempDir()
 	for _, file := range []string{"common/00-cluster.yaml", "common/10-nodes.yaml", variant + "/quorum.yaml"} {
 		must(t, os.WriteFile(filepath.Join(manifests, filepath.Base(file)), []byte(read(t, sample+file)), 0o600))

@@ -6,11 +6,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 func TestMain(m *testing.M) {
 	switch os.Getenv("SAMPLE_MAIN") {
 	case "early":
+	case "needs":
+		need.Package(need.Programs("absent"))
 	case "teardown":
 		m.Run()
 		os.Exit(1)
@@ -27,3 +31,5 @@ func TestNoRoot(t *testing.T) { t.Run("sub", func(t *testing.T) { t.Skip("no roo
 func TestHang(*testing.T)     { time.Sleep(time.Hour) }
 func TestPanic(*testing.T)    { go panic("boom"); time.Sleep(time.Hour) }
 func TestExit(*testing.T)     { syscall.Exit(0) }
+
+func TestNeeds(t *testing.T) { need.Test(t, need.Programs("sh", "absent")) }

@@ -20,12 +20,19 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql"
 )
+
+// Like the other suites in test/e2e, this one takes minutes and runs only through make.
+func TestMain(m *testing.M) {
+	need.Package(need.Cgroups, need.Binaries, need.Installed("postgresql", "/usr/lib/postgresql/*/bin/postgres"))
+	m.Run()
+}
 
 const (
 	patience = 90 * time.Second

@@ -15,6 +15,7 @@ import (
 	"github.com/go-logr/logr/testr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/container"
@@ -66,6 +67,7 @@ func TestSharedDisks(t *testing.T) {
 // runInGuest runs this test again in a guest, with the machine's containerd. A guest that resets fails it.
 func runInGuest(t *testing.T) {
 	t.Helper()
+	need.Test(t, need.Built("vm", "vm"))
 	dir, err := machine.Find(os.Getenv("QUORATE_BIN"))
 	must(t, err)
 	self, err := os.Executable()
@@ -78,7 +80,7 @@ func runInGuest(t *testing.T) {
 	var output bytes.Buffer
 	result, err := machine.Run(t.Context(), machine.Spec{
 		Dir: dir, Files: files, Output: &output, MemoryMB: 1536,
-		Script: "chmod +x *; PATH=/payload:$PATH " + role + "=host ./test -test.v -test.run '^TestSharedDisks$'",
+		Script: "chmod +x *; PATH=/payload:$PATH " + need.NoSkip + " " + role + "=host ./test -test.v -test.run '^TestSharedDisks$'",
 	})
 	must(t, err)
 	t.Log(output.String())
