@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the binaries into bin/. It installs nothing and needs no root.
+# Usage: hack/build.sh [PACKAGE...]
+# Builds the binaries into bin/, by default all of them. It installs nothing and needs no root.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 command -v go >/dev/null || fail "Go is not installed: install Go 1.26.6 or newer and put it on the PATH"
@@ -7,10 +8,12 @@ command -v go >/dev/null || fail "Go is not installed: install Go 1.26.6 or newe
 # One go build keeps all cores busy. It names each binary for its directory, and skips those that are up to date.
 built="$BIN/.build"
 mkdir -p "$built"
-go_build -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=${VERSION:-dev}" -o "$built/" ./cmd/... ./test/visits ||
+[ $# -gt 0 ] || set -- ./cmd/... ./test/visits
+go_build -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=${VERSION:-dev}" -o "$built/" "$@" ||
   fail "the build failed: see the messages above"
 for pair in agent:quorate-agent onhost:quorate-on-host manager:quorate-manager lab:quorate-lab visits:quorate-visits \
   kubectl-quorate:kubectl-quorate; do
+  [ -e "$built/${pair%:*}" ] || continue
   [ "$built/${pair%:*}" -ef "$BIN/${pair#*:}" ] || ln -f "$built/${pair%:*}" "$BIN/${pair#*:}"
 done
 ln -sf kubectl-quorate "$BIN/quoratectl"

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Builds what the tests and the lab run of Kubernetes, once, and links it into bin/controlplane.
-#   hack/controlplane.sh           etcd, kube-apiserver, kubectl: a valid KUBEBUILDER_ASSETS. The first build takes about five minutes on two cores.
-#   hack/controlplane.sh kubelet   those, and what runs pods: kubelet, kube-scheduler, kube-controller-manager. Three minutes more.
-#   hack/controlplane.sh helm      those, and helm. Two minutes more.
-#   hack/controlplane.sh etcdutl   those, and etcdutl, which restores snapshots of etcd. One minute more.
-# Several parts may be named.
+# Links the Kubernetes programs of the lab and the tests into bin/controlplane (docs/development/testing.md#kubernetes-programs).
+#   hack/controlplane.sh           etcd, kube-apiserver and kubectl: a valid KUBEBUILDER_ASSETS
+#   hack/controlplane.sh helm      also helm
+#   hack/controlplane.sh kubelet   also kubelet, kube-scheduler and kube-controller-manager
+#   hack/controlplane.sh etcdutl   also etcdutl, which restores snapshots of etcd
+# Several parts may be named. Packaged programs are used where possible; QUORATE_TOOLS=source builds all from source.
 . "$(dirname "$0")/env.sh"
+. "$ROOT/hack/packaged.sh"
 
 version="$(awk '$1 == "k8s.io/kubernetes" { print $2 }' "$ROOT/hack/controlplane/go.mod")"
 minor="${version#v1.}"
@@ -25,12 +26,47 @@ build() {
   done
 }
 
-build . controlplane etcd kube-apiserver kubectl
+# Usable versions: the lowest, and the first that is too new.
+kubernetes_range=(1.34 "1.$((${minor%%.*} + 1))")
+etcd_range=(3.4.23 4)
+helm_range=(4.2 5)
+
+# The three programs are linked only together, because the source build is one binary for all of them.
+link_packaged_controlplane() {
+  local server server_minor kubectl etcd
+  server="$(obtain_program kube-apiserver "${kubernetes_range[@]}")" || return
+  server_minor="$(program_version kube-apiserver "$server" | cut -d. -f2)"
+  # kubectl supports servers within one minor version of its own.
+  kubectl="$(obtain_program kubectl "1.$server_minor" "1.$((server_minor + 2))")" || return
+  etcd="$(obtain_program etcd "${etcd_range[@]}")" || return
+  link_programs "$etcd" "$server" "$kubectl"
+}
+
+link_packaged_helm() {
+  local helm
+  helm="$(obtain_program helm "${helm_range[@]}")" && link_programs "$helm"
+}
+
+# use_packaged controlplane|helm BUILD_TOOL_ARGUMENT...: fails if the source build has to serve. Once that build exists, nothing
+# is downloaded, so a machine that cannot get the packages does not try again at every run.
+use_packaged() {
+  local download=yes
+  [ ! -x "$(tool_path "${@:2}")" ] || download=no
+  [ "${QUORATE_TOOLS:-}" != source ] && "link_packaged_$1"
+}
+
+[[ ${QUORATE_TOOLS:-} =~ ^(source)?$ ]] || fail "QUORATE_TOOLS=$QUORATE_TOOLS is not known: use QUORATE_TOOLS=source, or unset it"
+helm_source=("$ROOT/hack/helm" helm.sh/helm/v4/cmd/helm controlplane/helm "-s -w")
 for part in "$@"; do
   case "$part" in
     kubelet) build ./kubelet kubernetes kubelet kube-scheduler kube-controller-manager ;;
-    helm) build_tool "$ROOT/hack/helm" helm.sh/helm/v4/cmd/helm controlplane/helm ;;
+    helm) use_packaged helm "${helm_source[@]}" || build_tool "${helm_source[@]}" ;;
     etcdutl) build_tool "$ROOT/hack/etcdutl" go.etcd.io/etcd/etcdutl/v3 controlplane/etcdutl ;;
     *) fail "unknown part '$part': there are kubelet, helm and etcdutl" ;;
   esac
 done
+
+# The kubelet must not be newer than the API server, nor etcdutl newer than etcd.
+if [ -e "$BIN/controlplane/kubelet" ] || [ -e "$BIN/controlplane/etcdutl" ]; then QUORATE_TOOLS=source; fi
+use_packaged controlplane "$ROOT/hack/controlplane" . controlplane/controlplane "$flags" ||
+  build . controlplane etcd kube-apiserver kubectl

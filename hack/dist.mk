@@ -8,9 +8,7 @@ DIST_VARIABLES = VERSION='$(VERSION)' IMAGE='$(IMAGE)' DOWNLOAD_URL='$(DOWNLOAD_
 dist: ## Build the release artifacts into dist/ (VERSION=v1.2.3 IMAGE=registry.example/quorate DOWNLOAD_URL=https://... PLATFORMS=linux/amd64,...).
 	@$(DIST_VARIABLES) hack/dist.sh
 
-.PHONY: test-dist
-test-dist: preflight dist-test-tools dist build kubelet stock-host ## Check dist/, install from it and from a git clone, and fail over each time (RUN=name picks some).
-	@$(DIST_VARIABLES) QUORATE_DIST=$(CURDIR)/dist VERBOSE=1 $(LONG) dist
+test-dist: SUITE_VARIABLES = $(DIST_VARIABLES)
 
 .PHONY: dist-test-tools
 dist-test-tools:

@@ -8,13 +8,43 @@ ROOT="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 TOOL_CACHE="${QUORATE_TOOL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/quorate/tools}"
 BIN="$ROOT/bin"
 # As in the Makefile: one way to compile, so that the packages of others are compiled once.
-export CGO_ENABLED="${CGO_ENABLED:-0}" GOFLAGS="${GOFLAGS:--trimpath -tags=grpcnotrace}"
+export CGO_ENABLED="${CGO_ENABLED:-0}" GOFLAGS="${GOFLAGS:--trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false}"
 
 say() { printf '==> %s\n' "$*"; }
 fail() {
   printf 'error: %s\n' "$*" >&2
   exit 1
 }
+
+# The exit code of a script that lacks root, a kernel feature or apt. make demo and make test then do what they can without.
+UNFIT=3
+
+# find_root: sets as_root to the prefix that runs a command as root, or fails. Child scripts inherit a refusal, so that sudo
+# asks for its password only once.
+find_root() {
+  as_root=()
+  [ "$(id -u)" -ne 0 ] || return 0
+  if [ -n "${QUORATE_NO_SUDO:-}" ] || ! command -v sudo >/dev/null || ! sudo true; then
+    export QUORATE_NO_SUDO=1
+    return 1
+  fi
+  as_root=(sudo -E env "PATH=$PATH")
+}
+
+# unpack_debian PACKAGE: unpacks a package into $TOOL_CACHE/debian/PACKAGE. That needs no root and starts no service.
+unpack_debian() (
+  out="$TOOL_CACHE/debian/$1"
+  [ ! -d "$out" ] || exit 0
+  command -v apt-get >/dev/null || exit 1
+  say "unpacking Debian's package $1 (once; kept in $TOOL_CACHE)"
+  mkdir -p "$out.$$/lists/partial" && cd "$out.$$" || exit 1
+  trap 'rm -rf "$out.$$"' EXIT
+  # The machine's package lists may be missing or outdated, and only root could update them.
+  own_lists=(-o "Dir::State::lists=$PWD/lists" -o "Dir::Cache=$PWD")
+  download() { apt-get download "$1" || { apt-get "${own_lists[@]}" update && apt-get "${own_lists[@]}" download "$1"; }; }
+  download "$1" >log 2>&1 || { tail -n 5 log >&2 && exit 1; }
+  dpkg-deb -x ./*.deb files && mv -T files "$out"
+)
 
 # free_space DIRECTORY: prints the free MiB and the mount point of the file system that holds, or would hold, the directory.
 free_space() {
@@ -40,12 +70,18 @@ go_build() {
   done
 }
 
+# tool_path MODULE_DIR PACKAGE NAME LDFLAGS: prints where build_tool keeps its result.
+tool_path() {
+  local key
+  key="$( (go version; cat "$1"/go.mod "$1"/go.sum; cat "$1/$2"/*.go 2>/dev/null || true; echo "$4") | sha256sum | cut -c1-16)"
+  echo "$TOOL_CACHE/$key/$3"
+}
+
 # build_tool MODULE_DIR PACKAGE NAME [LDFLAGS]: builds a command of one of hack's modules into the cache, unless it is there, and
 # links it as bin/NAME.
 build_tool() {
-  local dir="$1" pkg="$2" name="$3" ldflags="${4:--s -w}" key out
-  key="$( (go version; cat "$dir"/go.mod "$dir"/go.sum; cat "$dir/$pkg"/*.go 2>/dev/null || true; echo "$ldflags") | sha256sum | cut -c1-16)"
-  out="$TOOL_CACHE/$key/$name"
+  local dir="$1" pkg="$2" name="$3" ldflags="${4:--s -w}" out
+  out="$(tool_path "$dir" "$pkg" "$name" "$ldflags")"
   if [ ! -x "$out" ]; then
     say "building $name (once; kept in $TOOL_CACHE)"
     mkdir -p "$(dirname "$out")"

@@ -21,7 +21,7 @@ say "[2/$steps] checking Debian packages"
 hack/setup.sh lab "${packages[@]}"
 say "[3/$steps] building Quorate"
 hack/build.sh
-say "[4/$steps] building etcd, kube-apiserver, kubectl${parts[*]:+, the kubelet and helm} (takes minutes the first time)"
+say "[4/$steps] finding or building etcd, kube-apiserver, kubectl${parts[*]:+, the kubelet and helm}"
 hack/controlplane.sh "${parts[@]}"
 if [ "$hosts" = kubelet ]; then
   say "[5/$steps] building the container image"

@@ -1,25 +1,26 @@
 #!/usr/bin/env bash
 # Usage: hack/preflight.sh plain|kubelet|test
 # Checks within seconds that this machine can build and run a lab with these hosts, or the tests. Reports every problem at once.
+# It exits with $UNFIT if there is enough disk space to build, but no lab can run.
 . "$(dirname "$0")/env.sh"
 
 purpose="${1:-plain}"
 problems=()
 
-[ "$(uname -s)" = Linux ] || fail "the lab needs Linux: run it in a Linux virtual machine"
 command -v go >/dev/null || fail "Go is not installed: install Go 1.26.6 or newer and put it on the PATH"
+if [ "$(uname -s)" != Linux ]; then
+  echo "missing: the lab needs Linux: run it in a Linux virtual machine" >&2
+  exit "$UNFIT"
+fi
 
 check_root() {
-  local as_root=()
-  if [ "$(id -u)" -ne 0 ]; then
-    # If sudo wants a password, it asks now and not after the build.
-    if ! command -v sudo >/dev/null || ! sudo true; then
-      problems+=("the lab creates namespaces, mounts and loop devices: run this as root, or as a user who may use sudo")
-      return
-    fi
-    as_root=(sudo)
+  # If sudo wants a password, it asks now and not after the build.
+  if ! find_root; then
+    problems+=("the lab creates namespaces, mounts and loop devices: run this as root, or as a user who may use sudo")
+    return
   fi
-  "${as_root[@]}" unshare --net --pid --mount --uts --ipc --fork true 2>/dev/null ||
+  # Writing the setting needs CAP_NET_ADMIN and a writable /proc/sys. It affects only the new namespace.
+  "${as_root[@]}" unshare --net --pid --mount --uts --ipc --fork sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward' 2>/dev/null ||
     problems+=("root may not create namespaces here: use a virtual machine, or start the container with --privileged")
 }
 
@@ -62,23 +63,25 @@ need_space() {
 check_space() {
   local last caches
   case "$purpose" in
-    plain) last=controlplane/controlplane caches=6000 ;;
-    kubelet) last=controlplane/kubernetes caches=9000 ;;
-    test) last=stock-host caches=10000 ;;
+    plain) last=controlplane caches=6000 ;;
+    kubelet) last=kubernetes caches=9000 ;;
+    test) last=helm caches=10000 ;;
     *) fail "there is no check for '$purpose': use plain, kubelet or test" ;;
   esac
-  if compgen -G "$TOOL_CACHE/*/$last" >/dev/null; then caches=1000; fi
+  if compgen -G "$TOOL_CACHE/*/controlplane/$last" >/dev/null || [ -d "$TOOL_CACHE/conda" ]; then caches=1000; fi
   need_space "$caches" "$(go env GOCACHE)"
   need_space "$((caches / 2))" "$(go env GOMODCACHE)"
   need_space "$((caches / 4))" "$TOOL_CACHE"
   need_space 500 "$ROOT"
   need_space 500 "${TMPDIR:-/tmp}"
-  [ ! -d /dev/shm ] || need_space 750 /dev/shm # the lab's hosts and disks
 }
 
+check_space
+fatal=${#problems[@]}
 check_root
 check_kernel
-check_space
-[ ${#problems[@]} -eq 0 ] && exit 0
-printf 'error: %s\n' "${problems[@]}" >&2
-exit 1
+[ ! -d /dev/shm ] || need_space 750 /dev/shm # the lab's hosts and disks
+[ ${#problems[@]} -gt 0 ] || exit 0
+printf 'missing: %s\n' "${problems[@]}" >&2
+[ "$fatal" -eq 0 ] || fail "there is not enough disk space to build"
+exit "$UNFIT"

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Usage: hack/setup.sh [lab|servers|browser] [PACKAGE:FILE...]
+# Usage: hack/setup.sh [lab|guest|servers|browser] [PACKAGE:FILE...]
 # Installs missing Debian packages and says which: without arguments those that `make test` uses, with "lab" only those that the
 # lab and the demo use, with "servers" the file and print servers of the share and workload suites, with "browser"
-# Chromium for the console's tests, and any that are named.
+# Chromium for the console's tests, with "guest" those that build and run the emulated guest, and any that are named.
 . "$(dirname "$0")/env.sh"
 
 # package:a file that it brings, so that a machine that has it by another way is left alone
@@ -38,7 +38,8 @@ tests=(
   "systemd:/lib/systemd/systemd" # for simulated hosts; this package does not make it the machine's first process
   "rsync:/usr/bin/rsync"
   "postgresql:/usr/lib/postgresql/*/bin/postgres"
-  # the emulated guest: building it and running it
+)
+guest=(
   "qemu-system-x86:/usr/bin/qemu-system-x86_64"
   "cpio:/usr/bin/cpio /bin/cpio"
   "kmod:/usr/sbin/depmod /sbin/depmod"
@@ -72,6 +73,7 @@ browser=(
 case "${1:-}" in
   "") wanted=("${lab[@]}" "${tests[@]}") ;;
   lab) wanted=("${lab[@]}" "${@:2}") ;;
+  guest) wanted=("${guest[@]}") ;;
   servers) wanted=("${servers[@]}" "${@:2}") ;;
   browser) wanted=("${browser[@]}" "${@:2}") ;;
   *) wanted=("$@") ;;
@@ -84,11 +86,9 @@ for entry in "${wanted[@]}"; do
 done
 command -v go >/dev/null || fail "Go is not installed: install Go 1.26.6 or newer and put it on the PATH"
 if [ ${#missing[@]} -eq 0 ]; then exit 0; fi
-command -v apt-get >/dev/null || fail "missing packages: ${missing[*]}; this is not a Debian-like machine, install them by hand"
-as_root=()
-if [ "$(id -u)" -ne 0 ]; then
-  command -v sudo >/dev/null || fail "missing packages: ${missing[*]}; run as root, or install sudo"
-  as_root=(sudo)
+if ! command -v apt-get >/dev/null || ! find_root; then
+  echo "missing: the Debian packages ${missing[*]}: installing them needs apt-get, and root or sudo" >&2
+  exit "$UNFIT"
 fi
 say "installing Debian packages: ${missing[*]}"
 # The package postgresql would make a database and start it, at every boot from then on.

@@ -4,8 +4,8 @@
 # minutes; the result is kept in the tool cache. The lab adds each host's own configuration in an overlay (test/lab/internal/stockhost).
 # With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync, the OCF agents and nginx.
 . "$(dirname "$0")/env.sh"
+. "$ROOT/hack/debian-root.sh"
 
-suite=bookworm
 packages=(
   systemd systemd-sysv dbus libpam-systemd iproute2 iputils-ping nftables netbase procps psmisc curl ca-certificates
   e2fsprogs xfsprogs postgresql rsync firewalld network-manager
@@ -35,21 +35,12 @@ key="$(printf '%s\n' "$suite" "$(uname -m)" "${options[@]}" | sha256sum | cut -c
 out="$TOOL_CACHE/$key/$name"
 
 if [ ! -d "$out" ]; then
-  "$ROOT/hack/setup.sh" mmdebstrap:/usr/bin/mmdebstrap debian-archive-keyring:/usr/share/keyrings/debian-archive-keyring.gpg
-  as_root=()
-  [ "$(id -u)" -eq 0 ] || as_root=(sudo)
-  # Use this machine's Debian mirror if it serves the suite, and mmdebstrap's default otherwise.
-  sources=()
-  for file in /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list; do
-    if grep -qsw "$suite" "$file"; then sources=("$file") && break; fi
-  done
+  find_root || fail "building the lab's systemd hosts needs root or sudo"
   say "building the root file system of the lab's systemd hosts (once; kept in $TOOL_CACHE)"
   mkdir -p "$(dirname "$out")"
   work="$(mktemp -d "$out.XXXXXX")"
   trap '"${as_root[@]}" rm -rf --one-file-system "$work"' EXIT
-  # A mount namespace of its own, so that an interrupted build leaves nothing mounted.
-  "${as_root[@]}" unshare --mount mmdebstrap "${options[@]}" "$suite" "$work/root" "${sources[@]}" >"$work/log" 2>&1 ||
-    { tail -n 20 "$work/log" >&2; fail "mmdebstrap failed: is the Debian mirror reachable?"; }
+  build_debian_root "$work/root" "${options[@]}"
   [ -d "$out" ] || "${as_root[@]}" mv -T "$work/root" "$out"
 fi
 mkdir -p "$BIN"

@@ -1,11 +1,14 @@
 # shellcheck shell=bash
 # The stages of hack/test.sh. A function stage_foo_bar is the stage foo-bar; foo-bar:x:y passes x and y to it.
 
-# ---- The selection of `make test`, which has to finish within 15 minutes on two cores.
+# ---- Selections for make test and make test-ci.
 
-DEFAULT_STAGES=(compute system mutants compat guest-short lab-short mishaps-short)
+# provide TARGET...: sets up what a stage needs beyond the tools of make test.
+provide() { [ -n "${QUORATE_TEST_PARTIAL:-}" ] || make --no-print-directory "$@"; }
 
-# Tests in ./test/e2e that docs/guarantees.md cites. They always run.
+stage_failover() { only ./test/e2e TestHostKill TestIsolation; }
+
+# Tests in ./test/e2e that docs/guarantees.md cites. CI always runs them.
 cited() { tests_in ./test/e2e | grep -Fxf <(grep -oE '\bTest\w+' docs/guarantees.md); }
 
 stage_lab_short() {
@@ -15,24 +18,54 @@ stage_lab_short() {
   only ./test/e2e/stale TestQuorumLostWithoutManager
 }
 
-stage_mishaps_short() { go_test ./test/e2e/mishaps; }
+stage_mishaps_short() {
+  provide stock-host
+  go_test ./test/e2e/mishaps
+}
 
-stage_guest_short() { in_guest ./test/vm/reservations ./pkg/witness/disk; }
+stage_guest_short() {
+  provide vm
+  in_guest ./test/vm/reservations ./pkg/witness/disk
+}
 
-# ---- Packages outside test/e2e. Each is in exactly one of the stages compute and system.
+# ---- Packages outside test/e2e. Each is in exactly one of the stages compute, storms, system and tooling.
 
 # These packages keep a core busy. They never run at the same time as tests that depend on the real clock.
-COMPUTE='^\./(api|hack|test/(sim|pacemaker|structure|e2e/replicated/history)|pkg/(assessment|autonomy|balance|decision|impact|importer|lifecycle|manifest|membership|overview|policy|quorum|snapshot|status|validation|whatif))(/|$)'
+COMPUTE='^\./(api|test/(pacemaker|structure|e2e/replicated/history)|pkg/(assessment|autonomy|balance|decision|impact|importer|lifecycle|manifest|membership|overview|policy|quorum|snapshot|status|validation|whatif))(/|$)'
+
+# The tests of the lab itself, of the scripts' helpers and of the Debian package.
+TOOLING='^\./(hack/.*|packaging|test/lab)$'
+
+# These take longest. They start first, so that the stage does not end with one of them running alone.
+SLOWEST='^\./(controllers|pkg/sharefilter|test/chart)$'
 
 stage_compute() {
   # shellcheck disable=SC2046
   go_test $(packages ./... | grep -E "$COMPUTE")
-  gate -- go -C hack/sbom test -json -vet=off -count=1 ./...
+}
+
+stage_storms() { go_test ./test/sim/...; }
+
+# The same tests with the first quarter of their seeds.
+stage_storms_short() {
+  go_test ./test/sim -sim.seeds 250
+  go_test ./test/sim/cluster -sim.seeds 50
+  go_test ./test/sim/balance -sim.seeds 15
 }
 
 stage_system() {
+  local all
+  all="$(packages ./... | grep -vE "$COMPUTE|$TOOLING|^\./test/(e2e|sim)(/|$)")"
+  # Most of these tests wait, so more packages run than there are cores. The compiler and the linker yield to them.
   # shellcheck disable=SC2046
-  go_test $(packages ./... | grep -vE "$COMPUTE|^\./test/e2e(/|$)")
+  go_test -p $(($(nproc) + 2)) -toolexec nice $(grep -E "$SLOWEST" <<<"$all") $(grep -vE "$SLOWEST" <<<"$all")
+}
+
+stage_tooling() {
+  provide stock-host
+  # shellcheck disable=SC2046
+  go_test $(packages ./... | grep -E "$TOOLING")
+  gate -- go -C hack/sbom test -json -vet=off -count=1 ./...
 }
 
 # The stages above include these tests.
@@ -65,8 +98,22 @@ stage_mutants() {
 
 # ---- The long suites. Each make target has to finish within 25 minutes.
 
-# Packages below test/e2e that have a make target of their own. Stage lab-packages runs all the others.
-OWN_TARGET='^\./test/e2e/(hyper|installed|migration|mishaps|postgres|replicated/.*|resilience/.*|shares/.*|ui|ui/.*|upgrade|workloads/.*)$'
+# named_packages: prints patterns for the packages below test/e2e that the long suites name. Stage lab-packages runs the others.
+named_packages() {
+  local stage
+  echo ./test/e2e
+  for stage in $(hack/suites.sh stages long); do
+    if [[ $stage == e2e:* ]]; then
+      echo "./test/e2e/${stage#e2e:}"
+    elif [ -d "test/e2e/${stage/://}" ]; then
+      echo "./test/e2e/${stage/://}(/.*)?"
+    fi
+  done
+}
+
+stage_e2e_basic() { go_test -p 1 ./test/e2e ./test/e2e/{twonode,hyper,spare,postgres}; }
+
+stage_fresh() { gate -check "fresh root: $*" -- hack/fresh.sh "$@"; }
 
 # e2e:NAME runs the package test/e2e/NAME.
 stage_e2e() { go_test "./test/e2e/${1:-}"; }
@@ -79,7 +126,7 @@ stage_lab() {
 
 stage_lab_packages() {
   local package
-  for package in $(packages ./test/e2e/... | grep -vE "^\./test/e2e$|$OWN_TARGET" | shard "$@"); do
+  for package in $(packages ./test/e2e/... | grep -vxEf <(named_packages) | shard "$@"); do
     go_test "$package"
   done
 }

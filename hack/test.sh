@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# Usage: hack/test.sh [STAGE...]
+# Usage: hack/test.sh [--check] [STAGE...]
+#        hack/test.sh --suite TARGET
 # Runs stages of hack/test-stages.sh one after the other through the test gate; by default those of `make test`. The make
-# targets build what the stages need. RUN selects tests, and VERBOSE=1 prints the output of passing tests too.
+# targets build what the stages need. RUN selects tests, and VERBOSE=1 prints the output of passing tests too. --check only
+# checks the names of the stages.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 . hack/test-stages.sh
 
-as_root=()
-[ "$(id -u)" -eq 0 ] || as_root=(sudo -E env "PATH=$PATH")
+export PATH="$PATH:/usr/sbin:/sbin"
 export KUBEBUILDER_ASSETS="$BIN/controlplane" QUORATE_BIN="$BIN"
 results="${RESULTS:-$BIN/test-results.json}"
 status=0
@@ -37,12 +38,33 @@ tests_in() { sed -nE 's/^func ((Test|Fuzz)\w*)\(.*/\1/p' "$1"/*_test.go | grep -
 # shard [I N]: prints every Nth line, starting with the Ith.
 shard() { sed -n "${1:-1}~${2:-1}p"; }
 
-[ $# -gt 0 ] || set -- "${DEFAULT_STAGES[@]}"
+# load_suite TARGET: exports the suite's settings, and lists its stages in suite_stages.
+load_suite() {
+  local word
+  suite_stages=()
+  [ "$(hack/suites.sh kind "$1")" != long ] || export QUORATE_TEST_FULL=1
+  for word in $(hack/suites.sh stages "$1"); do
+    case "$word" in
+      *=*) eval "export $word" ;;
+      *) suite_stages+=("$word") ;;
+    esac
+  done
+  [ ${#suite_stages[@]} -gt 0 ] || fail "hack/test-suites.txt has no suite $1"
+}
+
+check_only=
+if [ "${1:-}" = --check ]; then check_only=yes && shift; fi
+if [ "${1:---suite}" = --suite ]; then
+  load_suite "${2:-test}"
+  set -- "${suite_stages[@]}"
+fi
 stages=$(compgen -A function stage_ | sed 's/^stage_//; s/_/-/g')
 for stage; do
   grep -qFx -- "${stage%%:*}" <<<"$stages" || fail "there is no stage $stage; choose from: ${stages//$'\n'/ }"
 done
+[ -z "$check_only" ] || exit 0
 
+find_root || true # tests that need it say so
 go build -o "$BIN/testgate" ./hack/internal/testgate
 : >"$results"
 times=()
@@ -53,6 +75,9 @@ for stage; do
   "stage_${words[0]//-/_}" "${words[@]:1}"
   times+=("$((SECONDS - began))" "$stage")
 done
+if [ -n "${QUORATE_TEST_PARTIAL:-}" ] && [ "${CI:-}" = true ]; then
+  gate -fail "CI=true requires every test, but this machine cannot run them all"
+fi
 printf '\nStages:\n'
 printf '%12ds  %s\n' "${times[@]}" "$SECONDS" total
 gate

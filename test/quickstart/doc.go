@@ -1,2 +1,2 @@
-// Package quickstart tests that the README's commands report an unfit machine before they build anything.
+// Package quickstart tests the Makefile and the scripts behind the README's commands, also on machines that cannot run a lab.
 package quickstart

@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // withStubs puts a go on the PATH that answers "go env" and reports any other use, so no case starts a real build.
@@ -19,8 +21,9 @@ PATH=$stubs:$PATH
 // inNamespace runs a script at the top of the checkout, in a mount namespace of its own, and returns the output of its failure.
 func inNamespace(t *testing.T, script string) string {
 	t.Helper()
+	need.Test(t, need.Lab, need.Binaries, need.OCFAgents)
 	cmd := exec.CommandContext(t.Context(), "unshare", "--mount", "bash", "-c", withStubs+script)
-	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "SCRATCH="+t.TempDir(), "MAKEFLAGS=", "MAKELEVEL=")
+	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "SCRATCH="+t.TempDir(), "MAKEFLAGS=", "MAKELEVEL=", "STAGES=")
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		t.Fatalf("it succeeded:\n%s", out)
@@ -43,17 +46,29 @@ func TestUnfitMachine(t *testing.T) {
 		"no nftables":    {noNftables, "the kernel has no module nf_tables"},
 		"no cgroup v2":   {`umount -l -a -t cgroup2;`, "no writable cgroup v2 hierarchy"},
 		"small /dev/shm": {`mount -t tmpfs -o size=64m none /dev/shm;`, "/dev/shm needs 750 MiB of free space, but /dev/shm has 64 MiB"},
-		"full disk": {
-			`mkdir "$SCRATCH/small"; mount -t tmpfs -o size=2g none "$SCRATCH/small"; export CACHE=$SCRATCH/small/cache QUORATE_TOOL_CACHE=$SCRATCH/tools;`,
-			"small/cache needs",
-		},
 	} {
-		for _, target := range []string{"demo", "test"} {
+		for target, next := range map[string]string{
+			"lab":  "Error 3",
+			"demo": "building the simulator instead\nSTARTED go build",
+			"test": "the summary lists the others\nSTARTED go build",
+		} {
 			t.Run(name+", make "+target, func(t *testing.T) {
-				if out := inNamespace(t, c.breakIt+" make "+target); !strings.Contains(out, c.want) || strings.Contains(out, "STARTED") {
-					t.Errorf("want %q before any build or installation, got:\n%s", c.want, out)
+				out := inNamespace(t, c.breakIt+" make "+target)
+				before, _, found := strings.Cut(out, next)
+				if !found || !strings.Contains(before, c.want) || strings.Contains(before, "STARTED") {
+					t.Errorf("want %q before any build or installation, and then %q; got:\n%s", c.want, next, out)
 				}
 			})
+		}
+	}
+}
+
+func TestFullDisk(t *testing.T) {
+	const fill = `mkdir "$SCRATCH/small"; mount -t tmpfs -o size=2g none "$SCRATCH/small"
+		export CACHE=$SCRATCH/small/cache QUORATE_TOOL_CACHE=$SCRATCH/tools;`
+	for _, target := range []string{"demo", "test"} {
+		if out := inNamespace(t, fill+" make "+target); !strings.Contains(out, "small/cache needs") || strings.Contains(out, "STARTED") {
+			t.Errorf("make %s must stop before any build or installation, got:\n%s", target, out)
 		}
 	}
 }

@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Usage: hack/test-short.sh [STAGE...]
+# This is make test. It sets up what it can. Without root, a kernel feature or apt, it runs the tests that need none of them.
+. "$(dirname "$0")/env.sh"
+cd "$ROOT"
+
+# if_possible COMMAND...: if the machine is unfit for the command, tests may skip for what they need.
+if_possible() {
+  "$@" && return
+  [ $? -eq "$UNFIT" ] || exit 1
+  export QUORATE_TEST_PARTIAL=1
+}
+
+unset QUORATE_TEST_PARTIAL
+hack/test.sh --check "$@"
+find_root || true # the preflight reports it
+if_possible hack/preflight.sh test
+if_possible hack/setup.sh
+[ -z "${QUORATE_TEST_PARTIAL:-}" ] || say "running the tests that this machine supports; the summary lists the others"
+hack/build.sh
+hack/controlplane.sh helm
+if_possible hack/prometheus.sh
+hack/test.sh "$@"
