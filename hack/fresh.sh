@@ -49,7 +49,7 @@ git rev-parse --verify --quiet HEAD >/dev/null || fail "this needs a git clone"
 hack/preflight.sh test
 find_root
 go mod download # the unprivileged user cannot add to the module cache
-settings=(HOME=~root PATH=/usr/local/go/bin:/usr/sbin:/usr/bin:/sbin:/bin GOCACHE=/go/cache GOMODCACHE=/go/modules
+settings=(HOME=/root PATH=/usr/local/go/bin:/usr/sbin:/usr/bin:/sbin:/bin GOCACHE=/go/cache GOMODCACHE=/go/modules
   GOPROXY="$(go env GOPROXY)" GOSUMDB="$(go env GOSUMDB)")
 mapfile -t -O ${#settings[@]} settings < <(env | grep -iE '^(https?|no)_proxy=')
 
