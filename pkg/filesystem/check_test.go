@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -72,6 +73,24 @@ func TestRunReports(t *testing.T) {
 	}
 	if _, _, err := run(t.Context(), []string{"no-such-program"}, "", func(string, ...any) {}); err == nil {
 		t.Error("a program that is not there ran")
+	}
+}
+
+func TestExitIsNotProgress(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 3*reportInterval)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sleep", "60")
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	reports := 0
+	watchWork(ctx, cmd.Process.Pid, "sleep", func(string, ...any) {
+		reports++
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	if reports > 1 {
+		t.Errorf("%d reports, want none after the exit", reports)
 	}
 }
 

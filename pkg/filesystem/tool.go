@@ -61,7 +61,7 @@ func watchWork(ctx context.Context, pid int, name string, report func(string, ..
 			return
 		case <-tick.C:
 		}
-		if now := transferred(pid); now != before {
+		if now := transferred(pid); now > before { // 0 once the process has exited
 			before = now
 			report("%s is running: %d MiB read and written so far", name, now>>20)
 		}
