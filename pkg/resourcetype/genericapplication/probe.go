@@ -3,7 +3,6 @@ package genericapplication
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -48,7 +47,7 @@ func probeExec(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.Gen
 		return err
 	}
 	defer func() { _ = dir.Close() }()
-	env, err := probeEnvironment(inst, p, who, &r)
+	env, err := probeEnvironment(ctx, inst, p, who, &r)
 	if err != nil {
 		return err
 	}
@@ -70,13 +69,13 @@ func probeExec(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.Gen
 
 // probeEnvironment is the process's own: what came from Secrets is taken from there, since only a start is told it. Without a process those
 // variables are left out.
-func probeEnvironment(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account, r *record) ([]string, error) {
+func probeEnvironment(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account, r *record) ([]string, error) {
 	if !slices.ContainsFunc(p.Env, func(v v1alpha1.EnvVar) bool { return v.ValueFrom != nil }) {
 		return environment(inst, p, who)
 	}
 	known := map[string]string{}
 	if started, err := pidfd.StartTime(r.PID); r.PID != 0 && err == nil && started == r.StartTime {
-		raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", r.PID))
+		raw, err := processEnvironment(ctx, r.PID)
 		if err != nil {
 			return nil, fmt.Errorf("reading the environment of the process: %w", err)
 		}
