@@ -19,6 +19,7 @@ tests=(
   "xfsprogs:/usr/sbin/mkfs.xfs /sbin/mkfs.xfs"
   "iputils-ping:/usr/bin/ping /bin/ping"
   "psmisc:/usr/bin/fuser /bin/fuser" # the OCF agent Filesystem needs it
+  "kmod:/usr/sbin/modprobe /sbin/modprobe" # for that agent too, and to build the guest
   "resource-agents:/usr/lib/ocf/resource.d/heartbeat/Dummy"
   "resource-agents-paf:/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
   "redis-server:/usr/bin/redis-server"
@@ -42,7 +43,6 @@ tests=(
 guest=(
   "qemu-system-x86:/usr/bin/qemu-system-x86_64"
   "cpio:/usr/bin/cpio /bin/cpio"
-  "kmod:/usr/sbin/depmod /sbin/depmod"
 )
 servers=(
   "samba:/usr/sbin/smbd"

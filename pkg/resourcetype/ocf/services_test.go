@@ -170,6 +170,7 @@ SetHandler server-status
 
 // TestFilesystem: what is mounted is no process, and only the agent can put it away.
 func TestFilesystem(t *testing.T) {
+	need.Test(t, need.Programs("modprobe", "fuser"))
 	t.Parallel()
 	if !apart(t) {
 		return
