@@ -53,12 +53,14 @@ func TestControlPlane(t *testing.T) {
 		"the operator reads no Secret":    {[]string{"auth", "can-i", "get", "secrets", "-n", protocol.Namespace}, "no"},
 		"the operator writes groups":      {[]string{"auth", "can-i", "create", "resourcegroups.quorate.io"}, "yes"},
 		"the operator writes no status":   {[]string{"auth", "can-i", "update", "resourcegroups.quorate.io", "--subresource=status"}, "no"},
-		"kubectl apply does not warn":     {[]string{"apply", "view-last-applied", "namespace", "demo"}, "name: demo"},
 		"the namespace of samples exists": {[]string{"get", "namespace", "demo", "-o", "name"}, "namespace/demo"},
 	} {
 		if got, _ := kubectl(10*time.Second, tc.args...); got != tc.want {
 			t.Errorf("%s: kubectl %v says %q, want %q", name, tc.args, got, tc.want)
 		}
+	}
+	if got, err := kubectl(10*time.Second, "apply", "--dry-run=server", "-f", "../../config/samples/demo/00-cluster.yaml"); err != nil || strings.Contains(got, "Warning") {
+		t.Errorf("applying the demo's cluster: %v: %s", err, got)
 	}
 	if got := exec(t, l, "node-a", "curl", "-sk", "-o", "/dev/null", "-w", "%{http_code}", "https://10.77.3.1:6443/"); got != "401" {
 		t.Errorf("a host without a certificate gets %s from the API server", got)
