@@ -88,6 +88,7 @@ func (w *world) balance(t *testing.T) {
 
 // TestTraffic: who reaches whom, and as whom; also where the kernel has rules apply within bridges, as it does on hosts with other containers.
 func TestTraffic(t *testing.T) {
+	need.Test(t, need.Network)
 	for name, p := range plans {
 		for within, value := range map[string]string{"": "0", ", rules within bridges": "1"} {
 			t.Run(name+within, func(t *testing.T) {
@@ -122,6 +123,7 @@ func traffic(t *testing.T, w *world) {
 
 // TestBridgeOfTheHost: machines at a bridge by which the host reaches others go on to reach each other, also where rules apply within bridges.
 func TestBridgeOfTheHost(t *testing.T) {
+	need.Test(t, need.Network)
 	if err := os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-iptables", []byte("1"), 0); err != nil {
 		t.Skipf("this kernel has not loaded br_netfilter: %v", err)
 	}

@@ -53,6 +53,7 @@ func newWitness(t *testing.T) (*array.Array, witnesstest.Open) {
 
 // TestWitness: a disk whose target enforces reservations is a witness.
 func TestWitness(t *testing.T) {
+	need.Test(t, need.FUSE, need.LoopDevices)
 	witnesstest.Run(t, func(t *testing.T) witnesstest.Open {
 		_, open := newWitness(t)
 		return open

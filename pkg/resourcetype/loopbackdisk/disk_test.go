@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
 )
@@ -71,6 +72,7 @@ func TestAttachLeavesNothing(t *testing.T) {
 }
 
 func TestCheck(t *testing.T) {
+	need.Test(t, need.Programs("mkfs.ext4", "e2fsck"))
 	if got := New().Check(t.Context(), nil); len(got) > 0 {
 		t.Errorf("Check(nil) = %v", got)
 	}
