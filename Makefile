@@ -31,7 +31,7 @@ test: ## Set up and run the unit, API and simulation tests, and real failovers (
 	@VERSION='$(VERSION)' hack/test-short.sh $(STAGES)
 
 .PHONY: test-unit
-test-unit: ## Only the tests that need no API server, no root and no lab.
+test-unit: ## Only the tests of the decision code and the API types; needs no root.
 	@go test $(PURE) ./pkg/heartbeat/... ./api/...
 
 .PHONY: build

@@ -16,7 +16,7 @@ fi
 check_root() {
   # If sudo wants a password, it asks now and not after the build.
   if ! find_root; then
-    problems+=("the lab creates namespaces, mounts and loop devices: run this as root, or as a user who may use sudo")
+    problems+=("root, for the lab's namespaces, mounts and loop devices: run this as root, or as a user who may use sudo")
     return
   fi
   # Writing the setting needs CAP_NET_ADMIN and a writable /proc/sys. It affects only the new namespace.

@@ -134,10 +134,6 @@ stage_lab_packages() {
 # each_below DIRECTORY: runs the packages below the directory, one at a time.
 each_below() {
   local package
-  if [ -n "${RUN:-}" ]; then # a package without a selected test must not count as a failure
-    go_test -p 1 "$1/..."
-    return
-  fi
   for package in $(packages "$1/..."); do
     go_test "$package"
   done

@@ -14,7 +14,7 @@ results="${RESULTS:-$BIN/test-results.json}"
 status=0
 
 # gate [FLAGS] -- COMMAND: a failure does not stop the run, so that one run shows all failures.
-gate() { "$BIN/testgate" -results "$results" -skips hack/test-skips.txt ${VERBOSE:+-v} "$@" || status=1; }
+gate() { "$BIN/testgate" -results "$results" -skips hack/test-skips.txt ${VERBOSE:+-v} ${RUN:+-filtered} "$@" || status=1; }
 
 # The linter runs go vet.
 go_test() { gate -require "${required:-}" -- "${as_root[@]}" go test -json -vet=off -count=1 -timeout "${TIMEOUT:-25m}" "$@" ${RUN:+-run "$RUN"}; }
@@ -64,7 +64,7 @@ for stage; do
 done
 [ -z "$check_only" ] || exit 0
 
-find_root || true # tests that need it say so
+find_root || [ -n "${QUORATE_TEST_PARTIAL:-}" ] || say "running without root: tests that need it will fail; make test leaves them out"
 go build -o "$BIN/testgate" ./hack/internal/testgate
 : >"$results"
 times=()
@@ -76,9 +76,11 @@ for stage; do
   times+=("$((SECONDS - began))" "$stage")
 done
 if [ -n "${QUORATE_TEST_PARTIAL:-}" ] && [ "${CI:-}" = true ]; then
-  gate -fail "CI=true requires every test, but this machine cannot run them all"
+  gate -fail "CI=true requires root, the kernel features and the packages; make preflight setup names what is missing"
 fi
 printf '\nStages:\n'
 printf '%12ds  %s\n' "${times[@]}" "$SECONDS" total
 gate
+[ -z "${QUORATE_TEST_PARTIAL:-}" ] ||
+  say "this run was incomplete: ${results#"$ROOT"/} lists each test left out, and make preflight setup names what is missing"
 exit "$status"

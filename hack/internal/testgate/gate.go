@@ -23,6 +23,8 @@ type gate struct {
 	out     io.Writer
 	skips   skipRules
 	verbose bool
+	// filtered means that the user selected tests, so that only the run as a whole must contain one.
+	filtered bool
 	// running has the output of the tests and packages that have no result yet.
 	running map[testID]*strings.Builder
 	results []result
@@ -143,7 +145,7 @@ func (g *gate) finish(command string, exit error, required []string) {
 	case g.has(result.failed):
 	case exit != nil:
 		fail(exit.Error())
-	case g.has(result.leftOut):
+	case g.filtered, g.has(result.leftOut):
 	case !g.has(func(r result) bool { return r.Test != "" && r.Outcome == passed }):
 		fail("no test ran")
 	}

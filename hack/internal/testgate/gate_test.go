@@ -69,6 +69,22 @@ func TestLaterPassDoesNotHideFailure(t *testing.T) {
 	}
 }
 
+func TestFilteredRunNeedsOneTest(t *testing.T) {
+	flags := "-results " + filepath.Join(t.TempDir(), "results") + " "
+	var out strings.Builder
+	for _, step := range []struct {
+		args   string
+		passes bool
+	}{{"-filtered true", true}, {"", false}, {"-filtered -check selected true", true}, {"", true}, {"-filtered false", false}} {
+		if err := run(strings.Fields(flags+step.args), &out); (err == nil) != step.passes {
+			t.Errorf("%q: error %v after:\n%s", step.args, err, &out)
+		}
+	}
+	if strings.Count(out.String(), "no test ran") != 1 {
+		t.Error(&out)
+	}
+}
+
 func TestMissingHistoryIsListed(t *testing.T) {
 	t.Setenv("QUORATE_TEST_PARTIAL", "")
 	flags := "-results " + filepath.Join(t.TempDir(), "results") + " -skips ../../test-skips.txt "

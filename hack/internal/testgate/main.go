@@ -35,6 +35,7 @@ func run(args []string, out io.Writer) error {
 	require := flags.String("require", "", "names of tests that must pass, separated by white space")
 	check := flags.String("check", "", "count the command as one test of this name; it need not print events")
 	failure := flags.String("fail", "", "record a failure of the whole run, with this reason")
+	filtered := flags.Bool("filtered", false, "the user selected tests, so this command may run none")
 	verbose := flags.Bool("v", false, "print the output of passing tests too")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -56,7 +57,7 @@ func run(args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	g := &gate{out: out, skips: rules, verbose: *verbose, running: map[testID]*strings.Builder{}}
+	g := &gate{out: out, skips: rules, verbose: *verbose, filtered: *filtered, running: map[testID]*strings.Builder{}}
 	began := time.Now()
 	err = g.execute(flags.Args())
 	if *check != "" && err == nil {

@@ -98,13 +98,17 @@ func summarize(out io.Writer, results []result) error {
 		}
 	}
 	slices.SortStableFunc(tests, func(a, b result) int { return cmp.Compare(b.Seconds, a.Seconds) })
-	text.WriteString("\nSlowest tests:\n")
+	if len(tests) > 0 {
+		text.WriteString("\nSlowest tests:\n")
+	}
 	for _, r := range tests[:min(slowest, len(tests))] {
 		text.WriteString(r.line())
 	}
 	text.WriteString(listLeftOut(results))
 	if count[failed] > 0 {
 		text.WriteString("\nFailures:\n" + failures.String())
+	} else if count[passed] == 0 {
+		text.WriteString("\nThe run fails because no test ran.\n")
 	}
 	_, err := fmt.Fprintf(out, "%s\n%d passed, %d failed, %d skipped\n", text.String(), count[passed], count[failed], count[skipped])
 	if count[failed] > 0 || count[passed] == 0 {
