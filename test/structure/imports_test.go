@@ -121,7 +121,8 @@ type goPackage struct {
 
 func list(t *testing.T) []goPackage {
 	t.Helper()
-	out, err := exec.Command("go", "list", "-json=ImportPath,Imports,Deps,Doc,GoFiles,Name", module+"...").Output()
+	// The rules apply to the released programs, which are built with this tag.
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-tags=grpcnotrace", "-json=ImportPath,Imports,Deps,Doc,GoFiles,Name", module+"...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
