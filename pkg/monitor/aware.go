@@ -109,7 +109,8 @@ func (g *group) awaitApplications(ctx context.Context, inst *resourcetype.Instan
 		}
 		inst.Report("stopping") // the stop itself gets a full pending timeout
 	}
-	return nil
+	// Closing the monitor also withdraws the notices, and that can happen before the cancellation reaches ctx.
+	return g.monitor.ctx.Err()
 }
 
 func (g *group) applicationStatus(r *resource) appsocket.Status {

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
 // awareGroup has a cluster-aware application, on which the address depends. The address is therefore the first to stop.
@@ -105,6 +106,28 @@ func TestAgentRestartDuringThePreparation(t *testing.T) {
 	b.awaitRelease()
 	if killed := only(b.host.log(), "Terminate"); len(killed) > 0 {
 		t.Errorf("the stop was not graceful: %v", killed)
+	}
+}
+
+func TestOperationCancelledByCloseTerminatesNothing(t *testing.T) {
+	b := awareBed(t, `{"prepareTimeout":"1h"}`)
+	b.moveAway()
+	b.awaitPreparing()
+	b.m.cancel() // the first step of Close
+	b.m.work.Wait()
+	if stopped := only(b.host.log(), "Offline", "Terminate"); len(stopped) > 0 {
+		t.Errorf("the closing monitor stopped resources: %v", stopped)
+	}
+}
+
+// The cancellation of the monitor reaches the socket and the waiting operation in either order.
+func TestWithdrawnNoticeOfAClosedMonitorAllowsNoStop(t *testing.T) {
+	b := awareBed(t, `{"prepareTimeout":"1h"}`)
+	b.moveAway()
+	b.awaitPreparing()
+	b.m.Close()
+	if err := b.m.all()[0].awaitApplications(t.Context(), &resourcetype.Instance{}); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want a cancellation", err)
 	}
 }
 

@@ -196,7 +196,10 @@ func (g *group) close() {
 
 // step feeds the machine, writes what it says to the run state, and only then acts (rule O8). Several inputs share the writes.
 func (g *group) step(inputs ...lifecycle.Input) {
-	if g.closed {
+	// Close cancels all operations before it reaches this group. Their errors are not failures of the resources, and must not
+	// make this agent terminate what the next one will adopt.
+	closing := g.monitor.ctx.Err() != nil
+	if g.closed || closing {
 		return
 	}
 	var actions []lifecycle.Action
