@@ -39,6 +39,9 @@ TOOLING='^\./(hack/.*|packaging|test/lab)$'
 # These take longest. They start first, so that the stage does not end with one of them running alone.
 SLOWEST='^\./(controllers|pkg/sharefilter|test/chart)$'
 
+# These check deadlines of less than a second. They overlap with each other, but not with API servers and containers.
+PUNCTUAL='^\./pkg/(addressguard|guardian|heartbeat|resourcetype/(ipaddress|networkname)|watchdog)$'
+
 stage_compute() {
   # shellcheck disable=SC2046
   go_test $(packages ./... | grep -E "$COMPUTE")
@@ -54,11 +57,13 @@ stage_storms_short() {
 }
 
 stage_system() {
-  local all
-  all="$(packages ./... | grep -vE "$COMPUTE|$TOOLING|^\./test/(e2e|sim)(/|$)")"
   # Most of these tests wait, so more packages run than there are cores. The compiler and the linker yield to them.
+  local all overlap=(-p $(($(nproc) + 2)) -toolexec nice)
+  all="$(packages ./... | grep -vE "$COMPUTE|$TOOLING|^\./test/(e2e|sim)(/|$)")"
   # shellcheck disable=SC2046
-  go_test -p $(($(nproc) + 2)) -toolexec nice $(grep -E "$SLOWEST" <<<"$all") $(grep -vE "$SLOWEST" <<<"$all")
+  go_test "${overlap[@]}" $(grep -E "$PUNCTUAL" <<<"$all")
+  # shellcheck disable=SC2046
+  go_test "${overlap[@]}" $(grep -E "$SLOWEST" <<<"$all") $(grep -vE "$SLOWEST|$PUNCTUAL" <<<"$all")
 }
 
 stage_tooling() {

@@ -16,9 +16,14 @@ import (
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
+	"github.com/quorate/quorate/pkg/niceness"
 )
 
-func TestMain(m *testing.M) { netpair.Main(m) }
+func TestMain(m *testing.M) {
+	// The tests renew short leases, so they run at the agent's priority where that is allowed.
+	_ = niceness.Threads()
+	netpair.Main(m)
+}
 
 func newGuard(t *testing.T) *addressguard.Kernel {
 	t.Helper()

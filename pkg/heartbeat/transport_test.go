@@ -93,8 +93,22 @@ func (l *lan) address(host, cable int, cidr string) {
 		addr, err := netlink.ParseAddr(cidr)
 		l.must(err)
 		addr.Flags = 0x02 // no duplicate detection: the address is there at once
-		l.must(netlink.AddrAdd(l.link(fmt.Sprintf("c%d%c", cable, 'a'+host)), addr))
+		name := fmt.Sprintf("c%d%c", cable, 'a'+host)
+		l.must(netlink.AddrAdd(l.link(name), addr))
+		l.awaitUsable(name, addr)
 	})
+}
+
+// awaitUsable waits for the kernel, which activates links and IPv6 addresses in the background.
+func (l *lan) awaitUsable(name string, addr *netlink.Addr) {
+	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+		routes, _ := netlink.RouteGet(addr.IP)
+		local := len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL
+		if local && l.link(name).Attrs().OperState == netlink.OperUp {
+			return
+		}
+	}
+	l.t.Fatalf("%s on %s has not become usable", addr, name)
 }
 
 func config(self model.NodeID, keys ...[]byte) Config {
@@ -252,10 +266,6 @@ func TestTransportRoundTrip(t *testing.T) {
 // TestTransportVersions: agents of different builds speak the highest version that both understand, from the first exchange on;
 // those without one refuse each other by name.
 func TestTransportVersions(t *testing.T) {
-	l := newLan(t)
-	for host := range 2 {
-		l.address(host, 0, fmt.Sprintf("10.99.1.%d/24", host+1))
-	}
 	for name, tc := range map[string]struct {
 		a, b Versions
 		want uint8
@@ -268,6 +278,10 @@ func TestTransportVersions(t *testing.T) {
 		"only the older common": {Versions{2, 2}, Versions{2, 3}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
+			l := newLan(t)
+			for host := range 2 {
+				l.address(host, 0, fmt.Sprintf("10.99.1.%d/24", host+1))
+			}
 			own, other := config(1, keyA), config(2, keyA)
 			own.Versions, other.Versions = tc.a, tc.b
 			own.Networks, other.Networks = own.Networks[:1], other.Networks[:1]

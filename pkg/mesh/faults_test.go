@@ -134,7 +134,7 @@ func TestTruncatedMessageIsDropped(t *testing.T) {
 	a.start()
 	b.start()
 	expect(t, a, b, 1, 5*time.Second)
-	drain(b)
+	flush(t, a, b)
 	p.tamper(func(offset int, b []byte) bool { return offset+len(b) < 200_000 })
 	p.cut()
 	eventually(t, "a is connected again", 10*time.Second, func() bool { return connectedTo(a, 2) })
@@ -157,7 +157,7 @@ func TestReplayedHandshake(t *testing.T) {
 	recorded := bytes.Clone(p.recorded)
 	p.mu.Unlock()
 	time.Sleep(100 * time.Millisecond)
-	drain(b)
+	flush(t, a, b)
 	since, before := a.mesh.Links()[0].Since, b.mesh.Refused()["Forged"]
 	conn, err := net.Dial("tcp", b.listen[0].String())
 	if err != nil {

@@ -180,6 +180,16 @@ func drain(n *node) {
 	}
 }
 
+// flush discards the repetitions that expect may have left in flight. It needs a working connection.
+func flush(t *testing.T, from, to *node) {
+	t.Helper()
+	const marker = 9999
+	from.mesh.Send(to.id, message(marker, 0))
+	eventually(t, "the marker arrives", 10*time.Second, func() bool {
+		return len(to.received) > 0 && (<-to.received).m.Follow.Has == marker
+	})
+}
+
 func quiet(t *testing.T, n *node, window time.Duration) {
 	t.Helper()
 	select {
