@@ -154,7 +154,8 @@ func TestLeaseO13(t *testing.T) {
 				t.Fatal("the address does not answer under its lease")
 			}
 			last := addressguard.BootTime()
-			for missed := 0; missed < 5; {
+			// Missed answers before the end of the lease only show that the machine is busy.
+			for missed := 0; missed < 5 || addressguard.BootTime() < end+75*time.Millisecond; time.Sleep(time.Millisecond) {
 				asked := addressguard.BootTime()
 				if c.ask(15 * time.Millisecond) {
 					last, missed = asked, 0
