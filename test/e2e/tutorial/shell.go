@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -24,7 +26,9 @@ type Shell struct {
 // NewShell begins a session in a folder; env is added to the present environment. The session ends with its context.
 func NewShell(ctx context.Context, dir string, env ...string) (*Shell, error) {
 	s := &Shell{command: exec.CommandContext(ctx, "bash", "--noprofile", "--norc")}
-	s.command.Dir, s.command.Env = dir, append(os.Environ(), env...)
+	// Until a step selects a lab, kubectl must reach neither the developer's own cluster nor its default address.
+	offline := []string{"KUBECONFIG=" + filepath.Join(dir, "hack", "offline.kubeconfig")}
+	s.command.Dir, s.command.Env = dir, slices.Concat(os.Environ(), offline, env)
 	out, write, err := os.Pipe()
 	if err != nil {
 		return nil, err
