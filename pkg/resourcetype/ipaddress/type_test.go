@@ -118,13 +118,16 @@ func TestLife(t *testing.T) {
 			}
 			must(t, typ.LooksAlive(t.Context(), inst))
 			must(t, New(guard).Adopt(t.Context(), inst))
-			time.Sleep(100 * time.Millisecond)
-			if got, want := neighbour(t, p, ip), p.Link.Attrs().HardwareAddr; got.String() != want.String() {
-				t.Errorf("the peer goes to %v, want %v", got, want)
-			}
 			want := int32(3)
 			if ip.Is4() {
 				want *= 2 // as request and as reply
+			}
+			for claims.Load() < want && time.Since(begin) < 2*time.Second {
+				time.Sleep(time.Millisecond)
+			}
+			time.Sleep(100 * time.Millisecond)
+			if got, want := neighbour(t, p, ip), p.Link.Attrs().HardwareAddr; got.String() != want.String() {
+				t.Errorf("the peer goes to %v, want %v", got, want)
 			}
 			if n := claims.Load(); n != want {
 				t.Errorf("%d announcements, want %d", n, want)
