@@ -72,10 +72,17 @@ func (b *bed) awaitPreparing() {
 	})
 }
 
-func TestMoveWaitsForTheApplication(t *testing.T) {
+// preparingBed returns a group whose move is waiting for the application to prepare.
+func preparingBed(t *testing.T) *bed {
+	t.Helper()
 	b := awareBed(t, `{"prepareTimeout":"1h"}`)
 	b.moveAway()
 	b.awaitPreparing()
+	return b
+}
+
+func TestMoveWaitsForTheApplication(t *testing.T) {
+	b := preparingBed(t)
 	// The epoch is the one at which this node owns the group, never a later one.
 	if got := b.callSocket("GET", "status", ""); !strings.Contains(got, `"owner":"node-a","epoch":1,"state":"Online","quorate":true,"notice":{"reason":"Move"`) {
 		t.Errorf("the status is %s", got)
@@ -91,9 +98,7 @@ func TestMoveWaitsForTheApplication(t *testing.T) {
 }
 
 func TestAgentRestartDuringThePreparation(t *testing.T) {
-	b := awareBed(t, `{"prepareTimeout":"1h"}`)
-	b.moveAway()
-	b.awaitPreparing()
+	b := preparingBed(t)
 	b.m.Close()
 	b.m.work.Wait()
 	if stopped := only(b.host.log(), "Offline", "Terminate"); len(stopped) > 0 {
@@ -110,9 +115,7 @@ func TestAgentRestartDuringThePreparation(t *testing.T) {
 }
 
 func TestOperationCancelledByCloseTerminatesNothing(t *testing.T) {
-	b := awareBed(t, `{"prepareTimeout":"1h"}`)
-	b.moveAway()
-	b.awaitPreparing()
+	b := preparingBed(t)
 	b.m.cancel() // the first step of Close
 	b.m.work.Wait()
 	if stopped := only(b.host.log(), "Offline", "Terminate"); len(stopped) > 0 {
@@ -122,9 +125,7 @@ func TestOperationCancelledByCloseTerminatesNothing(t *testing.T) {
 
 // The cancellation of the monitor reaches the socket and the waiting operation in either order.
 func TestWithdrawnNoticeOfAClosedMonitorAllowsNoStop(t *testing.T) {
-	b := awareBed(t, `{"prepareTimeout":"1h"}`)
-	b.moveAway()
-	b.awaitPreparing()
+	b := preparingBed(t)
 	b.m.Close()
 	if err := b.m.all()[0].awaitApplications(t.Context(), &resourcetype.Instance{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want a cancellation", err)
@@ -140,9 +141,7 @@ func TestPreparationIsBounded(t *testing.T) {
 }
 
 func TestQuorumLossEndsThePreparation(t *testing.T) {
-	b := awareBed(t, `{"prepareTimeout":"1h"}`)
-	b.moveAway()
-	b.awaitPreparing()
+	b := preparingBed(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if left := b.m.StopAll(ctx, b.now()+time.Hour); len(left)+len(only(b.host.log(), "Terminate")) > 0 {
