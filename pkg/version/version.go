@@ -7,14 +7,18 @@ var Version string
 // Level is the highest functional level at which this build can work, and LowestLevel the lowest.
 //
 // Level grows by one in a release after which agents or managers do something that those of the release before would get wrong. What is
-// new is then used only where Cluster.status.functionalLevel has reached it. LowestLevel is the Level of the minor version before.
+// new is then used only where Cluster.status.functionalLevel has reached it. LowestLevel is the Level of the oldest release from which
+// a rolling upgrade is supported.
 const (
-	Level       = 2
+	Level       = 3
 	LowestLevel = 1
 )
 
 // Level2 is the functional level of everything that the first release (0189834) would ignore or misread.
 const Level2 = 2
+
+// Level3 is the functional level of everything that the second release (9a44a695) would ignore or misread.
+const Level3 = 3
 
 // Build is a program as the others of its cluster see it.
 type Build struct {
