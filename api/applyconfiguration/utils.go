@@ -68,6 +68,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.AgentViewMemberApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AllowedResourceTypes"):
 		return &apiv1alpha1.AllowedResourceTypesApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ArchiveStatus"):
+		return &apiv1alpha1.ArchiveStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Assignment"):
 		return &apiv1alpha1.AssignmentApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("BalancerMember"):
@@ -228,6 +230,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.PostgreSQLApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("PostgreSQLDatabase"):
 		return &apiv1alpha1.PostgreSQLDatabaseApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("PostgreSQLRestore"):
+		return &apiv1alpha1.PostgreSQLRestoreApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("PostgreSQLUser"):
 		return &apiv1alpha1.PostgreSQLUserApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Probe"):
@@ -268,6 +272,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ResourceTypeDefaultsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Restart"):
 		return &apiv1alpha1.RestartApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("RestoreStatus"):
+		return &apiv1alpha1.RestoreStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("RuleMember"):
 		return &apiv1alpha1.RuleMemberApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SecretKeyReference"):

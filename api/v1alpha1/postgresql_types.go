@@ -51,6 +51,24 @@ type PostgreSQL struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=128
 	Parameters []NameValue `json:"parameters,omitempty"`
+	// restore tells kubectl quorate restore-database how to read the backups. Setting it restores nothing. It requires functional level 3.
+	// +optional
+	Restore *PostgreSQLRestore `json:"restore,omitempty"`
+}
+
+// PostgreSQLRestore has the shell commands that read backups. They run as the user postgres on the node that restores.
+type PostgreSQLRestore struct {
+	// baseBackupCommand fills the empty directory $PGDATA with a base backup that ended before $QUORATE_RESTORE_TIME. That variable has
+	// the form 2026-05-01 12:00:00+00. For a restore to the end of the archive, it is the current time.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=2048
+	BaseBackupCommand string `json:"baseBackupCommand"`
+	// walCommand copies the file %f from the WAL archive to the path %p, like PostgreSQL's restore_command.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=768
+	WALCommand string `json:"walCommand"`
 }
 
 // PostgreSQLUser is a role that logs in with a password.

@@ -9,6 +9,10 @@ const (
 	ForcePromotionAnnotation = "quorate.io/force-promotion"
 	// DiscardDataAnnotation lets an instance overwrite data that it has refused to touch. Its value is NODE/DATAID.
 	DiscardDataAnnotation = "quorate.io/discard-data"
+	// PrepareRestoreAnnotation makes an instance restore a backup beside its data, which stays as it is. Its value is NODE/ID/TARGET,
+	// where ID is unique and TARGET is a time in RFC 3339 or the word latest. The suffix /other-database accepts a backup of another
+	// database. The restored copy replaces the data only in a forced promotion whose VERSION has the suffix -restore-ID.
+	PrepareRestoreAnnotation = "quorate.io/prepare-restore"
 )
 
 // Promotable reports whether the resource keeps an instance on each possible owner, of which at most one is promoted.
@@ -48,6 +52,8 @@ const (
 	InstanceReasonFailed = "InstanceFailed"
 	// InstanceReasonRecordNotStored means that a node cannot store the replication record.
 	InstanceReasonRecordNotStored = "RecordNotStored"
+	// InstanceReasonMissingWrites means that the data lacks writes that may have been acknowledged, although the record lists it as in sync.
+	InstanceReasonMissingWrites = "MissingWrites"
 )
 
 // MaxAgentInstances is the number of promotable resources that one node can have instances of.
@@ -129,6 +135,61 @@ type InstanceStatus struct {
 	// lastForced is the latest forced promotion in that record.
 	// +optional
 	LastForced *ForcedPromotion `json:"lastForced,omitempty"`
+	// lagBytes is how much of the primary's log a replica has not applied yet, rounded down to a power of two. Less than 1 MiB is
+	// reported as 0. Only PostgreSQL reports it.
+	// +optional
+	LagBytes int64 `json:"lagBytes,omitempty"`
+	// archive is the state of log archiving. Only a primary that archives reports it.
+	// +optional
+	Archive *ArchiveStatus `json:"archive,omitempty"`
+	// restore is the state of the restore that the annotation quorate.io/prepare-restore requests from this node.
+	// +optional
+	Restore *RestoreStatus `json:"restore,omitempty"`
+}
+
+// ArchiveStatus is the state of a primary's log archiving.
+type ArchiveStatus struct {
+	// pending is the number of files that wait to be archived, rounded down to a power of two.
+	// +optional
+	Pending int32 `json:"pending,omitempty"`
+	// failing is true if archiving fails or hangs, or if the archive has a gap.
+	// +optional
+	Failing bool `json:"failing,omitempty"`
+	// message explains a failure, or names files that should be checked.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Message string `json:"message,omitempty"`
+}
+
+// RestorePhase is how far a restore has come.
+// +kubebuilder:validation:Enum=Preparing;Prepared;Applied;Failed
+type RestorePhase string
+
+// Phases of a restore.
+const (
+	// RestorePreparing fetches the backup and replays the archive.
+	RestorePreparing RestorePhase = "Preparing"
+	// RestorePrepared has a complete copy, and waits for its promotion.
+	RestorePrepared RestorePhase = "Prepared"
+	// RestoreApplied has replaced the instance's data.
+	RestoreApplied RestorePhase = "Applied"
+	// RestoreFailed has changed no data, and is not retried.
+	RestoreFailed RestorePhase = "Failed"
+)
+
+// RestoreStatus is the state of one restore.
+type RestoreStatus struct {
+	// id is the identifier in the request.
+	// +required
+	// +kubebuilder:validation:MaxLength=64
+	ID string `json:"id"`
+	// phase is how far the restore has come.
+	// +required
+	Phase RestorePhase `json:"phase"`
+	// message names the current step, or explains a failure.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Message string `json:"message,omitempty"`
 }
 
 // ForcedPromotion records that an operator promoted an instance that may have lacked acknowledged writes.

@@ -330,6 +330,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.AgentInstance
   map:
     fields:
+    - name: archive
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ArchiveStatus
     - name: dataID
       type:
         scalar: string
@@ -342,6 +345,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: inSync
       type:
         scalar: boolean
+    - name: lagBytes
+      type:
+        scalar: numeric
     - name: lastForced
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ForcedPromotion
@@ -366,6 +372,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: recordVersion
       type:
         scalar: string
+    - name: restore
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.RestoreStatus
     - name: role
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.InstanceRole
@@ -810,6 +819,18 @@ var schemaYAML = typed.YAMLObject(`types:
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ApplicationOutput
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.ArchiveStatus
+  map:
+    fields:
+    - name: failing
+      type:
+        scalar: boolean
+    - name: message
+      type:
+        scalar: string
+    - name: pending
+      type:
+        scalar: numeric
 - name: com.github.quorate.quorate.api.v1alpha1.Assignment
   map:
     fields:
@@ -2579,6 +2600,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: numeric
       default: 5432
+    - name: restore
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.PostgreSQLRestore
     - name: users
       type:
         list:
@@ -2597,6 +2621,15 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: string
     - name: owner
+      type:
+        scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.PostgreSQLRestore
+  map:
+    fields:
+    - name: baseBackupCommand
+      type:
+        scalar: string
+    - name: walCommand
       type:
         scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.PostgreSQLUser
@@ -3020,6 +3053,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.ResourceInstance
   map:
     fields:
+    - name: archive
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ArchiveStatus
     - name: dataID
       type:
         scalar: string
@@ -3032,6 +3068,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: inSync
       type:
         scalar: boolean
+    - name: lagBytes
+      type:
+        scalar: numeric
     - name: lastForced
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ForcedPromotion
@@ -3059,6 +3098,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: recordVersion
       type:
         scalar: string
+    - name: restore
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.RestoreStatus
     - name: role
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.InstanceRole
@@ -3319,6 +3361,20 @@ var schemaYAML = typed.YAMLObject(`types:
       default: 3
 - name: com.github.quorate.quorate.api.v1alpha1.RestartPolicy
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.RestorePhase
+  scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.RestoreStatus
+  map:
+    fields:
+    - name: id
+      type:
+        scalar: string
+    - name: message
+      type:
+        scalar: string
+    - name: phase
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.RestorePhase
 - name: com.github.quorate.quorate.api.v1alpha1.RuleMember
   map:
     fields:

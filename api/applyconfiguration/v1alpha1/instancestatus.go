@@ -43,6 +43,13 @@ type InstanceStatusApplyConfiguration struct {
 	ManualFailover *bool `json:"manualFailover,omitempty"`
 	// lastForced is the latest forced promotion in that record.
 	LastForced *ForcedPromotionApplyConfiguration `json:"lastForced,omitempty"`
+	// lagBytes is how much of the primary's log a replica has not applied yet, rounded down to a power of two. Less than 1 MiB is
+	// reported as 0. Only PostgreSQL reports it.
+	LagBytes *int64 `json:"lagBytes,omitempty"`
+	// archive is the state of log archiving. Only a primary that archives reports it.
+	Archive *ArchiveStatusApplyConfiguration `json:"archive,omitempty"`
+	// restore is the state of the restore that the annotation quorate.io/prepare-restore requests from this node.
+	Restore *RestoreStatusApplyConfiguration `json:"restore,omitempty"`
 }
 
 // InstanceStatusApplyConfiguration constructs a declarative configuration of the InstanceStatus type for use with
@@ -168,5 +175,29 @@ func (b *InstanceStatusApplyConfiguration) WithManualFailover(value bool) *Insta
 // If called multiple times, the LastForced field is set to the value of the last call.
 func (b *InstanceStatusApplyConfiguration) WithLastForced(value *ForcedPromotionApplyConfiguration) *InstanceStatusApplyConfiguration {
 	b.LastForced = value
+	return b
+}
+
+// WithLagBytes sets the LagBytes field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the LagBytes field is set to the value of the last call.
+func (b *InstanceStatusApplyConfiguration) WithLagBytes(value int64) *InstanceStatusApplyConfiguration {
+	b.LagBytes = &value
+	return b
+}
+
+// WithArchive sets the Archive field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Archive field is set to the value of the last call.
+func (b *InstanceStatusApplyConfiguration) WithArchive(value *ArchiveStatusApplyConfiguration) *InstanceStatusApplyConfiguration {
+	b.Archive = value
+	return b
+}
+
+// WithRestore sets the Restore field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Restore field is set to the value of the last call.
+func (b *InstanceStatusApplyConfiguration) WithRestore(value *RestoreStatusApplyConfiguration) *InstanceStatusApplyConfiguration {
+	b.Restore = value
 	return b
 }

@@ -27,6 +27,8 @@ type PostgreSQLApplyConfiguration struct {
 	// parameters are settings of postgresql.conf, such as shared_buffers. Those that control replication and durability are refused.
 	// A change is reloaded. If it needs a restart, the standbys restart, and the primary waits until its group is moved.
 	Parameters []NameValueApplyConfiguration `json:"parameters,omitempty"`
+	// restore tells kubectl quorate restore-database how to read the backups. Setting it restores nothing. It requires functional level 3.
+	Restore *PostgreSQLRestoreApplyConfiguration `json:"restore,omitempty"`
 }
 
 // PostgreSQLApplyConfiguration constructs a declarative configuration of the PostgreSQL type for use with
@@ -113,5 +115,13 @@ func (b *PostgreSQLApplyConfiguration) WithParameters(values ...*NameValueApplyC
 		}
 		b.Parameters = append(b.Parameters, *values[i])
 	}
+	return b
+}
+
+// WithRestore sets the Restore field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Restore field is set to the value of the last call.
+func (b *PostgreSQLApplyConfiguration) WithRestore(value *PostgreSQLRestoreApplyConfiguration) *PostgreSQLApplyConfiguration {
+	b.Restore = value
 	return b
 }

@@ -151,3 +151,27 @@ func (b *ResourceInstanceApplyConfiguration) WithLastForced(value *ForcedPromoti
 	b.InstanceStatusApplyConfiguration.LastForced = value
 	return b
 }
+
+// WithLagBytes sets the LagBytes field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the LagBytes field is set to the value of the last call.
+func (b *ResourceInstanceApplyConfiguration) WithLagBytes(value int64) *ResourceInstanceApplyConfiguration {
+	b.InstanceStatusApplyConfiguration.LagBytes = &value
+	return b
+}
+
+// WithArchive sets the Archive field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Archive field is set to the value of the last call.
+func (b *ResourceInstanceApplyConfiguration) WithArchive(value *ArchiveStatusApplyConfiguration) *ResourceInstanceApplyConfiguration {
+	b.InstanceStatusApplyConfiguration.Archive = value
+	return b
+}
+
+// WithRestore sets the Restore field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Restore field is set to the value of the last call.
+func (b *ResourceInstanceApplyConfiguration) WithRestore(value *RestoreStatusApplyConfiguration) *ResourceInstanceApplyConfiguration {
+	b.InstanceStatusApplyConfiguration.Restore = value
+	return b
+}

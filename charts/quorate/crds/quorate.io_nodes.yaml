@@ -1007,6 +1007,25 @@ spec:
                       description: AgentInstance is a promotable resource's instance,
                         as its node reports it.
                       properties:
+                        archive:
+                          description: archive is the state of log archiving. Only
+                            a primary that archives reports it.
+                          properties:
+                            failing:
+                              description: failing is true if archiving fails or hangs,
+                                or if the archive has a gap.
+                              type: boolean
+                            message:
+                              description: message explains a failure, or names files
+                                that should be checked.
+                              maxLength: 1024
+                              type: string
+                            pending:
+                              description: pending is the number of files that wait
+                                to be archived, rounded down to a power of two.
+                              format: int32
+                              type: integer
+                          type: object
                         dataID:
                           description: dataID identifies data that the instance refuses
                             to overwrite without an operator's request.
@@ -1025,6 +1044,12 @@ spec:
                           description: inSync is true if that record lists this node
                             as having every acknowledged write.
                           type: boolean
+                        lagBytes:
+                          description: |-
+                            lagBytes is how much of the primary's log a replica has not applied yet, rounded down to a power of two. Less than 1 MiB is
+                            reported as 0. Only PostgreSQL reports it.
+                          format: int64
+                          type: integer
                         lastForced:
                           description: lastForced is the latest forced promotion in
                             that record.
@@ -1081,6 +1106,32 @@ spec:
                             record that the node has, or is none.
                           maxLength: 64
                           type: string
+                        restore:
+                          description: restore is the state of the restore that the
+                            annotation quorate.io/prepare-restore requests from this
+                            node.
+                          properties:
+                            id:
+                              description: id is the identifier in the request.
+                              maxLength: 64
+                              type: string
+                            message:
+                              description: message names the current step, or explains
+                                a failure.
+                              maxLength: 1024
+                              type: string
+                            phase:
+                              description: phase is how far the restore has come.
+                              enum:
+                              - Preparing
+                              - Prepared
+                              - Applied
+                              - Failed
+                              type: string
+                          required:
+                          - id
+                          - phase
+                          type: object
                         role:
                           description: role is what the instance does.
                           enum:

@@ -2297,6 +2297,28 @@ spec:
                     maximum: 65535
                     minimum: 1024
                     type: integer
+                  restore:
+                    description: restore tells kubectl quorate restore-database how
+                      to read the backups. Setting it restores nothing. It requires
+                      functional level 3.
+                    properties:
+                      baseBackupCommand:
+                        description: |-
+                          baseBackupCommand fills the empty directory $PGDATA with a base backup that ended before $QUORATE_RESTORE_TIME. That variable has
+                          the form 2026-05-01 12:00:00+00. For a restore to the end of the archive, it is the current time.
+                        maxLength: 2048
+                        minLength: 1
+                        type: string
+                      walCommand:
+                        description: walCommand copies the file %f from the WAL archive
+                          to the path %p, like PostgreSQL's restore_command.
+                        maxLength: 768
+                        minLength: 1
+                        type: string
+                    required:
+                    - baseBackupCommand
+                    - walCommand
+                    type: object
                   users:
                     description: users are roles that Quorate creates, and whose passwords
                       it keeps equal to their Secrets. Removing an entry keeps the
@@ -2821,6 +2843,25 @@ spec:
                   description: ResourceInstance is a promotable resource's instance
                     on one node.
                   properties:
+                    archive:
+                      description: archive is the state of log archiving. Only a primary
+                        that archives reports it.
+                      properties:
+                        failing:
+                          description: failing is true if archiving fails or hangs,
+                            or if the archive has a gap.
+                          type: boolean
+                        message:
+                          description: message explains a failure, or names files
+                            that should be checked.
+                          maxLength: 1024
+                          type: string
+                        pending:
+                          description: pending is the number of files that wait to
+                            be archived, rounded down to a power of two.
+                          format: int32
+                          type: integer
+                      type: object
                     dataID:
                       description: dataID identifies data that the instance refuses
                         to overwrite without an operator's request.
@@ -2839,6 +2880,12 @@ spec:
                       description: inSync is true if that record lists this node as
                         having every acknowledged write.
                       type: boolean
+                    lagBytes:
+                      description: |-
+                        lagBytes is how much of the primary's log a replica has not applied yet, rounded down to a power of two. Less than 1 MiB is
+                        reported as 0. Only PostgreSQL reports it.
+                      format: int64
+                      type: integer
                     lastForced:
                       description: lastForced is the latest forced promotion in that
                         record.
@@ -2897,6 +2944,31 @@ spec:
                         record that the node has, or is none.
                       maxLength: 64
                       type: string
+                    restore:
+                      description: restore is the state of the restore that the annotation
+                        quorate.io/prepare-restore requests from this node.
+                      properties:
+                        id:
+                          description: id is the identifier in the request.
+                          maxLength: 64
+                          type: string
+                        message:
+                          description: message names the current step, or explains
+                            a failure.
+                          maxLength: 1024
+                          type: string
+                        phase:
+                          description: phase is how far the restore has come.
+                          enum:
+                          - Preparing
+                          - Prepared
+                          - Applied
+                          - Failed
+                          type: string
+                      required:
+                      - id
+                      - phase
+                      type: object
                     role:
                       description: role is what the instance does.
                       enum:
