@@ -232,6 +232,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.PostgreSQLDatabaseApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("PostgreSQLRestore"):
 		return &apiv1alpha1.PostgreSQLRestoreApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("PostgreSQLTLS"):
+		return &apiv1alpha1.PostgreSQLTLSApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("PostgreSQLUser"):
 		return &apiv1alpha1.PostgreSQLUserApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Probe"):

@@ -3,11 +3,17 @@ package v1alpha1
 // PostgreSQL is a database server with synchronous replication between the local disks of its possible owners. The group's owner
 // runs the primary, and the other possible owners run standbys. It requires functional level 2.
 type PostgreSQL struct {
-	// version is the major version. Every possible owner needs it in /usr/lib/postgresql, where Debian's packages install it.
+	// version is the major version. Every possible owner needs its programs in binDirectory. Version 18 requires functional level 3.
 	// +required
 	// +kubebuilder:validation:Minimum=13
-	// +kubebuilder:validation:Maximum=17
+	// +kubebuilder:validation:Maximum=18
 	Version int32 `json:"version"`
+	// binDirectory has the server's programs on every possible owner, such as /usr/pgsql-18/bin. Defaults to Debian's
+	// /usr/lib/postgresql/VERSION/bin. A change applies like that of a parameter that needs a restart. It requires functional level 3.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$`
+	BinDirectory string `json:"binDirectory,omitempty"`
 	// dataDirectory is where each host keeps its copy (PGDATA). It must be below one of the Cluster's mountRoots, and must not be a
 	// mount point or lead through a symbolic link. Quorate also uses the directory of the same name with the suffix .quorate. It is
 	// immutable.
@@ -26,12 +32,29 @@ type PostgreSQL struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Network string `json:"network,omitempty"`
-	// clients are the CIDRs from which users may log in with a password. Empty allows no client over the network.
+	// clients are the CIDRs from which users may log in with a password. Other clients need an entry in accessRules.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32
 	// +kubebuilder:validation:items:MaxLength=64
 	Clients []string `json:"clients,omitempty"`
+	// accessRules are lines of pg_hba.conf, such as "host replication backup 192.168.7.9/32 scram-sha-256". The first match applies.
+	// They come after Quorate's rules for local sessions and standbys, and before those for clients. They require functional level 3.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=1024
+	AccessRules []string `json:"accessRules,omitempty"`
+	// tls makes the servers refuse network connections without TLS, and makes the standbys verify the primary's certificate. It
+	// requires functional level 3.
+	// +optional
+	TLS *PostgreSQLTLS `json:"tls,omitempty"`
+	// minSynchronousStandbys is the number of standbys that must store each commit. While fewer are in sync, commits wait. With 0, a
+	// primary that has lost all standbys commits alone. It requires functional level 3.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=8
+	MinSynchronousStandbys int32 `json:"minSynchronousStandbys,omitempty"`
 	// users are roles that Quorate creates, and whose passwords it keeps equal to their Secrets. Removing an entry keeps the role.
 	// +optional
 	// +listType=map
@@ -45,7 +68,7 @@ type PostgreSQL struct {
 	// +kubebuilder:validation:MaxItems=16
 	Databases []PostgreSQLDatabase `json:"databases,omitempty"`
 	// parameters are settings of postgresql.conf, such as shared_buffers. Those that control replication and durability are refused.
-	// A change is reloaded. If it needs a restart, the standbys restart, and the primary waits until its group is moved.
+	// A change is reloaded. If it needs a restart, the standbys restart one at a time, and the primary waits until its group is moved.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -69,6 +92,31 @@ type PostgreSQLRestore struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=768
 	WALCommand string `json:"walCommand"`
+}
+
+// PostgreSQLTLS names PEM files that the user postgres can read on every possible owner. Renewed files apply without a restart.
+type PostgreSQLTLS struct {
+	// certificateFile has the host's server certificate, followed by any intermediate certificates.
+	// +required
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$`
+	CertificateFile string `json:"certificateFile"`
+	// keyFile has the certificate's private key, without a passphrase.
+	// +required
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$`
+	KeyFile string `json:"keyFile"`
+	// caFile has the root CAs for the certificates of all hosts, and of clients that log in with a certificate.
+	// +required
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$`
+	CAFile string `json:"caFile"`
+	// serverName is a DNS name that every host's certificate must have (sslmode verify-full). Without it, a standby accepts any server
+	// certificate from the CAs (sslmode verify-ca).
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][A-Za-z0-9.-]*$`
+	ServerName string `json:"serverName,omitempty"`
 }
 
 // PostgreSQLUser is a role that logs in with a password.

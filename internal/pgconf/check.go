@@ -3,6 +3,7 @@
 package pgconf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -102,7 +103,7 @@ func checkParameter(name, value string) error {
 
 // BinDir is the directory of the server's programs.
 func BinDir(spec *v1alpha1.PostgreSQL) string {
-	return fmt.Sprintf("/usr/lib/postgresql/%d/bin", spec.Version)
+	return cmp.Or(spec.BinDirectory, fmt.Sprintf("/usr/lib/postgresql/%d/bin", spec.Version))
 }
 
 // Line returns one line of postgresql.conf.

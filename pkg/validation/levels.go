@@ -56,6 +56,21 @@ var gatedFields = []gatedField{
 	{"spec.clusterAware", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.ClusterAware != nil }},
 	{"spec.postgreSQL", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.PostgreSQL != nil }},
 	{"spec.postgreSQL.restore", version.Level3, func(s *v1alpha1.ResourceSpec) bool { return s.PostgreSQL != nil && s.PostgreSQL.Restore != nil }},
+	{"spec.postgreSQL.version", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.PostgreSQL != nil && s.PostgreSQL.Version >= 18
+	}},
+	{"spec.postgreSQL.binDirectory", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.PostgreSQL != nil && s.PostgreSQL.BinDirectory != ""
+	}},
+	{"spec.postgreSQL.accessRules", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.PostgreSQL != nil && len(s.PostgreSQL.AccessRules) > 0
+	}},
+	{"spec.postgreSQL.tls", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.PostgreSQL != nil && s.PostgreSQL.TLS != nil
+	}},
+	{"spec.postgreSQL.minSynchronousStandbys", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.PostgreSQL != nil && s.PostgreSQL.MinSynchronousStandbys > 0
+	}},
 	{"spec.replicatedDisk", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.ReplicatedDisk != nil }},
 	{"spec.ocf.promotable", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.OCF != nil && s.OCF.Promotable != nil }},
 	// Older agents never kill the holders of a mount, so Report is safe at every level.

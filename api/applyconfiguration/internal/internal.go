@@ -2568,6 +2568,15 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.PostgreSQL
   map:
     fields:
+    - name: accessRules
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: binDirectory
+      type:
+        scalar: string
     - name: clients
       type:
         list:
@@ -2585,6 +2594,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - name
+    - name: minSynchronousStandbys
+      type:
+        scalar: numeric
     - name: network
       type:
         scalar: string
@@ -2603,6 +2615,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: restore
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.PostgreSQLRestore
+    - name: tls
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.PostgreSQLTLS
     - name: users
       type:
         list:
@@ -2630,6 +2645,21 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: string
     - name: walCommand
+      type:
+        scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.PostgreSQLTLS
+  map:
+    fields:
+    - name: caFile
+      type:
+        scalar: string
+    - name: certificateFile
+      type:
+        scalar: string
+    - name: keyFile
+      type:
+        scalar: string
+    - name: serverName
       type:
         scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.PostgreSQLUser

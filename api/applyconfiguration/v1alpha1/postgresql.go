@@ -8,8 +8,11 @@ package v1alpha1
 // PostgreSQL is a database server with synchronous replication between the local disks of its possible owners. The group's owner
 // runs the primary, and the other possible owners run standbys. It requires functional level 2.
 type PostgreSQLApplyConfiguration struct {
-	// version is the major version. Every possible owner needs it in /usr/lib/postgresql, where Debian's packages install it.
+	// version is the major version. Every possible owner needs its programs in binDirectory. Version 18 requires functional level 3.
 	Version *int32 `json:"version,omitempty"`
+	// binDirectory has the server's programs on every possible owner, such as /usr/pgsql-18/bin. Defaults to Debian's
+	// /usr/lib/postgresql/VERSION/bin. A change applies like that of a parameter that needs a restart. It requires functional level 3.
+	BinDirectory *string `json:"binDirectory,omitempty"`
 	// dataDirectory is where each host keeps its copy (PGDATA). It must be below one of the Cluster's mountRoots, and must not be a
 	// mount point or lead through a symbolic link. Quorate also uses the directory of the same name with the suffix .quorate. It is
 	// immutable.
@@ -18,14 +21,23 @@ type PostgreSQLApplyConfiguration struct {
 	Port *int32 `json:"port,omitempty"`
 	// network is the name of the Cluster's network that carries replication. Defaults to the first network that carries heartbeats.
 	Network *string `json:"network,omitempty"`
-	// clients are the CIDRs from which users may log in with a password. Empty allows no client over the network.
+	// clients are the CIDRs from which users may log in with a password. Other clients need an entry in accessRules.
 	Clients []string `json:"clients,omitempty"`
+	// accessRules are lines of pg_hba.conf, such as "host replication backup 192.168.7.9/32 scram-sha-256". The first match applies.
+	// They come after Quorate's rules for local sessions and standbys, and before those for clients. They require functional level 3.
+	AccessRules []string `json:"accessRules,omitempty"`
+	// tls makes the servers refuse network connections without TLS, and makes the standbys verify the primary's certificate. It
+	// requires functional level 3.
+	TLS *PostgreSQLTLSApplyConfiguration `json:"tls,omitempty"`
+	// minSynchronousStandbys is the number of standbys that must store each commit. While fewer are in sync, commits wait. With 0, a
+	// primary that has lost all standbys commits alone. It requires functional level 3.
+	MinSynchronousStandbys *int32 `json:"minSynchronousStandbys,omitempty"`
 	// users are roles that Quorate creates, and whose passwords it keeps equal to their Secrets. Removing an entry keeps the role.
 	Users []PostgreSQLUserApplyConfiguration `json:"users,omitempty"`
 	// databases are created if they do not exist. Removing an entry keeps the database.
 	Databases []PostgreSQLDatabaseApplyConfiguration `json:"databases,omitempty"`
 	// parameters are settings of postgresql.conf, such as shared_buffers. Those that control replication and durability are refused.
-	// A change is reloaded. If it needs a restart, the standbys restart, and the primary waits until its group is moved.
+	// A change is reloaded. If it needs a restart, the standbys restart one at a time, and the primary waits until its group is moved.
 	Parameters []NameValueApplyConfiguration `json:"parameters,omitempty"`
 	// restore tells kubectl quorate restore-database how to read the backups. Setting it restores nothing. It requires functional level 3.
 	Restore *PostgreSQLRestoreApplyConfiguration `json:"restore,omitempty"`
@@ -42,6 +54,14 @@ func PostgreSQL() *PostgreSQLApplyConfiguration {
 // If called multiple times, the Version field is set to the value of the last call.
 func (b *PostgreSQLApplyConfiguration) WithVersion(value int32) *PostgreSQLApplyConfiguration {
 	b.Version = &value
+	return b
+}
+
+// WithBinDirectory sets the BinDirectory field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the BinDirectory field is set to the value of the last call.
+func (b *PostgreSQLApplyConfiguration) WithBinDirectory(value string) *PostgreSQLApplyConfiguration {
+	b.BinDirectory = &value
 	return b
 }
 
@@ -76,6 +96,32 @@ func (b *PostgreSQLApplyConfiguration) WithClients(values ...string) *PostgreSQL
 	for i := range values {
 		b.Clients = append(b.Clients, values[i])
 	}
+	return b
+}
+
+// WithAccessRules adds the given value to the AccessRules field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the AccessRules field.
+func (b *PostgreSQLApplyConfiguration) WithAccessRules(values ...string) *PostgreSQLApplyConfiguration {
+	for i := range values {
+		b.AccessRules = append(b.AccessRules, values[i])
+	}
+	return b
+}
+
+// WithTLS sets the TLS field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the TLS field is set to the value of the last call.
+func (b *PostgreSQLApplyConfiguration) WithTLS(value *PostgreSQLTLSApplyConfiguration) *PostgreSQLApplyConfiguration {
+	b.TLS = value
+	return b
+}
+
+// WithMinSynchronousStandbys sets the MinSynchronousStandbys field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the MinSynchronousStandbys field is set to the value of the last call.
+func (b *PostgreSQLApplyConfiguration) WithMinSynchronousStandbys(value int32) *PostgreSQLApplyConfiguration {
+	b.MinSynchronousStandbys = &value
 	return b
 }
 

@@ -2212,9 +2212,26 @@ spec:
                 description: postgreSQL is a database that is replicated between the
                   local disks of its possible owners.
                 properties:
+                  accessRules:
+                    description: |-
+                      accessRules are lines of pg_hba.conf, such as "host replication backup 192.168.7.9/32 scram-sha-256". The first match applies.
+                      They come after Quorate's rules for local sessions and standbys, and before those for clients. They require functional level 3.
+                    items:
+                      maxLength: 1024
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  binDirectory:
+                    description: |-
+                      binDirectory has the server's programs on every possible owner, such as /usr/pgsql-18/bin. Defaults to Debian's
+                      /usr/lib/postgresql/VERSION/bin. A change applies like that of a parameter that needs a restart. It requires functional level 3.
+                    maxLength: 256
+                    pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$
+                    type: string
                   clients:
                     description: clients are the CIDRs from which users may log in
-                      with a password. Empty allows no client over the network.
+                      with a password. Other clients need an entry in accessRules.
                     items:
                       maxLength: 64
                       type: string
@@ -2259,6 +2276,14 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                  minSynchronousStandbys:
+                    description: |-
+                      minSynchronousStandbys is the number of standbys that must store each commit. While fewer are in sync, commits wait. With 0, a
+                      primary that has lost all standbys commits alone. It requires functional level 3.
+                    format: int32
+                    maximum: 8
+                    minimum: 0
+                    type: integer
                   network:
                     description: network is the name of the Cluster's network that
                       carries replication. Defaults to the first network that carries
@@ -2268,7 +2293,7 @@ spec:
                   parameters:
                     description: |-
                       parameters are settings of postgresql.conf, such as shared_buffers. Those that control replication and durability are refused.
-                      A change is reloaded. If it needs a restart, the standbys restart, and the primary waits until its group is moved.
+                      A change is reloaded. If it needs a restart, the standbys restart one at a time, and the primary waits until its group is moved.
                     items:
                       description: NameValue is a named parameter.
                       properties:
@@ -2319,6 +2344,41 @@ spec:
                     - baseBackupCommand
                     - walCommand
                     type: object
+                  tls:
+                    description: |-
+                      tls makes the servers refuse network connections without TLS, and makes the standbys verify the primary's certificate. It
+                      requires functional level 3.
+                    properties:
+                      caFile:
+                        description: caFile has the root CAs for the certificates
+                          of all hosts, and of clients that log in with a certificate.
+                        maxLength: 256
+                        pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$
+                        type: string
+                      certificateFile:
+                        description: certificateFile has the host's server certificate,
+                          followed by any intermediate certificates.
+                        maxLength: 256
+                        pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$
+                        type: string
+                      keyFile:
+                        description: keyFile has the certificate's private key, without
+                          a passphrase.
+                        maxLength: 256
+                        pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$
+                        type: string
+                      serverName:
+                        description: |-
+                          serverName is a DNS name that every host's certificate must have (sslmode verify-full). Without it, a standby accepts any server
+                          certificate from the CAs (sslmode verify-ca).
+                        maxLength: 253
+                        pattern: ^[A-Za-z0-9][A-Za-z0-9.-]*$
+                        type: string
+                    required:
+                    - caFile
+                    - certificateFile
+                    - keyFile
+                    type: object
                   users:
                     description: users are roles that Quorate creates, and whose passwords
                       it keeps equal to their Secrets. Removing an entry keeps the
@@ -2362,10 +2422,10 @@ spec:
                     x-kubernetes-list-type: map
                   version:
                     description: version is the major version. Every possible owner
-                      needs it in /usr/lib/postgresql, where Debian's packages install
-                      it.
+                      needs its programs in binDirectory. Version 18 requires functional
+                      level 3.
                     format: int32
-                    maximum: 17
+                    maximum: 18
                     minimum: 13
                     type: integer
                 required:

@@ -1,7 +1,6 @@
 package servers
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/pgconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -16,7 +16,7 @@ import (
 func (n *node) asPostgres(input, name string, args ...string) {
 	n.t.Helper()
 	cmd := exec.Command("setpriv", append([]string{"--reuid=postgres", "--regid=postgres", "--clear-groups",
-		fmt.Sprintf("/usr/lib/postgresql/%d/bin/%s", n.spec.Version, name)}, args...)...)
+		filepath.Join(pgconf.BinDir(&n.spec), name)}, args...)...)
 	cmd.Dir, cmd.Stdin = "/", strings.NewReader(input)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		n.t.Fatalf("%s: %v\n%s", name, err, out)

@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -46,16 +48,20 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// version is the newest installed one, unless QUORATE_POSTGRESQL_VERSION names another.
+// binDirectory selects other programs than Debian's.
+var binDirectory = os.Getenv("QUORATE_POSTGRESQL_BIN")
+
+// version is that of the programs in binDirectory, or else the newest of Debian's.
 func version(t *testing.T) (v int32) {
 	t.Helper()
-	name := os.Getenv("QUORATE_POSTGRESQL_VERSION")
-	if found, _ := filepath.Glob("/usr/lib/postgresql/1[3-7]/bin/postgres"); name == "" && len(found) > 0 {
-		name = strings.Split(found[len(found)-1], "/")[4]
+	found, _ := filepath.Glob(cmp.Or(binDirectory, "/usr/lib/postgresql/1[3-8]/bin") + "/postgres")
+	if len(found) == 0 {
+		t.Fatal("PostgreSQL is not installed: run hack/setup.sh, or correct QUORATE_POSTGRESQL_BIN")
 	}
-	if _, err := fmt.Sscan(name, &v); err != nil {
-		t.Fatal("PostgreSQL is not installed: run hack/setup.sh")
-	}
+	out, err := exec.Command(found[len(found)-1], "--version").Output()
+	must(t, err)
+	_, err = fmt.Sscanf(string(out), "postgres (PostgreSQL) %d", &v)
+	must(t, err)
 	return v
 }
 
@@ -100,7 +106,8 @@ func newCluster(t *testing.T) (a, b, c *node) {
 		}
 		must(t, os.Mkdir(n.dir, 0o755))
 		n.spec = v1alpha1.PostgreSQL{
-			Version: version(t), DataDirectory: filepath.Join(n.dir, "srv", "data"), Port: freePort(t), Clients: []string{"127.0.0.1/32"},
+			Version: version(t), BinDirectory: binDirectory,
+			DataDirectory: filepath.Join(n.dir, "srv", "data"), Port: freePort(t), Clients: []string{"127.0.0.1/32"},
 			Users: []v1alpha1.PostgreSQLUser{{Name: "app"}, {Name: "postgres"}}, Databases: []v1alpha1.PostgreSQLDatabase{{Name: "app", Owner: "app"}},
 			Parameters: []v1alpha1.NameValue{
 				{Name: "listen_addresses", Value: "127.0.0.1"}, {Name: "shared_buffers", Value: "16MB"}, {Name: "wal_keep_size", Value: "48MB"},
