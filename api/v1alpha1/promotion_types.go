@@ -48,6 +48,8 @@ const (
 	InstanceReasonDiverged = "Diverged"
 	// InstanceReasonForeignData means that other data is in the instance's place, and is kept.
 	InstanceReasonForeignData = "ForeignData"
+	// InstanceReasonUnreplicatedData means that a healthy primary has data that its user has excluded from replication.
+	InstanceReasonUnreplicatedData = "UnreplicatedData"
 	// InstanceReasonFailed means that the last attempt to start or reconfigure the instance failed.
 	InstanceReasonFailed = "InstanceFailed"
 	// InstanceReasonRecordNotStored means that a node cannot store the replication record.

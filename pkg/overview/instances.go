@@ -152,6 +152,8 @@ func instanceFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked
 		f.Next = discardStep(r, i)
 	case i.Reason == v1alpha1.InstanceReasonRecordNotStored:
 		f.Next = "check TCP between all nodes on heartbeat.port, and that their state directories are writable; repair the faulty host, or power it off"
+	case i.Reason == v1alpha1.InstanceReasonUnreplicatedData:
+		f.Severity, f.Next = Notice, "save that data before a move, if you need it"
 	case i.Role == v1alpha1.RoleSyncing:
 		f.Severity, f.Next = Notice, "wait for the copy to finish"
 	case i.Reason == v1alpha1.InstanceReasonOutOfSync:

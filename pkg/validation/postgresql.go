@@ -23,6 +23,14 @@ func postgreSQLSpecs(s *scope) []Finding {
 		if field, err := pgconf.Check(spec); err != nil {
 			return aboutResource(r, postgreSQLField+field, v1alpha1.ReasonInvalid, err.Error()), true
 		}
+		if field, err := pgconf.CheckAccess(spec); err != nil {
+			return aboutResource(r, postgreSQLField+field, v1alpha1.ReasonInvalid, err.Error()), true
+		}
+		owners := snapshot.PossibleOwners(s.resources[snapshot.GroupKeyOf(r)])
+		if len(owners) > 0 && int(spec.MinSynchronousStandbys) >= len(owners) {
+			return aboutResource(r, postgreSQLField+"minSynchronousStandbys", v1alpha1.ReasonInvalid, fmt.Sprintf(
+				"no commit could complete: set it to at most %d, or add possible owners", len(owners)-1)), true
+		}
 		for _, disk := range s.resources[snapshot.GroupKeyOf(r)] {
 			if mount := snapshot.MountPath(disk); below(spec.DataDirectory, mount) || below(mount, spec.DataDirectory) {
 				return aboutResource(r, postgreSQLField+"dataDirectory", v1alpha1.ResourceReasonPathInUse, fmt.Sprintf(

@@ -2,93 +2,163 @@ package postgresql
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/pgconf"
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/scram"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
 )
 
 const (
 	// provisionTimeout bounds the creation of all users and databases.
 	provisionTimeout = time.Minute
-	provisionRetry   = 5 * time.Second
-	// provisionDelay keeps the passwords out of the way of a failover, and lets Online create what is missing.
-	provisionDelay = 2 * time.Second
+	// provisionPause comes before each comparison. The first one keeps it out of the way of a failover.
+	provisionPause = 2 * time.Second
 )
 
-// provision creates the spec's missing users and databases. With passwords, it also sets the passwords of existing users.
-func (s *server) provision(ctx context.Context, passwords bool) error {
-	if len(s.spec.Users) == 0 {
-		return nil
-	}
+// repairReplicationRole restores the attributes, settings and grants of the standbys' role where they differ.
+const repairReplicationRole = `DO $$ DECLARE r regrole := '` + pgconf.ReplicationUser + `'; f text; BEGIN
+IF EXISTS (SELECT FROM pg_authid WHERE oid = r AND (NOT rolcanlogin OR NOT rolreplication OR rolsuper OR rolcreaterole OR rolcreatedb
+	OR rolbypassrls OR rolconnlimit <> -1 OR rolvaliduntil < 'infinity')) THEN
+	EXECUTE format('ALTER ROLE %s LOGIN REPLICATION NOSUPERUSER NOCREATEROLE NOCREATEDB NOBYPASSRLS CONNECTION LIMIT -1 VALID UNTIL %L', r, 'infinity');
+END IF;
+FOR f IN SELECT 'IN DATABASE ' || quote_ident(datname) FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase WHERE setrole = r LOOP
+	EXECUTE format('ALTER ROLE %s %s RESET ALL', r, f);
+END LOOP;
+FOREACH f IN ARRAY ARRAY['CONNECT', 'TEMPORARY'] LOOP
+	IF NOT has_database_privilege(r::oid, 'postgres', f) THEN EXECUTE format('GRANT %s ON DATABASE postgres TO %s', f, r); END IF;
+END LOOP;
+FOREACH f IN ARRAY ARRAY['pg_ls_dir(text, boolean, boolean)', 'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)',
+	'pg_read_binary_file(text, bigint, bigint, boolean)'] LOOP
+	IF NOT has_function_privilege(r::oid, f, 'EXECUTE') THEN EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %s', f, r); END IF;
+END LOOP;
+END $$`
+
+// endFalseStandbys disconnects other replication clients that use a standby's name, because PostgreSQL lets them confirm commits.
+const endFalseStandbys = `SELECT usename, application_name, pg_terminate_backend(pid) FROM pg_stat_replication
+WHERE sync_priority > 0 AND usename <> '` + pgconf.ReplicationUser + `'`
+
+// provision creates the spec's missing users and databases. It leaves the comparison of passwords to accountsJob.
+func (s *server) provision(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, provisionTimeout)
 	defer cancel()
 	session := s.newSession()
 	defer session.Close()
-	rows, err := session.Query(ctx, "SELECT 'role', rolname, rolpassword IS NOT NULL FROM pg_authid UNION ALL SELECT 'database', datname, true FROM pg_database")
+	users := s.keepUsers(ctx, session, func(_, secret, _ string) bool { return secret != "" })
+	return errors.Join(users, s.keepDatabases(ctx, session, map[string]bool{}))
+}
+
+// passwordCheck reports whether a role's stored secret can stay.
+type passwordCheck func(role, secret, password string) bool
+
+// keepRole creates a role or sets its password. It leaves a matching secret alone: a new salt would lock out a pooler with a copy of it.
+func keepRole(ctx context.Context, session *wire.Session, name, password string, matches passwordCheck) error {
+	rows, err := session.Rows(ctx, 1, "SELECT rolpassword FROM pg_authid WHERE rolname = "+wire.Literal(name))
+	switch {
+	case err != nil:
+	case len(rows) == 0:
+		_, err = session.Query(ctx, "CREATE ROLE "+wire.Identifier(name)+" LOGIN PASSWORD "+wire.Literal(password))
+	case !matches(name, rows[0][0], password):
+		_, err = session.Query(ctx, "ALTER ROLE "+wire.Identifier(name)+" PASSWORD "+wire.Literal(password))
+	}
 	if err != nil {
-		return fmt.Errorf("listing roles and databases: %w", err)
+		return fmt.Errorf("updating the user %s: %w", name, err)
 	}
-	has := func(row ...string) bool {
-		return slices.ContainsFunc(rows, func(r []string) bool { return slices.Equal(r, row) })
-	}
+	return nil
+}
+
+func (s *server) keepUsers(ctx context.Context, session *wire.Session, matches passwordCheck) error {
 	var failures []error
-	run := func(what, sql string) {
-		if _, err := session.Query(ctx, sql); err != nil {
-			failures = append(failures, fmt.Errorf("%s: %w", what, err))
-		}
-	}
 	for _, u := range s.spec.Users {
-		password, hasPassword := s.inst.Variables[u.Name], has("role", u.Name, "t")
-		switch role := wire.Identifier(u.Name); {
-		case password == "":
+		if password := s.inst.Variables[u.Name]; password != "" {
+			failures = append(failures, keepRole(ctx, session, u.Name, password, matches))
+		} else {
 			failures = append(failures, fmt.Errorf("the Secret %s is missing, unreadable for the agents or has no password for the user %s", u.PasswordSecretKeyRef.Name, u.Name))
-		case !hasPassword && !has("role", u.Name, "f"):
-			run("creating the user "+u.Name, "CREATE ROLE "+role+" LOGIN PASSWORD "+wire.Literal(password))
-		case passwords || !hasPassword:
-			run("setting the password of "+u.Name, "ALTER ROLE "+role+" PASSWORD "+wire.Literal(password))
-		}
-	}
-	for _, d := range s.spec.Databases {
-		if !has("database", d.Name, "t") {
-			run("creating the database "+d.Name, "CREATE DATABASE "+wire.Identifier(d.Name)+" OWNER "+wire.Identifier(d.Owner))
 		}
 	}
 	return errors.Join(failures...)
 }
 
-// accountsJob provisions a primary in the background, because that may wait for locks while the standbys need attention.
-type accountsJob struct {
-	// applied and applying are digests of the users, passwords and databases.
-	applied, applying [sha256.Size]byte
-	result            chan error
-	err               error
-	notBefore         time.Time
+// keepDatabases creates the databases that are missing and not in seen, which it updates. One that has been dropped is only reported:
+// an empty replacement would hide the loss, or get in the way of a restore.
+func (s *server) keepDatabases(ctx context.Context, session *wire.Session, seen map[string]bool) error {
+	var failures []error
+	for _, d := range s.spec.Databases {
+		rows, err := session.Rows(ctx, 1, "SELECT datallowconn AND datconnlimit NOT IN (0, -2) FROM pg_database WHERE datname = "+wire.Literal(d.Name))
+		switch {
+		case err != nil:
+		case len(rows) == 0 && seen[d.Name]:
+			err = errors.New("it was dropped or renamed: restore it, or remove it from postgreSQL.databases")
+		case len(rows) == 0:
+			_, err = session.Query(ctx, "CREATE DATABASE "+wire.Identifier(d.Name)+" OWNER "+wire.Identifier(d.Owner))
+		case rows[0][0] != "t":
+			err = errors.New("it refuses all clients: check its ALLOW_CONNECTIONS and CONNECTION LIMIT")
+		}
+		if err == nil || len(rows) > 0 {
+			seen[d.Name] = true
+		}
+		if err != nil {
+			failures = append(failures, fmt.Errorf("the database %s: %w", d.Name, err))
+		}
+	}
+	return errors.Join(failures...)
 }
 
-// keep starts the job if the accounts have changed or its last run has failed, and returns the error of that run.
-func (j *accountsJob) keep(s *server) error {
-	if j.notBefore.IsZero() {
-		j.notBefore = time.Now().Add(provisionDelay)
+// keepReplicationRole undoes changes to the standbys' role, such as those of a restored dump.
+func (s *server) keepReplicationRole(ctx context.Context, session *wire.Session, matches passwordCheck) error {
+	ended, err := session.Rows(ctx, 3, endFalseStandbys)
+	if err != nil {
+		return err
 	}
-	select {
-	case j.err = <-j.result:
-		j.result, j.applied = nil, j.applying
-		if j.err != nil {
-			j.notBefore = time.Now().Add(provisionRetry)
+	// The password is read after the session has connected. The next promotion needs a restart, which ends the session, so the
+	// password of one promotion is never written to a later one.
+	if err := s.loadState(); err != nil || s.state.Password == "" {
+		return err
+	}
+	if err := keepRole(ctx, session, pgconf.ReplicationUser, s.state.Password, matches); err != nil {
+		return err
+	}
+	if _, err := session.Query(ctx, repairReplicationRole); err != nil {
+		return fmt.Errorf("updating the user %s: %w", pgconf.ReplicationUser, err)
+	}
+	if len(ended) > 0 {
+		return fmt.Errorf("a replication client of the user %s was disconnected: change its application_name, because %q is reserved for a standby", ended[0][0], ended[0][1])
+	}
+	return nil
+}
+
+// accountsJob keeps a primary's roles and databases as the spec has them. Only the background work uses the maps' contents.
+type accountsJob struct {
+	job periodic
+	// verified has, by role, a digest of the last secret and password that matched, because the comparison is slow by design.
+	verified map[string]string
+	seen     map[string]bool
+}
+
+// keep returns the error of the last run.
+func (j *accountsJob) keep(current *server) error {
+	if j.verified == nil {
+		j.verified, j.seen = map[string]string{}, map[string]bool{}
+	}
+	s, verified, seen := *current, j.verified, j.seen
+	matches := func(role, secret, password string) bool {
+		pair := digest(secret, password)
+		if verified[role] != pair && scram.Matches(secret, password) {
+			verified[role] = pair
 		}
-	default:
+		return verified[role] == pair
 	}
-	if j.result != nil || time.Now().Before(j.notBefore) {
-		return j.err
+	err := j.job.keepAfter(provisionPause, provisionPause, func() error {
+		ctx, cancel := context.WithTimeout(context.Background(), provisionTimeout)
+		defer cancel()
+		session := s.newSession()
+		defer session.Close()
+		return errors.Join(s.keepReplicationRole(ctx, session, matches), s.keepUsers(ctx, session, matches), s.keepDatabases(ctx, session, seen))
+	})
+	if wire.Busy(err) { // reported as RefusingClients
+		return nil
 	}
-	if wanted := sha256.Sum256(fmt.Appendf(nil, "%q", []any{s.spec.Users, s.spec.Databases, s.inst.Variables})); wanted != j.applied || j.err != nil {
-		result, snapshot := make(chan error, 1), *s
-		j.result, j.applying = result, wanted
-		go func() { result <- snapshot.provision(context.Background(), true) }()
-	}
-	return j.err
+	return err
 }

@@ -80,7 +80,29 @@ func raisedLimits(parameters []v1alpha1.NameValue, control controlData) map[stri
 }
 
 // configFiles are the contents of the run state, and of the files that follow from it.
-type configFiles struct{ state, settings, access, password string }
+type configFiles struct{ state, settings, access, password, keyPair, ca string }
+
+// parameter returns the value of a parameter, or "".
+func parameter(parameters []v1alpha1.NameValue, name string) (value string) {
+	for _, p := range parameters {
+		if strings.EqualFold(p.Name, name) {
+			value = p.Value
+		}
+	}
+	return value
+}
+
+// isOn reads a Boolean value, which PostgreSQL lets users abbreviate.
+func isOn(value string) bool {
+	return slices.Contains([]string{"on", "1", "t", "tr", "tru", "true", "y", "ye", "yes"}, strings.ToLower(value))
+}
+
+// ownSettings returns the spec's parameters, and the settings that follow from them and from TLS.
+func (s *server) ownSettings() string {
+	tls := s.currentAccess().TLS
+	parameters := slices.DeleteFunc(slices.Clone(s.state.Parameters), func(p v1alpha1.NameValue) bool { return tls.enabled() && isTLSParameter(p.Name) })
+	return parameterLines(parameters) + tls.settings(s.runPath("")) + s.slotSettings()
+}
 
 func parameterLines(parameters []v1alpha1.NameValue) string {
 	var b strings.Builder
@@ -91,8 +113,8 @@ func parameterLines(parameters []v1alpha1.NameValue) string {
 }
 
 func (i *instance) renderSettings() string {
-	text := "# Written by Quorate. Edit the Resource instead.\n" + defaultSettings + parameterLines(i.state.Parameters) + fixedSettings +
-		pgconf.Line("port", strconv.Itoa(int(i.spec.Port))) + pgconf.Line("hot_standby", strconv.FormatBool(!i.state.NoHotStandby))
+	text := "# Written by Quorate. Edit the Resource instead.\n" + defaultSettings + i.ownSettings() + fixedSettings +
+		pgconf.Line("port", strconv.Itoa(int(i.spec.Port))) + pgconf.Line("hot_standby", strconv.FormatBool(!i.state.NoHotStandby || i.state.LogicalSlots))
 	for _, name := range slices.Sorted(maps.Keys(i.state.Raised)) {
 		text += pgconf.Line(name, strconv.Itoa(i.state.Raised[name]))
 	}
@@ -102,9 +124,13 @@ func (i *instance) renderSettings() string {
 	}
 	text += pgconf.Line("synchronous_standby_names", notPromoted)
 	if i.state.Upstream.Node != "" {
+		info := i.connInfo(i.state.Upstream)
+		if i.syncsSlots() {
+			info += " dbname=postgres"
+		}
 		// The timeouts end a dead connection on both sides, which frees the slot for the next one.
 		text += pgconf.Line("primary_slot_name", slotName(i.inst.NodeName)) + pgconf.Line("primary_conninfo",
-			i.connInfo(i.state.Upstream)+" application_name="+i.inst.NodeName+" tcp_user_timeout=3000 options='-c wal_sender_timeout=5s'")
+			info+" application_name="+i.inst.NodeName+" tcp_user_timeout=3000 options='-c wal_sender_timeout=5s'")
 	}
 	return text
 }
@@ -112,16 +138,23 @@ func (i *instance) renderSettings() string {
 // renderAccess admits standbys only while the server is a primary with a password of its own.
 func (i *instance) renderAccess() string {
 	text := "local all,replication all peer map=quorate\n"
+	current := i.currentAccess()
+	if current.TLS.enabled() {
+		text += "hostnossl all,replication all all reject\n"
+	}
 	if i.state.Password != "" {
 		for _, address := range addressesOf(i.others()) {
 			text += fmt.Sprintf("host replication,postgres %s %s scram-sha-256\n", pgconf.ReplicationUser, netip.PrefixFrom(address, address.BitLen()))
 		}
 	}
-	text += "host all " + pgconf.ReplicationUser + " all reject\n"
-	for _, client := range i.spec.Clients {
-		text += "host all all " + client + " scram-sha-256\n"
+	text += "host all,replication " + pgconf.ReplicationUser + " all reject\n"
+	// A database that is being created must have no clients. It has no passwords yet, but a rule may need none.
+	creating := i.goal.Create && current.Rules != ""
+	rebuilding := i.state.NoHotStandby && i.state.Password == "" && i.hasSavedUnlogged()
+	if current.Outdated || creating || rebuilding {
+		return text
 	}
-	return text
+	return text + current.Rules + current.Clients
 }
 
 func addressesOf(peers []resourcetype.Peer) []netip.Addr {
@@ -135,8 +168,13 @@ func addressesOf(peers []resourcetype.Peer) []netip.Addr {
 
 // connInfo names a password file, because the server logs its connection string when that changes.
 func (s *server) connInfo(u upstream) string {
-	return fmt.Sprintf("host=%s port=%d user=%s passfile='%s' connect_timeout=5 keepalives_idle=5 keepalives_interval=2 keepalives_count=5",
-		u.Host, u.Port, pgconf.ReplicationUser, strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(s.runPath(passwordFile)))
+	return fmt.Sprintf("%s port=%d user=%s passfile=%s connect_timeout=5 keepalives_idle=5 keepalives_interval=2 keepalives_count=5",
+		s.hostInfo(u), u.Port, pgconf.ReplicationUser, connValue(s.runPath(passwordFile)))
+}
+
+// connValue quotes a value of a connection string.
+func connValue(text string) string {
+	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(text) + "'"
 }
 
 func passwordLine(u upstream) string {

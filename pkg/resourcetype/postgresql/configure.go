@@ -1,6 +1,7 @@
 package postgresql
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/fileformat"
 )
 
@@ -62,6 +64,8 @@ func (i *instance) configure() error {
 		return err
 	}
 	files := configFiles{state: string(state), settings: i.renderSettings(), access: i.renderAccess(), password: passwordLine(i.state.Upstream)}
+	tls := i.currentAccess().TLS
+	files.keyPair, files.ca = tls.KeyPair, tls.CA
 	if files == i.written {
 		return nil
 	}
@@ -73,7 +77,10 @@ func (i *instance) configure() error {
 	for _, file := range []struct {
 		name, content string
 		uid           int
-	}{{stateFile, files.state, 0}, {passwordFile, files.password, who.uid}, {settingsFile, files.settings, who.uid}, {accessFile, files.access, who.uid}} {
+	}{
+		{stateFile, files.state, 0}, {keyPairFile, files.keyPair, who.uid}, {caFile, files.ca, who.uid},
+		{passwordFile, files.password, who.uid}, {settingsFile, files.settings, who.uid}, {accessFile, files.access, who.uid},
+	} {
 		if err := i.writeRunFile(file.name, file.content, file.uid); err != nil {
 			return fmt.Errorf("writing the server's configuration: %w", err)
 		}
@@ -81,7 +88,30 @@ func (i *instance) configure() error {
 	if err := i.signal(unix.SIGHUP); err != nil {
 		return err
 	}
+	if i.syncsSlots() && i.state.Upstream.Node == "" {
+		i.signalSlotWorker(unix.SIGTERM) // a promotion would wait for a worker that waits for a dead primary
+	}
 	i.written, i.checkRestartUntil = files, time.Now().Add(reloadTime)
+	return nil
+}
+
+// acceptSpec takes over the parts of the spec that work on this host, and returns the first that does not.
+func (i *instance) acceptSpec(ctx context.Context) error {
+	return cmp.Or(i.acceptPrograms(ctx), i.acceptParameters(ctx), i.acceptAccess(ctx))
+}
+
+// acceptForStart is acceptSpec, but fails only if there are no earlier values to start with.
+func (i *instance) acceptForStart(ctx context.Context, firstStart bool) error {
+	if err := cmp.Or(i.acceptPrograms(ctx), i.acceptParameters(ctx)); err != nil && firstStart {
+		return err
+	}
+	i.state.StartedFrom = i.programPath("")
+	if i.state.Access != nil {
+		return nil // commits may be waiting for this start, and the next Reconcile checks for changes
+	}
+	if err := i.acceptAccess(ctx); i.state.Access == nil {
+		return err
+	}
 	return nil
 }
 
@@ -89,6 +119,12 @@ func (i *instance) configure() error {
 // later reload, including those that change its standbys.
 func (i *instance) acceptParameters(ctx context.Context) error {
 	wanted := i.spec.Parameters
+	if i.spec.TLS != nil && !i.currentAccess().TLS.enabled() {
+		// TLS from earlier parameters stays on until the field tls replaces it.
+		isTLS := func(p v1alpha1.NameValue) bool { return isTLSParameter(p.Name) }
+		earlier := slices.DeleteFunc(slices.Clone(i.state.Parameters), func(p v1alpha1.NameValue) bool { return !isTLS(p) })
+		wanted = append(slices.DeleteFunc(slices.Clone(wanted), isTLS), earlier...)
+	}
 	if slices.Equal(wanted, i.state.Parameters) {
 		return nil
 	}
@@ -116,6 +152,9 @@ func (i *instance) acceptParameters(ctx context.Context) error {
 
 // pendingRestart returns the changed parameters that take effect only at the server's next start.
 func (i *instance) pendingRestart(ctx context.Context) string {
+	if i.programsChanged() {
+		return "binDirectory"
+	}
 	if time.Now().After(i.checkRestartUntil) {
 		return ""
 	}

@@ -35,12 +35,18 @@ type runState struct {
 	Raised map[string]int `json:"raised,omitempty"`
 	// NoHotStandby is set if the server was started only to be promoted with lower limits.
 	NoHotStandby bool `json:"noHotStandby,omitempty"`
+	// LogicalSlots is set if such a server is a hot standby all the same, and so keeps the higher limits.
+	LogicalSlots bool `json:"logicalSlots,omitempty"`
 	// Parameters are the last ones of the spec that PostgreSQL has accepted.
 	Parameters []v1alpha1.NameValue `json:"parameters,omitempty"`
 	// Working are those with which a standby last accepted connections after a start; nil if none has since the host booted.
 	Working *[]v1alpha1.NameValue `json:"working,omitempty"`
 	// Starting are those with which it was started, until it accepts connections.
 	Starting *[]v1alpha1.NameValue `json:"starting,omitempty"`
+	// Access and Programs are the last ones of the spec that work on this host. StartedFrom has the running server's programs.
+	Access      *access  `json:"access,omitempty"`
+	Programs    programs `json:"programs,omitzero"`
+	StartedFrom string   `json:"startedFrom,omitempty"`
 	// Upstream is the primary that a standby may stream from.
 	Upstream upstream `json:"upstream,omitzero"`
 	// Promoted is set before the server is told to leave recovery.
@@ -56,6 +62,7 @@ type upstream struct {
 	Host     string `json:"host"`
 	Port     int32  `json:"port"`
 	Password string `json:"password"`
+	Trust    trust  `json:"trust,omitzero"`
 }
 
 // server is a resource's server on this host, for the duration of one call.
@@ -70,6 +77,8 @@ type instance struct {
 	*server
 	*memory
 	goal resourcetype.Goal
+	// noted is set by note.
+	noted struct{ reason, message string }
 }
 
 // memory is what the agent keeps between those calls. Losing it costs only time.
@@ -78,8 +87,9 @@ type memory struct {
 	// written is the configuration that the server was last told to load.
 	written configFiles
 	// rejected are parameters that PostgreSQL has refused, and rejection is why.
-	rejected  []v1alpha1.NameValue
-	rejection error
+	rejected    []v1alpha1.NameValue
+	rejection   error
+	accessCheck accessMemory
 	// checkRestartUntil is how long to look for parameters that need a restart.
 	checkRestartUntil time.Time
 	// primary and standby are reset when the server starts.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/pgconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/replicas"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
@@ -29,9 +30,11 @@ const (
 	probeTime = 300 * time.Millisecond
 )
 
-// sampleQuery returns one row for each WAL sender that may confirm commits, or one row without a sender.
+// sampleQuery returns one row for each WAL sender that may confirm commits, or one row without a sender. Another user's client
+// never passes for a standby.
 const sampleQuery = `SELECT pg_current_wal_flush_lsn(), current_setting('synchronous_standby_names'),
-	r.application_name, r.pid, r.state, r.sync_priority, r.write_lsn, r.flush_lsn
+	CASE WHEN r.usename <> '` + pgconf.ReplicationUser + `' THEN 'client ' || r.pid ELSE r.application_name END,
+	r.pid, r.state, r.sync_priority, r.write_lsn, r.flush_lsn
 FROM (SELECT) one LEFT JOIN pg_stat_replication r ON r.state IN ('catchup', 'streaming')`
 
 // emptyCommit writes WAL and changes nothing.
@@ -44,6 +47,11 @@ type primaryMemory struct {
 	commitsWait bool
 	// enforced is true if every process is known to obey runState.Names.
 	enforced bool
+	// full and failoverSlots are the results of watchConnections and watchFailoverSlots.
+	full                           bool
+	failoverSlots                  string
+	connectionsAt, failoverSlotsAt time.Time
+	unlogged                       periodic
 	// changedAt is when Names last changed; sampledAt and slotsAt are the last successful sample and check of the slots.
 	changedAt, sampledAt, slotsAt time.Time
 	accounts                      accountsJob
@@ -59,12 +67,13 @@ func (i *instance) require() error {
 			required = append(required, p.Name)
 		}
 	}
-	if !slices.Equal(required, i.state.Names.Required) {
+	if minimum := int(i.spec.MinSynchronousStandbys); !slices.Equal(required, i.state.Names.Required) || minimum != i.state.Names.Minimum {
+		i.state.Names.Minimum = minimum
 		i.primary.tracker.Require(required)
 		i.state.Names = i.state.Names.Next(required, i.primary.tracker.Senders())
 		i.primary.enforced, i.primary.changedAt = false, time.Now()
 	}
-	if len(required) == 0 {
+	if i.state.Names.Count() == 0 {
 		i.primary.commitsWait = false
 	}
 	return i.configure()
@@ -75,7 +84,7 @@ func (i *instance) reconcilePrimary(ctx context.Context) (resourcetype.InstanceS
 	state := resourcetype.InstanceState{Role: v1alpha1.RolePrimary, Ready: true, Again: primaryPoll}
 	var rejected error
 	if !i.goal.Frozen {
-		rejected = i.acceptParameters(ctx)
+		rejected = i.acceptSpec(ctx)
 	}
 	if err := i.require(); err != nil {
 		return state, err
@@ -83,6 +92,9 @@ func (i *instance) reconcilePrimary(ctx context.Context) (resourcetype.InstanceS
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	err := i.sampleStandbys(ctx)
+	if wire.Busy(err) {
+		i.note(reasonRefusingClients, err.Error())
+	}
 	if err != nil && time.Since(i.primary.sampledAt) > blindTime {
 		return state, fmt.Errorf("reading the state of replication: %w", err)
 	}
@@ -102,6 +114,9 @@ func (i *instance) reconcilePrimary(ctx context.Context) (resourcetype.InstanceS
 
 // maintainPrimary looks after the slots, the accounts and the parameters, and reports what needs attention.
 func (i *instance) maintainPrimary(ctx context.Context, state *resourcetype.InstanceState, rejected error) {
+	i.watchConnections(ctx)
+	i.watchFailoverSlots(ctx)
+	i.watchUnlogged()
 	var slots, accounts error
 	if time.Since(i.primary.slotsAt) > time.Second {
 		if slots = i.keepSlots(ctx, i.others()); slots == nil {

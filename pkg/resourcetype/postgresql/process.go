@@ -107,12 +107,13 @@ func (i *instance) start(ctx context.Context, hotStandby bool) error {
 	firstStart := i.state.Port == 0
 	i.session.Close()
 	i.primary, i.standby, i.written = primaryMemory{}, standbyMemory{}, configFiles{}
-	i.state = runState{Port: i.spec.Port, Parameters: i.state.Parameters, Working: i.state.Working, NoHotStandby: !hotStandby}
-	if err := i.acceptParameters(ctx); err != nil && firstStart {
+	i.state = runState{Port: i.spec.Port, Parameters: i.state.Parameters, Working: i.state.Working, NoHotStandby: !hotStandby, Access: i.state.Access, Programs: i.state.Programs}
+	if err := i.acceptForStart(ctx, firstStart); err != nil {
 		return err
 	}
 	i.state.Starting = new(append([]v1alpha1.NameValue{}, i.state.Parameters...))
-	if hotStandby {
+	i.state.LogicalSlots = !hotStandby && i.slotsNeedHotStandby()
+	if hotStandby || i.state.LogicalSlots {
 		control, err := i.controlData(ctx)
 		if err != nil {
 			return err
@@ -122,7 +123,7 @@ func (i *instance) start(ctx context.Context, hotStandby bool) error {
 	if err := i.prepareStart(); err != nil {
 		return fmt.Errorf("preparing %s: %w", i.spec.DataDirectory, err)
 	}
-	if err := i.configure(); err != nil {
+	if err := errors.Join(i.prepareUnlogged(ctx, !hotStandby), i.markSlotsSynced(), i.configure()); err != nil {
 		return err
 	}
 	if err := i.launch(); err != nil {
@@ -197,7 +198,7 @@ func (s *server) checkUnused() error {
 func (i *instance) stop(ctx context.Context) error {
 	i.session.Close()
 	i.starts.noteStop()
-	return i.shutDown(ctx)
+	return errors.Join(i.shutDown(ctx), i.revealUnlogged())
 }
 
 func (s *server) shutDown(ctx context.Context) error {

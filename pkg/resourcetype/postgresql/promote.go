@@ -94,7 +94,7 @@ func (s *server) checkAdoptable() error {
 
 func (i *instance) createDatabase(ctx context.Context) error {
 	i.inst.Report("creating the database")
-	if err := errors.Join(i.stop(ctx), cgroupOf(i.inst, toolsCgroup).Kill(ctx)); err != nil {
+	if err := errors.Join(i.stop(ctx), cgroupOf(i.inst, toolsCgroup).Kill(ctx), i.acceptPrograms(ctx)); err != nil {
 		return err
 	}
 	dir, err := i.beginCopy()
@@ -111,7 +111,7 @@ func (i *instance) createDatabase(ctx context.Context) error {
 // prepareServer leaves a standby running with the port and the limits of the spec. A hot standby cannot have lower limits than its last
 // primary, so lowering them takes a start that admits no queries.
 func (i *instance) prepareServer(ctx context.Context) error {
-	if i.running() && !i.stopping() && i.inRecovery() && i.state.Port == i.spec.Port && len(i.state.Raised) == 0 {
+	if i.running() && !i.stopping() && i.inRecovery() && i.state.Port == i.spec.Port && len(i.state.Raised) == 0 && !i.hasSavedUnlogged() {
 		return nil
 	}
 	if err := i.stop(ctx); err != nil {
@@ -171,6 +171,9 @@ func (i *instance) admitStandbys(ctx context.Context) error {
 		return nil
 	}
 	if err := errors.Join(removeIfPresent(filepath.Join(i.spec.DataDirectory, promoteSignal)), markPromotion(i.spec.DataDirectory)); err != nil {
+		return err
+	}
+	if err := i.finishUnlogged(ctx); err != nil {
 		return err
 	}
 	password := rand.Text()

@@ -24,7 +24,9 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 	state := resourcetype.InstanceState{Role: v1alpha1.RoleStopped}
 	i, err := t.newInstance(inst, goal)
 	if err == nil {
+		i.finishShutdown(ctx)
 		state, err = i.reconcile(ctx)
+		i.explain(&state)
 	}
 	state.Guarantee = resourcetype.GuaranteeSynchronous
 	return state, err

@@ -42,6 +42,8 @@ type description struct {
 	Password string `json:"password"`
 	Timeline uint32 `json:"timeline"`
 	History  string `json:"history"`
+	// Access is missing from older agents.
+	Access accessDescription `json:"access,omitzero"`
 	// OldestTimeline and OldestWAL are the earliest from which a standby can catch up.
 	OldestTimeline uint32       `json:"oldestTimeline"`
 	OldestWAL      timeline.LSN `json:"oldestWAL"`
@@ -58,6 +60,9 @@ type source struct {
 func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal, from string, request []byte) ([]byte, error) {
 	if !slices.ContainsFunc(goal.Peers, func(p resourcetype.Peer) bool { return p.Name == from }) {
 		return nil, fmt.Errorf("node %s is not a possible owner of %s", from, inst.Resource)
+	}
+	if string(request) == requestRestart {
+		return nil, t.grantRestart(ctx, inst, goal, from)
 	}
 	if string(request) != requestDescribe && string(request) != requestCheckpoint {
 		return nil, fmt.Errorf("unknown request %.32q", request)
@@ -96,6 +101,7 @@ func (s *server) describe() (description, error) {
 		return description{}, err
 	}
 	d := description{SystemID: id, Port: s.state.Port, Password: s.state.Password, Timeline: history.Timeline, History: history.Text}
+	d.Access = s.describeAccess()
 	// A standby fetches the history file of every later timeline, whether that is an ancestor or not.
 	for d.OldestTimeline = d.Timeline; exists(filepath.Join(dir, walDir, timeline.FileName(d.OldestTimeline))); {
 		d.OldestTimeline--
@@ -137,6 +143,9 @@ func askPrimary(ctx context.Context, s *server, goal resourcetype.Goal, request 
 		return nil, fmt.Errorf("reading the history of the primary %s: %w", goal.Primary, err)
 	}
 	src.upstream = upstream{Node: goal.Primary, Host: address.String(), Port: src.Port, Password: src.Password}
+	if err := s.storeTrust(src); err != nil {
+		return nil, err
+	}
 	return src, nil
 }
 

@@ -39,6 +39,7 @@ type standbyMemory struct {
 	diverged     upstream
 	slotsDropped bool
 	limitsAt     time.Time
+	accessAt     time.Time
 	replay       replayWatch
 }
 
@@ -96,7 +97,7 @@ func (i *instance) reconcileStandby(ctx context.Context, kind dataKind) (resourc
 	if err := i.keepRunning(ctx); err != nil {
 		return i.startFailed(ctx, err)
 	}
-	rejected := i.acceptParameters(ctx)
+	rejected := i.acceptSpec(ctx)
 	state, status := i.observe(ctx, kind)
 	if i.state.Starting != nil && status.consistent {
 		i.state.Starting, i.state.Working = nil, i.state.Starting
@@ -186,14 +187,15 @@ func (i *instance) maintainStandby(ctx context.Context, status standbyStatus) er
 	if !i.standby.slotsDropped {
 		i.standby.slotsDropped = i.keepSlots(query, nil) == nil
 	}
+	i.keepFailoverSlots(query)
 	restart := i.goal.Primary != "" && i.pendingRestart(query) != ""
 	if (status.paused || len(i.state.Raised) > 0) && time.Since(i.standby.limitsAt) > 30*time.Second {
 		i.standby.limitsAt = time.Now()
 		control, err := i.controlData(ctx)
 		restart = restart || err == nil && !maps.Equal(raisedLimits(i.state.Parameters, control), i.state.Raised)
 	}
-	if !restart {
-		return nil
+	if !restart || !i.mayRestart(ctx) {
+		return errors.Join(i.releaseUnlogged(), i.followAccess(query))
 	}
 	i.inst.Log.Info("Restarting the standby to apply parameters", "resource", i.inst.Resource.String())
 	defer i.goal.Wake()

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/quorate/quorate/internal/pgconf"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
@@ -73,7 +72,7 @@ func (s *server) spawn(cg *cgroup.Cgroup, output *os.File, name string, args ...
 		return nil, err
 	}
 	defer dir.Close()
-	path := filepath.Join(pgconf.BinDir(s.spec), name)
+	path := s.programPath(name)
 	cmd := &exec.Cmd{
 		Path: path, Args: append([]string{path}, args...), Dir: "/", Stdout: output, Stderr: output,
 		Env:         append(s.inst.Environment(), "PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", "HOME="+who.user.HomeDir),

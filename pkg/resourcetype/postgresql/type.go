@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/internal/pgconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
-	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
 )
 
 // Name is the type's name in Resource.spec.type.
@@ -27,6 +26,8 @@ const healthTimeout = 30 * time.Second
 type Type struct {
 	mu       sync.Mutex
 	memories map[string]*memory // by the resource's UID
+	// turns serializes grantRestart.
+	turns sync.Mutex
 }
 
 var (
@@ -52,7 +53,10 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := s.checkPrimary(); err != nil {
 		return err
 	}
-	if err := s.provision(ctx, false); err != nil {
+	if s.currentAccess().Outdated {
+		return errors.New("this host cannot apply postgreSQL.accessRules and tls, so its server admits no clients")
+	}
+	if err := s.provision(ctx); err != nil {
 		inst.Log.Error(err, "Failed to create users and databases; serving the existing ones", "resource", inst.Resource.String())
 	}
 	return nil
@@ -69,18 +73,8 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	return nil
 }
 
-// LooksAlive checks that the server runs and is promoted.
-func (t *Type) LooksAlive(_ context.Context, inst *resourcetype.Instance) error {
-	s, err := newServer(inst)
-	if err != nil {
-		return err
-	}
-	return s.checkPrimary()
-}
-
-// IsAlive also checks that the server can commit to its own disk. One that recovers from a crashed backend, or has no free connection,
-// is alive.
-func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
+// LooksAlive checks that the server is promoted and accepts a connection. If it does not, IsAlive decides.
+func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	s, err := newServer(inst)
 	if err != nil {
 		return err
@@ -88,22 +82,27 @@ func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := s.checkPrimary(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	session := s.newSession()
-	defer session.Close()
-	if _, err = session.Query(ctx, emptyCommit); err != nil { // a crashed backend ends all other sessions too
-		_, err = session.Query(ctx, emptyCommit)
+	return s.probe(ctx, "")
+}
+
+// IsAlive checks that the server can commit to its own disk.
+func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
+	s, err := newServer(inst)
+	if err != nil {
+		return err
 	}
-	if err != nil && !wire.Busy(err) {
-		return fmt.Errorf("the server cannot commit a transaction: %w", err)
-	}
-	return nil
+	return s.awaitCommit(ctx)
 }
 
 // Adopt takes over a promoted server.
-func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
-	return t.LooksAlive(ctx, inst)
+func (t *Type) Adopt(_ context.Context, inst *resourcetype.Instance) error {
+	s, err := newServer(inst)
+	if err != nil {
+		return err
+	}
+	return s.checkPrimary()
 }
 
 // Watch sees the server's exit at once.
@@ -129,8 +128,8 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 	return failed, err
 }
 
-// SeesAll implements resourcetype.AllSeeing: a primary stops being one only by exiting.
-func (t *Type) SeesAll(*resourcetype.Instance) bool { return true }
+// SeesAll implements resourcetype.AllSeeing: Watch does not see a server that refuses connections.
+func (t *Type) SeesAll(*resourcetype.Instance) bool { return false }
 
 func exited(inst *resourcetype.Instance) error {
 	return errors.New("the PostgreSQL server has exited" + outlog.Last(inst))

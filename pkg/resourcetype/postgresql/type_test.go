@@ -44,7 +44,7 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 
 func TestStandbysAreAdmittedOnlyWithAPassword(t *testing.T) {
 	i := testInstance(t)
-	const rest = "host all quorate_replication all reject\nhost all all 0.0.0.0/0 scram-sha-256\n"
+	const rest = "host all,replication quorate_replication all reject\nhost all all 0.0.0.0/0 scram-sha-256\n"
 	if _, got, _ := strings.Cut(i.renderAccess(), "\n"); got != rest {
 		t.Errorf("unpromoted:\n%s", got)
 	}

@@ -14,14 +14,20 @@ type Names struct {
 	Required []string `json:"required,omitempty"`
 	// Padding is the number of entries before the first standby. They match no node.
 	Padding int `json:"padding,omitempty"`
+	// Minimum is the least number of standbys to wait for. Entries that match no node stand for the missing ones.
+	Minimum int `json:"minimum,omitempty"`
 }
 
+// Count is the number of standbys that a commit waits for.
+func (n Names) Count() int { return max(len(n.Required), n.Minimum) }
+
 func (n Names) String() string {
-	if len(n.Required) == 0 {
+	if n.Count() == 0 {
 		return ""
 	}
-	entries := slices.Concat(slices.Repeat([]string{"-"}, n.Padding), n.Required)
-	return fmt.Sprintf(`FIRST %d ("%s")`, len(n.Required), strings.Join(entries, `", "`))
+	nobody := []string{"-"}
+	entries := slices.Concat(slices.Repeat(nobody, n.Padding), n.Required, slices.Repeat(nobody, n.Count()-len(n.Required)))
+	return fmt.Sprintf(`FIRST %d ("%s")`, n.Count(), strings.Join(entries, `", "`))
 }
 
 func (n Names) priority(node string) int {
@@ -37,7 +43,7 @@ func (n Names) Next(required []string, senders []Sender) Names {
 	if slices.Equal(n.Required, required) {
 		return n
 	}
-	for next := (Names{Required: required}); ; next.Padding++ {
+	for next := (Names{Required: required, Minimum: n.Minimum}); ; next.Padding++ {
 		if !slices.ContainsFunc(required, func(node string) bool {
 			p := next.priority(node)
 			return p == n.priority(node) || slices.ContainsFunc(senders, func(s Sender) bool { return s.Node == node && s.Priority == p })

@@ -3,9 +3,11 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"strings"
 	"time"
@@ -19,7 +21,7 @@ const maxMessage = 1 << 20
 // sessionSettings override whatever the server, the database or the role has configured. The session never waits for a standby, and its
 // statements, which may contain passwords, are not recorded.
 var sessionSettings = map[string]string{
-	"user": "postgres", "database": "postgres", "application_name": "quorate-agent", "client_encoding": "UTF8",
+	"user": "postgres", "application_name": "quorate-agent", "client_encoding": "UTF8",
 	"search_path": "pg_catalog", "standard_conforming_strings": "on", "synchronous_commit": "local", "password_encryption": "scram-sha-256",
 	"default_transaction_read_only": "off", "default_transaction_isolation": "read committed", "statement_timeout": "0", "lock_timeout": "2s",
 	"log_statement": "none", "log_min_error_statement": "panic", "log_min_duration_statement": "-1", "log_min_duration_sample": "-1",
@@ -40,10 +42,18 @@ func Busy(err error) bool {
 	return errors.As(err, &refusal) && (refusal.Code == "57P03" || refusal.Code == "53300")
 }
 
+// Full reports whether the server has no free connection.
+func Full(err error) bool {
+	var refusal *ServerError
+	return errors.As(err, &refusal) && refusal.Code == "53300"
+}
+
 // Session is a superuser's connection that is opened on demand, and again after an error. It is not safe for concurrent use.
 type Session struct {
 	// Socket is the path of the server's socket.
 	Socket string
+	// Database defaults to postgres.
+	Database string
 
 	conn     net.Conn
 	frontend *pgproto3.Frontend
@@ -66,11 +76,24 @@ func (s *Session) Query(ctx context.Context, sql string) ([][]string, error) {
 		}
 		s.conn, s.frontend = conn, pgproto3.NewFrontend(conn, conn)
 		s.frontend.SetMaxBodyLen(maxMessage)
-		if _, err := s.exchange(ctx, &pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: sessionSettings}); err != nil {
+		settings := maps.Clone(sessionSettings)
+		settings["database"] = cmp.Or(s.Database, "postgres")
+		if _, err := s.exchange(ctx, &pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: settings}); err != nil {
 			return nil, err
 		}
 	}
 	return s.exchange(ctx, &pgproto3.Query{String: sql})
+}
+
+// Rows runs a query whose rows have this number of columns.
+func (s *Session) Rows(ctx context.Context, columns int, sql string) ([][]string, error) {
+	rows, err := s.Query(ctx, sql)
+	for _, row := range rows {
+		if len(row) != columns {
+			return nil, fmt.Errorf("the server returned %d columns instead of %d", len(row), columns)
+		}
+	}
+	return rows, err
 }
 
 // Row runs a query that returns one row with this number of columns.

@@ -175,6 +175,7 @@ func (n *node) call() (*postgresql.Type, *resourcetype.Instance, resourcetype.Go
 		Log: funcr.New(func(_, line string) { n.set(func() { n.log = append(n.log, line) }) }, funcr.Options{}),
 	}
 	goal := n.goal
+	goal.StateDir = n.dir
 	for _, p := range n.cluster.nodes {
 		goal.Peers = append(goal.Peers, resourcetype.Peer{
 			Name: p.name, Address: netip.MustParseAddr("127.0.0.1"), Up: true, Required: slices.Contains(n.required, p.name),

@@ -1,0 +1,81 @@
+package pgconf
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+var (
+	connectionTypes = []string{"host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc"}
+	methods         = []string{"scram-sha-256", "md5", "password", "cert", "ldap", "gss", "pam", "radius", "ident", "trust", "reject"}
+	// tlsParameters follow from the field tls.
+	tlsParameters = []string{"ssl", "ssl_cert_file", "ssl_key_file", "ssl_ca_file"}
+	// ruleField matches a comment, or a field of pg_hba.conf. A list continues after a comma and blanks.
+	ruleField = regexp.MustCompile(`#.*|(?:"[^"]*"|,[ \t]*|[^ \t#])+`)
+	// fileReference matches a field that includes a file.
+	fileReference = regexp.MustCompile(`(^|,)[ \t]*@`)
+)
+
+// CheckAccess is like Check, for the access rules and TLS. It is separate because an agent goes on with its last valid ones.
+func CheckAccess(spec *v1alpha1.PostgreSQL) (field string, err error) {
+	for i, rule := range spec.AccessRules {
+		if err := checkRule(rule); err != nil {
+			return fmt.Sprintf("accessRules[%d]", i), err
+		}
+	}
+	for i, p := range spec.Parameters {
+		if spec.TLS != nil && slices.Contains(tlsParameters, strings.ToLower(p.Name)) {
+			return fmt.Sprintf("parameters[%d]", i), fmt.Errorf("the field tls sets %q: remove the parameter", p.Name)
+		}
+	}
+	return "", nil
+}
+
+// checkRule ensures that a rule is one line that depends on no other file, and finds common errors. PostgreSQL checks the rest.
+func checkRule(rule string) error {
+	hasControl := strings.ContainsFunc(rule, func(r rune) bool { return r != '\t' && unicode.IsControl(r) })
+	if hasControl || strings.HasSuffix(rule, `\`) {
+		return errors.New("a rule must be one line, without a backslash at its end")
+	}
+	fields := slices.DeleteFunc(ruleField.FindAllString(rule, -1), func(f string) bool { return f[0] == '#' })
+	for _, f := range fields {
+		switch {
+		case strings.Count(f, `"`)%2 != 0:
+			return errors.New("a quotation mark is not closed")
+		case fileReference.MatchString(f):
+			return errors.New("a rule cannot include a file with @: list the names")
+		case strings.HasPrefix(strings.ReplaceAll(f, `"`, ""), "map="):
+			return errors.New("user name maps are not supported: give the role the name that the client authenticates with")
+		}
+	}
+	if len(fields) < 5 || !slices.Contains(connectionTypes, fields[0]) {
+		return fmt.Errorf("write TYPE DATABASE USER ADDRESS METHOD [OPTIONS], where TYPE is one of %s", strings.Join(connectionTypes, ", "))
+	}
+	return checkAddressAndMethod(fields[3], fields[4:])
+}
+
+func checkAddressAndMethod(address string, rest []string) error {
+	valid := true // a host name or a keyword
+	if _, err := netip.ParseAddr(address); err == nil {
+		_, err = netip.ParseAddr(rest[0]) // the netmask
+		rest = rest[1:]
+		valid = err == nil && len(rest) > 0
+	} else if strings.Contains(address, "/") {
+		prefix, err := netip.ParsePrefix(address)
+		valid = err == nil && prefix == prefix.Masked()
+	}
+	if !valid {
+		return fmt.Errorf("%q is not a CIDR: write a network such as 192.168.7.0/24, or 192.168.7.5/32 for one host", address)
+	}
+	if !slices.Contains(methods, rest[0]) {
+		return fmt.Errorf("%q is not an authentication method: use one of %s", rest[0], strings.Join(methods, ", "))
+	}
+	return nil
+}
