@@ -58,10 +58,10 @@ func (s Set) undecided(i *v1alpha1.ResourceInstance) bool {
 	return compareVersions(i.RecordVersion, s.Record().RecordVersion) < 0 && i.OutOfSyncSince == nil && !i.ManualFailover
 }
 
-// complete reports whether the instance has every acknowledged write according to the newest record.
+// complete reports whether the instance has every acknowledged write according to the newest record and to its data.
 func (s Set) complete(i *v1alpha1.ResourceInstance) bool {
 	record := s.Record()
-	return record != nil && i.InSync && !i.Empty && (!record.ManualFailover || record.Primary == i.Node)
+	return record != nil && i.InSync && !i.Empty && !LacksWrites(i) && (!record.ManualFailover || record.Primary == i.Node)
 }
 
 // Unusable says why even an operator cannot promote the instance, or returns "".
@@ -89,6 +89,8 @@ func (s Set) Loss(i *v1alpha1.ResourceInstance) string {
 	switch {
 	case record == nil:
 		text = "adopts its data, and loses any writes that only other nodes have"
+	case LacksWrites(i): // the gap may begin before OutOfSyncSince
+		text = "loses the writes that are missing from its data, which may have been acknowledged"
 	case i.OutOfSyncSince != nil:
 		text = "loses the writes acknowledged since " + i.OutOfSyncSince.UTC().Format(time.RFC3339)
 	case i.ManualFailover && i.InSync:

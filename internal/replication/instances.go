@@ -63,7 +63,7 @@ func (c Cluster) Instances(g *v1alpha1.ResourceGroup, r *v1alpha1.Resource, sibl
 		return nil
 	}
 	var set Set
-	var silent []int
+	var silent, incomplete []int
 	for _, n := range c.Nodes {
 		report := Reported(n, r)
 		generation, up := c.View.Generation(model.NodeID(n.Status.ID))
@@ -73,6 +73,9 @@ func (c Cluster) Instances(g *v1alpha1.ResourceGroup, r *v1alpha1.Resource, sibl
 		entry := v1alpha1.ResourceInstance{Node: n.Name}
 		if report != nil {
 			report.DeepCopyInto(&entry.InstanceStatus)
+		}
+		if LacksWrites(&entry) {
+			incomplete = append(incomplete, len(set))
 		}
 		switch {
 		case c.View == nil:
@@ -88,6 +91,7 @@ func (c Cluster) Instances(g *v1alpha1.ResourceGroup, r *v1alpha1.Resource, sibl
 	}
 	set.markDisconnected(silent)
 	set.applyNewestRecord()
+	set.keepIncomplete(incomplete)
 	set.limitFirstPromotion()
 	return set
 }
@@ -99,6 +103,7 @@ func (c Cluster) connected(n *v1alpha1.Node) bool {
 // unknown replaces the parts of a report that hold only while the node keeps reporting.
 func unknown(i *v1alpha1.ResourceInstance, reason, message string) {
 	i.Role, i.Fit, i.Score, i.SyncPercent, i.Reason, i.Message = "", false, 0, 0, reason, message
+	i.LagBytes, i.Archive = 0, nil
 }
 
 // Set is the instances of one resource, ordered by node.
@@ -145,6 +150,16 @@ func (s Set) Record() *v1alpha1.ResourceInstance {
 	return newest
 }
 
+// HasNewestRecord reports whether an instance of the set has a replication record, and no other has a newer one.
+func (s Set) HasNewestRecord(i *v1alpha1.ResourceInstance) bool {
+	return HasRecord(&i.InstanceStatus) && compareVersions(i.RecordVersion, s.Record().RecordVersion) == 0
+}
+
+// LacksWrites reports whether the instance's data was found to be incomplete, whatever the record says.
+func LacksWrites(i *v1alpha1.ResourceInstance) bool {
+	return i.Reason == v1alpha1.InstanceReasonMissingWrites
+}
+
 // HasRecord reports whether the node has a replication record.
 func HasRecord(i *v1alpha1.InstanceStatus) bool {
 	return i.RecordVersion != "" && i.RecordVersion != NoRecord
@@ -178,9 +193,10 @@ func (s Set) markDisconnected(silent []int) {
 	for _, at := range silent {
 		i, record := &s[at], s.Record()
 		primary := i.Role == v1alpha1.RolePrimary && record != nil && record.Primary == i.Node
+		archive := i.Archive
 		unknown(i, disconnected, "the node's agent cannot reach the API server, so its report may be out of date")
 		if primary {
-			i.Role, i.Fit = v1alpha1.RolePrimary, true
+			i.Role, i.Fit, i.Archive = v1alpha1.RolePrimary, true, archive
 		}
 	}
 }
@@ -197,6 +213,16 @@ func (s Set) applyNewestRecord() {
 		case i.Node == record.Primary:
 			i.InSync = true
 		case compareVersions(i.RecordVersion, record.RecordVersion) < 0, running && i.Reason == v1alpha1.NodeReasonDown:
+			i.InSync = false
+		}
+	}
+}
+
+// keepIncomplete takes the entries whose nodes last reported MissingWrites. One whose reason was replaced, for example by NodeDown,
+// must not appear to have every write again.
+func (s Set) keepIncomplete(incomplete []int) {
+	for _, at := range incomplete {
+		if i := &s[at]; !LacksWrites(i) && i.Role != v1alpha1.RolePrimary {
 			i.InSync = false
 		}
 	}

@@ -47,6 +47,9 @@ func TestInstancesAndVerdict(t *testing.T) {
 	unrecorded := v1alpha1.InstanceStatus{Role: v1alpha1.RoleStopped, Reason: v1alpha1.InstanceReasonUnrecorded, RecordVersion: NoRecord}
 	stale := v1alpha1.InstanceStatus{Role: v1alpha1.RoleReplica, Reason: v1alpha1.InstanceReasonOutOfSync, RecordVersion: "1.10", Primary: "a"}
 	syncing := v1alpha1.InstanceStatus{Role: v1alpha1.RoleSyncing, Reason: v1alpha1.InstanceReasonNotReady, RecordVersion: "1.10", Primary: "a"}
+	damaged := v1alpha1.InstanceStatus{
+		Role: v1alpha1.RoleReplica, Reason: v1alpha1.InstanceReasonMissingWrites, InSync: true, RecordVersion: "1.10", Primary: "a", Position: "0/30",
+	}
 	async := replica
 	async.ManualFailover = true
 	for name, tc := range map[string]struct {
@@ -68,9 +71,15 @@ func TestInstancesAndVerdict(t *testing.T) {
 			[]host{{"down", primary}, {"down", replica}, {"", stale}}, "?= ? Replica",
 			"wait for a (it has every acknowledged write), or wait for b (it may have newer data), or promote c (may lose acknowledged writes",
 		},
-		"a partial copy is no choice": {[]host{{"down", primary}, {"", syncing}}, "?= Syncing", "fit for promotion: wait for a (it has every acknowledged write)."},
-		"all empty":                   {[]host{{"", empty}, {"", empty}}, "Stopped+ Stopped+", "ReplicaFit"},
-		"existing data":               {[]host{{"", empty}, {"", unrecorded}}, "Stopped Stopped", "PromotionBlocked: no instance of db is fit for promotion: promote b (adopts"},
+		"missing writes": {
+			[]host{{"down", primary}, {"", damaged}}, "?= Replica=",
+			"or promote b (loses the writes that are missing from its data, which may have been acknowledged; its data ends at 0/30)",
+		},
+		"missing writes, then down":     {[]host{{"down", damaged}, {"", stale}}, "? Replica", "fit for promotion: promote b"},
+		"missing writes, then rebooted": {[]host{{"rebooted", damaged}, {"", stale}}, "? Replica", "fit for promotion: promote b"},
+		"a partial copy is no choice":   {[]host{{"down", primary}, {"", syncing}}, "?= Syncing", "fit for promotion: wait for a (it has every acknowledged write)."},
+		"all empty":                     {[]host{{"", empty}, {"", empty}}, "Stopped+ Stopped+", "ReplicaFit"},
+		"existing data":                 {[]host{{"", empty}, {"", unrecorded}}, "Stopped Stopped", "PromotionBlocked: no instance of db is fit for promotion: promote b (adopts"},
 	} {
 		g, r := &v1alpha1.ResourceGroup{}, &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Name: "db", UID: "db"}}
 		r.Spec.PostgreSQL = &v1alpha1.PostgreSQL{}
@@ -86,6 +95,18 @@ func TestInstancesAndVerdict(t *testing.T) {
 		c.View = nil
 		if set := c.Instances(g, r, resources); set.Primary() != nil || set[0].Fit || c.Failover(g, resources).Possible {
 			t.Errorf("%s: without quorum, got %+v", name, set)
+		}
+	}
+}
+
+func TestOnlyARunningPrimaryHasAnArchive(t *testing.T) {
+	r := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{UID: "db"}}
+	r.Spec.PostgreSQL = &v1alpha1.PostgreSQL{}
+	report := v1alpha1.InstanceStatus{Role: v1alpha1.RolePrimary, RecordVersion: "1.1", Primary: "a", Archive: &v1alpha1.ArchiveStatus{Failing: true}}
+	for state, want := range map[string]bool{"": true, "disconnected": true, "down": false, "rebooted": false} {
+		set := clusterOf(host{state, report}).Instances(&v1alpha1.ResourceGroup{}, r, []*v1alpha1.Resource{r})
+		if got := set[0].Archive != nil; got != want {
+			t.Errorf("%q: has an archive: %t, want %t", state, got, want)
 		}
 	}
 }
