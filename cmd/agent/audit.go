@@ -28,6 +28,7 @@ func (e *blindError) Unwrap() error { return e.error }
 type localAudit struct {
 	hostFlags
 	node, output string
+	stateDir     string
 	local        bool
 	length       time.Duration
 }
@@ -53,6 +54,7 @@ func auditCommand() *cobra.Command {
 		},
 	}
 	o.add(cmd.Flags())
+	cmd.Flags().StringVar(&o.stateDir, "state-dir", defaultStateDir, "the agent's state directory")
 	cmd.Flags().BoolVar(&o.local, "local", false, "audit this host")
 	cmd.Flags().StringVar(&o.node, "node", "", "name of this host's Node (default: the name in the agent's status, or else the host name)")
 	cmd.Flags().StringVarP(&o.output, "output", "o", report.Table, "output format: table, json or yaml")
@@ -68,7 +70,7 @@ func (o *localAudit) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	options := collect.HostOptions{Node: node, RunDir: o.runDir, CgroupRoot: o.cgroupRoot}
+	options := collect.HostOptions{Node: node, RunDir: o.runDir, CgroupRoot: o.cgroupRoot, StateDir: o.stateDir}
 	facts, err := collect.Host(ctx, options)
 	if err != nil {
 		return err

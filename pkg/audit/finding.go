@@ -30,7 +30,7 @@ type Evidence struct {
 
 // Finding is one thing that is wrong.
 type Finding struct {
-	// Invariant is S1 to S9 or L1.
+	// Invariant is S1 to S9, S11 or L1. Two primaries (S10) are reported as S1.
 	Invariant string   `json:"invariant"`
 	Severity  Severity `json:"severity"`
 	// Object is kind and name, such as ResourceGroup demo/shop.

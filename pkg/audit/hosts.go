@@ -261,13 +261,16 @@ func withoutQuorum(s *scene) []suspicion {
 	return all
 }
 
-// liveTraces are what of the resources of the run state is really there.
+// liveTraces are what of the resources of the run state is really there, and any primary.
 func (h *Host) liveTraces() []string {
 	var facts []string
 	for _, r := range h.Records {
 		if r.Live {
 			facts = append(facts, h.tracesOfRecord(&r)...)
 		}
+	}
+	for i := range h.Primaries {
+		facts = append(facts, h.resourceObject(h.Primaries[i].Resource)+" runs as a primary")
 	}
 	return facts
 }

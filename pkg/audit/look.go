@@ -57,6 +57,27 @@ type Host struct {
 	// Records are the run state: what the agent says that it runs. Damaged names records that cannot be read.
 	Records []Record `json:"records,omitempty"`
 	Damaged []string `json:"damaged,omitempty"`
+	// Primaries are the PostgreSQL servers that accept writes, whatever the run state says.
+	Primaries []Primary `json:"primaries,omitempty"`
+}
+
+// Primary is a PostgreSQL server that accepts writes.
+type Primary struct {
+	// Resource is the UID of its Resource.
+	Resource string `json:"resource"`
+	// StandbyNames is synchronous_standby_names in its configuration files.
+	StandbyNames string `json:"standbyNames"`
+	// Record is the host's replication record.
+	Record ReplicationRecord `json:"record"`
+	// Error says why StandbyNames or Record could not be read.
+	Error string `json:"error,omitempty"`
+}
+
+// ReplicationRecord is the part of a stored replication record that the audit checks.
+type ReplicationRecord struct {
+	Primary   string   `json:"primary"`
+	InSync    []string `json:"inSync"`
+	Instances []string `json:"instances"`
 }
 
 // Lease is the agent's right to go on with what runs (R7), as it stood when the host was looked at.
@@ -96,7 +117,7 @@ type Process struct {
 	Name string `json:"name"`
 	// Command is CommandHash of the arguments.
 	Command string `json:"command"`
-	// Resource is the UID of the Resource in whose control group it is; empty for none.
+	// Resource is the UID of the Resource in whose control group it is; empty for none, and for a replica.
 	Resource string `json:"resource,omitempty"`
 	// Frozen says that the kernel has frozen that control group.
 	Frozen bool `json:"frozen,omitempty"`

@@ -66,6 +66,7 @@ func (a *Auditor) suspicions(l *Look) []suspicion {
 		leftOver, processesOutside, strangeMounts, recordless, reportedButAbsent, withoutQuorum, actingTwice,
 		keysForeign, witnessForeign, witnessElsewhere, holderWrong, keysStale, epochAhead,
 		answersTwice, answersElsewhere,
+		writesMissing, standbysNotAwaited,
 	} {
 		all = append(all, rule(s)...)
 	}

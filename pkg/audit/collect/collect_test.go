@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -79,34 +78,6 @@ func TestHost(t *testing.T) {
 		if len(h.Mounts) == 0 || h.Mounts[0].Path == "" {
 			t.Errorf("mounts %+v", h.Mounts)
 		}
-	}
-}
-
-// A replica is no leftover while the agent keeps it. Once the agent has forgotten it, it is one.
-func TestHostWithInstance(t *testing.T) {
-	root, run := cgrouptest.Root(t), t.TempDir()
-	group := cgroup.At(filepath.Join(root, "postgresql-u1"))
-	must(t, group.Create())
-	dir, err := group.Open()
-	must(t, err)
-	defer dir.Close()
-	replica := exec.Command("/bin/sleep", "60")
-	replica.SysProcAttr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd())}
-	must(t, replica.Start())
-	defer func() { _ = replica.Process.Kill(); _ = replica.Wait() }()
-	counted := func() bool {
-		h, err := Host(t.Context(), HostOptions{Node: "a", RunDir: run, CgroupRoot: root})
-		must(t, err)
-		return slices.ContainsFunc(h.Processes, func(p audit.Process) bool { return p.Resource == "u1" })
-	}
-	kept := filepath.Join(run, runstate.InstancesDir, "u1")
-	must(t, os.MkdirAll(kept, 0o700))
-	if counted() {
-		t.Error("the replica counts as the promoted resource")
-	}
-	must(t, os.Remove(kept))
-	if !counted() {
-		t.Error("the forgotten replica is not seen")
 	}
 }
 

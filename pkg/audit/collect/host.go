@@ -11,7 +11,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -34,6 +33,8 @@ type HostOptions struct {
 	PID int
 	// RunDir is the agent's run directory there, CgroupRoot the control group below which resources have theirs.
 	RunDir, CgroupRoot string
+	// StateDir is the agent's state directory; /var/lib/quorate if empty.
+	StateDir string
 }
 
 // proc is the directory of the process that stands for the host.
@@ -56,7 +57,7 @@ func (o HostOptions) path(path string) string {
 // the agent is not asked, and need not run. Missing run state is that of a host on which no agent has run.
 func Host(ctx context.Context, o HostOptions) (audit.Host, error) {
 	h := audit.Host{Node: o.Node, At: time.Now()}
-	for _, look := range []func(HostOptions, *audit.Host) error{mounts, addresses, processes, exports, lease, records} {
+	for _, look := range []func(HostOptions, *audit.Host) error{mounts, addresses, records, processes, exports, lease} {
 		if err := ctx.Err(); err != nil {
 			return h, err
 		}
@@ -133,12 +134,11 @@ func networkOf(o HostOptions) (*netlink.Handle, error) {
 
 // processes lists those of the host's process namespace, and those in its resources' control groups wherever they are.
 func processes(o HostOptions, h *audit.Host) error {
-	instances, err := os.ReadDir(o.path(filepath.Join(o.RunDir, runstate.InstancesDir)))
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("listing instances: %w", err)
-	}
-	byResource, err := resourceProcesses(o.path(o.CgroupRoot), instances)
+	byResource, err := resourceProcesses(o.path(o.CgroupRoot))
 	if err != nil {
+		return err
+	}
+	if err := classifyInstances(o, h, byResource); err != nil {
 		return err
 	}
 	own, err := os.Readlink(filepath.Join(o.proc(), "ns/pid"))
@@ -176,9 +176,8 @@ func process(pid int) (audit.Process, bool) {
 	return audit.Process{PID: pid, Name: filepath.Base(arguments[0]), Command: audit.CommandHash(arguments)}, true
 }
 
-// resourceProcesses are the processes in control groups of resources, which are named TYPE-UID, with the UID. It leaves out
-// the instances of promotable resources, which run without owning the group and without quorum.
-func resourceProcesses(root string, instances []os.DirEntry) (map[int]audit.Process, error) {
+// resourceProcesses are the processes in control groups of resources, which are named TYPE-UID, with the UID.
+func resourceProcesses(root string) (map[int]audit.Process, error) {
 	entries, err := os.ReadDir(root)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("listing control groups: %w", err)
@@ -186,8 +185,7 @@ func resourceProcesses(root string, instances []os.DirEntry) (map[int]audit.Proc
 	byResource := map[int]audit.Process{}
 	for _, e := range entries {
 		_, uid, named := strings.Cut(e.Name(), "-")
-		instance := slices.ContainsFunc(instances, func(i os.DirEntry) bool { return strings.HasSuffix(e.Name(), "-"+i.Name()) })
-		if !e.IsDir() || !named || instance {
+		if !e.IsDir() || !named {
 			continue
 		}
 		group := cgroup.At(filepath.Join(root, e.Name()))
