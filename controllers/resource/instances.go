@@ -50,6 +50,7 @@ func (r *Reconciler) copyInstances(ctx context.Context, at *pass, res *v1alpha1.
 }
 
 func sameButDetails(a, b v1alpha1.ResourceInstance) bool {
+	a.InstanceStatus, b.InstanceStatus = snapshot.WithoutBacklog(a.InstanceStatus), snapshot.WithoutBacklog(b.InstanceStatus)
 	a.SyncPercent, a.Message, a.Position, a.Score = b.SyncPercent, b.Message, b.Position, b.Score
 	return equality.Semantic.DeepEqual(a, b)
 }

@@ -106,3 +106,24 @@ func broken(report *v1alpha1.InstanceStatus) bool {
 	transient := []string{"", v1alpha1.InstanceReasonNotReady, v1alpha1.InstanceReasonOutOfSync}
 	return report.Role == v1alpha1.RoleSyncing || !runs(report) && !slices.Contains(transient, report.Reason)
 }
+
+// WithoutBacklog returns a report without its lag and its number of unarchived files. Both change constantly under load, and no
+// decision depends on them.
+func WithoutBacklog(report v1alpha1.InstanceStatus) v1alpha1.InstanceStatus {
+	report.LagBytes = 0
+	if report.Archive != nil {
+		report.Archive = report.Archive.DeepCopy()
+		report.Archive.Pending = 0
+	}
+	return report
+}
+
+// WithoutBacklogs returns a shallow copy of an agent's status, with WithoutBacklog applied to its instances.
+func WithoutBacklogs(agent *v1alpha1.AgentStatus) *v1alpha1.AgentStatus {
+	out := *agent
+	out.Instances = slices.Clone(agent.Instances)
+	for i := range out.Instances {
+		out.Instances[i].InstanceStatus = WithoutBacklog(out.Instances[i].InstanceStatus)
+	}
+	return &out
+}

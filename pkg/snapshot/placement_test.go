@@ -160,3 +160,16 @@ func TestRefusedSelectorStopsNoInstance(t *testing.T) {
 		t.Error("a selector that is not accepted is in effect")
 	}
 }
+
+func TestBacklogsConcernOneGroup(t *testing.T) {
+	before := promotable()
+	reportOn(before, "b").Archive = &v1alpha1.ArchiveStatus{}
+	after := *before
+	after.Nodes = slices.Clone(before.Nodes)
+	after.Nodes[1] = after.Nodes[1].DeepCopy()
+	report := reportOn(&after, "b")
+	report.LagBytes, report.Archive.Pending = 1<<20, 4
+	if touched, small := Touched(before, &after); !small || !slices.Equal(touched, []int{0}) || report.Archive.Pending != 4 {
+		t.Errorf("got %v, %t and %+v; want only the instance's group, and an unchanged report", touched, small, report.Archive)
+	}
+}

@@ -44,6 +44,7 @@ func Touched(before, after *Objects) ([]int, bool) {
 		if !reportsOnly(before.Nodes[i], n, uids) {
 			return nil, false
 		}
+		after.touchInstances(before.Nodes[i].Status.Agent, n.Status.Agent, touched)
 	}
 	if len(uids) > 0 {
 		for i, g := range after.Groups {
@@ -59,6 +60,26 @@ func Touched(before, after *Objects) ([]int, bool) {
 	}
 	slices.Sort(places)
 	return places, len(uids) == 0 // one that is gone may be what its namesake waits for
+}
+
+// touchInstances adds the groups of the instances that differ between two reports, which reportsOnly has accepted.
+func (o *Objects) touchInstances(before, after *v1alpha1.AgentStatus, touched map[int]bool) {
+	if before == after {
+		return
+	}
+	for i := range after.Instances {
+		if equality.Semantic.DeepEqual(&before.Instances[i], &after.Instances[i]) {
+			continue
+		}
+		for _, r := range o.Resources {
+			if r.Identity() != after.Instances[i].UID {
+				continue
+			}
+			if at := o.place(GroupKeyOf(r)); at >= 0 {
+				touched[at] = true
+			}
+		}
+	}
 }
 
 // place is where the group is among the others; -1 when it is not there.
@@ -124,7 +145,7 @@ func staysWhereItIs(a, b *v1alpha1.ResourceGroup) bool {
 		equality.Semantic.DeepEqual(a.Status.Assignment, b.Status.Assignment) && equality.Semantic.DeepEqual(a.Status.Members, b.Status.Members)
 }
 
-// reportsOnly says that of a Node nothing has changed but what its agent says of groups, and adds those to uids.
+// reportsOnly says that of a Node nothing has changed but what its agent says of groups and backlogs, and adds the groups to uids.
 func reportsOnly(before, n *v1alpha1.Node, uids map[string]bool) bool {
 	if sameVersion(before, n) && before.Status.Agent == n.Status.Agent {
 		return true
@@ -153,9 +174,9 @@ func reportsOnly(before, n *v1alpha1.Node, uids map[string]bool) bool {
 	return true
 }
 
-// bare is the Node's labels, annotations, spec and status without what is said of groups.
+// bare is the Node's labels, annotations, spec and status without what is said of groups and backlogs.
 func bare(n *v1alpha1.Node) *v1alpha1.Node {
-	agent := *n.Status.Agent
+	agent := *WithoutBacklogs(n.Status.Agent)
 	agent.Groups = nil
 	out := &v1alpha1.Node{Spec: n.Spec, Status: n.Status}
 	out.Labels, out.Annotations, out.Finalizers = n.Labels, n.Annotations, slices.Clone(n.Finalizers)

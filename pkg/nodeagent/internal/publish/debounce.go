@@ -28,7 +28,7 @@ func (p *Publisher) debounce(status *v1alpha1.AgentStatus, issued map[string]*v1
 		return 0
 	}
 	urgent := func(s *v1alpha1.AgentStatus) *v1alpha1.AgentStatus {
-		c := *s
+		c := *snapshot.WithoutBacklogs(s)
 		c.Peers, c.Interfaces, c.Problems, c.RecordNumber, c.Voters = nil, reaches(c.Interfaces), nil, 0, nil
 		if snapshot.CannotRecord(s) { // placement depends on it
 			c.Problems = []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemStateNotWritable}}
@@ -44,6 +44,9 @@ func (p *Publisher) debounce(status *v1alpha1.AgentStatus, issued map[string]*v1
 	if !equality.Semantic.DeepEqual(urgent(p.lastNode), urgent(status)) {
 		return 0
 	}
+	if equality.Semantic.DeepEqual(snapshot.WithoutBacklogs(p.lastNode), snapshot.WithoutBacklogs(status)) {
+		return p.backlogDelay()
+	}
 	if p.lazySince.IsZero() {
 		p.lazySince = p.now()
 	}
@@ -57,6 +60,16 @@ func (p *Publisher) debounce(status *v1alpha1.AgentStatus, issued map[string]*v1
 		reserved.CancelAt(now)
 	}
 	return wait
+}
+
+// backlogDelay allows one write per lazyInterval for the backlogs of instances alone. They do not use up lazyBurst, so a busy database
+// does not delay the report of a host problem.
+func (p *Publisher) backlogDelay() time.Duration {
+	if wait := p.backlogsDue.Sub(p.now()); wait > 0 {
+		return wait
+	}
+	p.backlogsDue = p.now().Add(lazyInterval)
+	return 0
 }
 
 // reaches leaves of the interfaces what other nodes decide from: whether anybody is heard on their networks.

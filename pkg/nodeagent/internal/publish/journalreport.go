@@ -5,12 +5,13 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // JournalReport is what this agent would write to the API server: its own status without the view, and the statuses of the resources
 // that it may write (S5). It updates before, the resource statuses last reported.
 func (p *Publisher) JournalReport(o *Observation, before map[string]v1alpha1.ResourceStatus) *autonomy.Report {
-	r := &autonomy.Report{Agent: AgentStatus(o), Detect: o.Snapshot.Detect.Round(time.Millisecond)}
+	r := &autonomy.Report{Agent: snapshot.WithoutBacklogs(AgentStatus(o)), Detect: o.Snapshot.Detect.Round(time.Millisecond)}
 	r.Agent.View, r.Agent.Journal = nil, nil
 	for i := range o.Reports {
 		report := &o.Reports[i]

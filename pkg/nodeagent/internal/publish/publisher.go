@@ -62,6 +62,8 @@ type Publisher struct {
 	refresh  refreshLimiter
 	rollCall rollCall
 	lazy     *rate.Limiter
+	// backlogsDue is when the next write may happen that changes only the backlogs of instances.
+	backlogsDue time.Time
 }
 
 // New returns a publisher, which queues changes until Run is called.
