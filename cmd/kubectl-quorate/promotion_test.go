@@ -148,6 +148,7 @@ func operatesReplicas(t *testing.T, env *controllertest.Environment) {
 	w.forcePromotion("promote orders --node repl-b --accept-data-loss"+in, stale)
 	w.discardOldPrimary("reinitialize orders --node repl-a --accept-data-loss" + in)
 	w.throttlesProgress()
+	w.showsBacklogs()
 }
 
 func (w *replicated) forcePromotion(line string, stale v1alpha1.InstanceStatus) {
@@ -190,4 +191,24 @@ func (w *replicated) throttlesProgress() {
 	if got := w.R("orders-db").Status.Instances[0].SyncPercent; got != 40 {
 		w.t.Errorf("syncPercent is %d after 5 s, want 40", got)
 	}
+}
+
+func (w *replicated) showsBacklogs() {
+	primary, replica := inSync(v1alpha1.RolePrimary, "3.2", "repl-b"), inSync(v1alpha1.RoleReplica, "3.2", "repl-b")
+	primary.Archive = &v1alpha1.ArchiveStatus{Failing: true, Message: "disk full"}
+	replica.Restore = &v1alpha1.RestoreStatus{ID: "1", Phase: v1alpha1.RestorePrepared}
+	report := func() {
+		w.report("repl-a", replica)
+		w.report("repl-b", primary)
+		w.Settle()
+	}
+	report()
+	before := w.Writes.Load()
+	primary.Archive.Pending, replica.LagBytes = 8, 64<<20
+	if report(); w.Writes.Load() != before {
+		w.t.Errorf("backlogs alone caused %d writes at once", w.Writes.Load()-before)
+	}
+	w.Step(5 * time.Second)
+	w.Settle()
+	look(w.t, 1, "status --cluster repl", "at least 64 MiB behind; restore prepared", "orders-db on repl-b: archiving fails, at least 8 files pending: disk full")
 }

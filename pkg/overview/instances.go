@@ -72,7 +72,7 @@ func Role(i *v1alpha1.ResourceInstance) string {
 // InSync is yes or no, or async for a member of the in-sync set that the primary does not wait for.
 func InSync(i *v1alpha1.ResourceInstance) string {
 	switch {
-	case !i.InSync:
+	case !i.InSync, replication.LacksWrites(i):
 		return "no"
 	case i.ManualFailover && i.Primary != i.Node:
 		return "async"
@@ -111,33 +111,43 @@ func blockedFinding(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *
 // replicaFindings reports a group that could not fail over, and the instances that need attention.
 func replicaFindings(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) []Finding {
 	c := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.GroupConditionFailoverPossible)
-	if c == nil {
-		return nil
-	}
+	reason := failoverReason(g)
 	var list []Finding
-	switch c.Reason {
+	switch reason {
 	case v1alpha1.GroupReasonNoFitReplica:
 		list = append(list, about(Warning, "ResourceGroup", g.Name, c, "bring back or resume a replica's node, repair its instance, or wait until it has caught up"))
 	case v1alpha1.GroupReasonManualFailover:
 		list = append(list, about(Notice, "ResourceGroup", g.Name, c, "if the primary fails, bring it back or run kubectl quorate promote"))
 	}
 	for _, r := range resources {
-		for i := range r.Status.Instances {
-			if f := instanceFinding(r, &r.Status.Instances[i], c.Reason == v1alpha1.GroupReasonPromotionBlocked); f != nil {
-				f.Kind, f.Name = "ResourceGroup", g.Name
+		wanted := c != nil && r.Spec.DesiredState != v1alpha1.DesiredOffline
+		for at := range r.Status.Instances {
+			i := &r.Status.Instances[at]
+			if !wanted && !writesAtRisk(i) {
+				continue
+			}
+			if f := instanceFinding(r, i, wanted && reason == v1alpha1.GroupReasonPromotionBlocked); f != nil {
 				list = append(list, *f)
+			}
+			if archiveFails(i) {
+				list = append(list, archiveFinding(r, i))
 			}
 		}
 	}
 	for i := range list {
-		list[i].Namespace = g.Namespace
+		list[i].Kind, list[i].Namespace, list[i].Name = "ResourceGroup", g.Namespace, g.Name
 	}
 	return list
 }
 
-// instanceFinding returns nil for a healthy instance, and for one that its node's finding or blockedFinding covers.
+// writesAtRisk reports whether the instance lacks writes, or has some that the primary lacks.
+func writesAtRisk(i *v1alpha1.ResourceInstance) bool {
+	return replication.LacksWrites(i) || i.Reason == v1alpha1.InstanceReasonDiverged
+}
+
+// instanceFinding returns nil for a healthy instance, and for one that its node's finding, blockedFinding or archiveFinding covers.
 func instanceFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked bool) *Finding {
-	if i.Reason == "" || replication.Absent(i) || r.Spec.DesiredState == v1alpha1.DesiredOffline {
+	if i.Reason == "" || i.Reason == reasonArchiveFailing || replication.Absent(i) {
 		return nil
 	}
 	f := &Finding{
@@ -154,7 +164,9 @@ func instanceFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked
 		f.Next = "check TCP between all nodes on heartbeat.port, and that their state directories are writable; repair the faulty host, or power it off"
 	case i.Reason == v1alpha1.InstanceReasonUnreplicatedData:
 		f.Severity, f.Next = Notice, "save that data before a move, if you need it"
-	case i.Role == v1alpha1.RoleSyncing:
+	case replication.LacksWrites(i):
+		f.Next = "keep the other copies, and check the disk of " + i.Node + "; " + f.Next
+	case i.Role == v1alpha1.RoleSyncing && !writesAtRisk(i):
 		f.Severity, f.Next = Notice, "wait for the copy to finish"
 	case i.Reason == v1alpha1.InstanceReasonOutOfSync:
 		f.Next = "if the replica does not catch up, check its connection to the primary; " + readAgentLog(i.Node)
@@ -177,8 +189,17 @@ func InstanceNote(i *v1alpha1.ResourceInstance) string {
 	if i.Role == v1alpha1.RoleSyncing {
 		parts = append(parts, fmt.Sprintf("%d%% copied", i.SyncPercent))
 	}
-	if why := cmp.Or(i.Message, i.Reason); why != "" {
+	if why := cmp.Or(i.Message, i.Reason); why != "" && i.Reason != reasonArchiveFailing {
 		parts = append(parts, why)
+	}
+	if i.LagBytes > 0 {
+		parts = append(parts, fmt.Sprintf("at least %d MiB behind", i.LagBytes>>20))
+	}
+	if note := archiveNote(i); note != "" {
+		parts = append(parts, note)
+	}
+	if r := i.Restore; r != nil && !replication.Absent(i) {
+		parts = append(parts, withDetail("restore "+strings.ToLower(string(r.Phase)), r.Message))
 	}
 	if i.Position != "" {
 		parts = append(parts, "data ends at "+i.Position)

@@ -1,0 +1,47 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+const reasonArchiveFailing = "ArchiveFailing"
+
+// archiveFails does not rely on the reason alone, because any other reason takes precedence.
+func archiveFails(i *v1alpha1.ResourceInstance) bool {
+	return i.Reason == reasonArchiveFailing || i.Archive != nil && i.Archive.Failing
+}
+
+func archiveFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) Finding {
+	return Finding{
+		Severity: Warning, Reason: reasonArchiveFailing, Message: fmt.Sprintf("%s on %s: %s", r.Name, i.Node, archiveNote(i)),
+		Next: fmt.Sprintf("repair the archive or its command, and take a new backup if it has a gap: kubectl quorate logs res/%s -n %s", r.Name, r.Namespace),
+	}
+}
+
+// archiveNote describes the instance's log archiving; it is empty if there is none.
+func archiveNote(i *v1alpha1.ResourceInstance) string {
+	var note string
+	switch {
+	case archiveFails(i):
+		note = "archiving fails"
+	case i.Archive != nil:
+		note = "archiving"
+	default:
+		return ""
+	}
+	archive := cmp.Or(i.Archive, &v1alpha1.ArchiveStatus{Message: i.Message})
+	if archive.Pending > 0 {
+		note += ", at least " + Count(int(archive.Pending), "file") + " pending"
+	}
+	return withDetail(note, archive.Message)
+}
+
+func withDetail(text, detail string) string {
+	if detail == "" {
+		return text
+	}
+	return text + ": " + detail
+}
