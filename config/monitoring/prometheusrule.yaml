@@ -150,6 +150,33 @@ spec:
         summary: "Group {{ $labels.namespace }}/{{ $labels.group }} has no fit replica"
         description: "If the primary fails now, no other node can take over without losing acknowledged writes."
         runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quoratenofitreplica
+    - alert: QuorateArchiveFailing
+      expr: |
+        max by (cluster, namespace, group, resource) (quorate_instance_archive_failing) == 1
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: "Log archiving of {{ $labels.namespace }}/{{ $labels.resource }} is failing"
+        description: "Recent writes cannot be restored from a backup, and the log may fill the primary's disk."
+        runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quoratearchivefailing
+    - alert: QuorateArchiveBacklog
+      expr: |
+        max by (cluster, namespace, group, resource) (quorate_instance_archive_pending_files) >= 32
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        summary: "Log archiving of {{ $labels.namespace }}/{{ $labels.resource }} is behind"
+        description: "At least {{ $value }} files wait to be archived."
+        runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quoratearchivebacklog
+    - alert: QuorateReplicationLag
+      expr: |
+        max by (cluster, namespace, group, resource, node) (quorate_instance_lag_bytes) >= 256 * 1024 * 1024
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        summary: "The replica of {{ $labels.namespace }}/{{ $labels.resource }} on {{ $labels.node }} is behind"
+        description: "It has at least {{ $value | humanize1024 }}B of log to apply."
+        runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quoratereplicationlag
     - alert: QuorateGroupFailedOver
       expr: |
         time() - max by (cluster, namespace, group) (quorate_group_last_failover_timestamp_seconds) < 900

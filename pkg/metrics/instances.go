@@ -31,9 +31,16 @@ var (
 	instanceForced = desc("quorate_instance_forced_promotion_timestamp_seconds",
 		"Unix time of the resource's latest forced promotion if it promoted this instance, otherwise 0.",
 		"cluster", "namespace", "group", "resource", "node")
+	instanceLag = desc("quorate_instance_lag_bytes",
+		"Log that a PostgreSQL replica has not applied yet, rounded down to a power of two.", "cluster", "namespace", "group", "resource", "node")
+	instanceArchiveFailing = desc("quorate_instance_archive_failing",
+		"1 while the primary's log archiving fails or hangs, or the archive has a gap.", "cluster", "namespace", "group", "resource", "node")
+	instanceArchivePending = desc("quorate_instance_archive_pending_files",
+		"Files that wait to be archived, rounded down to a power of two.", "cluster", "namespace", "group", "resource", "node")
 
 	instanceDescs = []*prometheus.Desc{
 		groupFailoverPossible, groupFitReplica, groupPrimary, instanceRole, instanceFit, instanceInSync, instanceProgress, instanceForced,
+		instanceLag, instanceArchiveFailing, instanceArchivePending,
 	}
 )
 
@@ -71,6 +78,13 @@ func instanceSamples(r *v1alpha1.Resource, cluster string, emit Emit) {
 		emit(instanceInSync, truth(i.InSync), labels...)
 		if i.Role == v1alpha1.RoleSyncing {
 			emit(instanceProgress, float64(i.SyncPercent)/100, labels...)
+		}
+		if i.Role == v1alpha1.RoleReplica && r.Spec.PostgreSQL != nil {
+			emit(instanceLag, float64(i.LagBytes), labels...)
+		}
+		if i.Archive != nil {
+			emit(instanceArchiveFailing, truth(i.Archive.Failing), labels...)
+			emit(instanceArchivePending, float64(i.Archive.Pending), labels...)
 		}
 		var forcedAt float64
 		if forced != nil && forced.Node == i.Node {

@@ -20,7 +20,10 @@ func TestInstanceSamples(t *testing.T) {
 		{Node: "a", InstanceStatus: v1alpha1.InstanceStatus{Role: v1alpha1.RolePrimary, Fit: true, InSync: true, LastForced: forced}},
 		{Node: "b", InstanceStatus: v1alpha1.InstanceStatus{Role: v1alpha1.RoleSyncing, SyncPercent: 25, LastForced: forced}},
 		{Node: "c", InstanceStatus: v1alpha1.InstanceStatus{Reason: v1alpha1.NodeReasonDown}},
+		{Node: "d", InstanceStatus: v1alpha1.InstanceStatus{Role: v1alpha1.RoleReplica, LagBytes: 1 << 20}},
 	}
+	db.Spec.PostgreSQL = &v1alpha1.PostgreSQL{}
+	db.Status.Instances[0].Archive = &v1alpha1.ArchiveStatus{Failing: true, Pending: 8}
 	o.Resources = append(o.Resources, db)
 	samples := told(o)
 	for name, want := range map[string]float64{
@@ -34,10 +37,16 @@ func TestInstanceSamples(t *testing.T) {
 		"quorate_instance_sync_progress_ratio[c demo web db b]":                0.25,
 		"quorate_instance_forced_promotion_timestamp_seconds[c demo web db a]": 1000,
 		"quorate_instance_forced_promotion_timestamp_seconds[c demo web db b]": 0,
+		"quorate_instance_lag_bytes[c demo web db d]":                          1 << 20,
+		"quorate_instance_archive_failing[c demo web db a]":                    1,
+		"quorate_instance_archive_pending_files[c demo web db a]":              8,
 	} {
 		if got, found := samples[name]; !found || got != want {
 			t.Errorf("%s = %v (found: %t), want %v", name, got, found, want)
 		}
+	}
+	if _, found := samples["quorate_instance_lag_bytes[c demo web db c]"]; found {
+		t.Error("a node that is down has a lag")
 	}
 	if _, found := samples["quorate_group_has_primary[c demo balanced]"]; found {
 		t.Error("a group without instances has a series, which would fire an alert")

@@ -107,6 +107,26 @@ tests:
     - {labels: '{alertname="QuorateNoPrimary", cluster="weak", group="web"}', value: 1}
     - {labels: '{alertname="QuorateNoFitReplica", cluster="weak", group="alone"}', value: 1}
 
+- name: archives and replicas; a burst fires nothing, and a move does not reset an alert
+  interval: 15s
+  input_series:
+  - {series: 'quorate_manager_leading{pod="a"}', values: 1x80}
+  - {series: 'quorate_instance_archive_failing{resource="moved", node="a"}', values: 1x70 stale}
+  - {series: 'quorate_instance_archive_failing{resource="moved", node="b"}', values: _x71 1x9}
+  - {series: 'quorate_instance_archive_failing{resource="burst", node="a"}', values: 0x70 1x9}
+  - {series: 'quorate_instance_archive_failing{resource="repaired", node="a"}', values: 1x70 0x9}
+  - {series: 'quorate_instance_archive_pending_files{resource="slow", node="a"}', values: 32x80}
+  - {series: 'quorate_instance_archive_pending_files{resource="burst", node="a"}', values: 16x50 512x29}
+  - {series: 'quorate_instance_lag_bytes{resource="slow", node="b"}', values: 268435456x80}
+  - {series: 'quorate_instance_lag_bytes{resource="burst", node="b"}', values: 134217728x50 1073741824x29}
+  promql_expr_test:
+  - expr: count by (alertname, resource, node) (ALERTS{alertstate="firing"})
+    eval_time: 20m
+    exp_samples:
+    - {labels: '{alertname="QuorateArchiveFailing", resource="moved"}', value: 1}
+    - {labels: '{alertname="QuorateArchiveBacklog", resource="slow"}', value: 1}
+    - {labels: '{alertname="QuorateReplicationLag", resource="slow", node="b"}', value: 1}
+
 - name: agents in trouble, while no manager is there at all
   interval: 15s
   input_series:
