@@ -21,6 +21,8 @@ var (
 	ruleField = regexp.MustCompile(`#.*|(?:"[^"]*"|,[ \t]*|[^ \t#])+`)
 	// fileReference matches a field that includes a file.
 	fileReference = regexp.MustCompile(`(^|,)[ \t]*@`)
+	// mapOption could only name Quorate's own map, which turns root into the superuser.
+	mapOption = regexp.MustCompile(`(^|,)[ \t]*map=`)
 )
 
 // CheckAccess is like Check, for the access rules and TLS. It is separate because an agent goes on with its last valid ones.
@@ -51,7 +53,7 @@ func checkRule(rule string) error {
 			return errors.New("a quotation mark is not closed")
 		case fileReference.MatchString(f):
 			return errors.New("a rule cannot include a file with @: list the names")
-		case strings.HasPrefix(strings.ReplaceAll(f, `"`, ""), "map="):
+		case mapOption.MatchString(strings.ReplaceAll(f, `"`, "")):
 			return errors.New("user name maps are not supported: give the role the name that the client authenticates with")
 		}
 	}

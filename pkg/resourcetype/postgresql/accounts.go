@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/pgconf"
@@ -47,7 +49,7 @@ func (s *server) provision(ctx context.Context) error {
 	session := s.newSession()
 	defer session.Close()
 	users := s.keepUsers(ctx, session, func(_, secret, _ string) bool { return secret != "" })
-	return errors.Join(users, s.keepDatabases(ctx, session, map[string]bool{}))
+	return errors.Join(users, s.keepDatabases(ctx, session))
 }
 
 // passwordCheck reports whether a role's stored secret can stay.
@@ -81,27 +83,37 @@ func (s *server) keepUsers(ctx context.Context, session *wire.Session, matches p
 	return errors.Join(failures...)
 }
 
-// keepDatabases creates the databases that are missing and not in seen, which it updates. One that has been dropped is only reported:
-// an empty replacement would hide the loss, or get in the way of a restore.
-func (s *server) keepDatabases(ctx context.Context, session *wire.Session, seen map[string]bool) error {
+// keepDatabases creates each database once. One that has been dropped is only reported: an empty replacement would hide the loss, or
+// get in the way of a restore. The comment on Quorate's role lists those that have existed, so that the next primary knows them too.
+func (s *server) keepDatabases(ctx context.Context, session *wire.Session) error {
+	comment, err := session.Row(ctx, 1, "SELECT shobj_description(to_regrole('"+pgconf.ReplicationUser+"'), 'pg_authid')")
+	if err != nil {
+		return fmt.Errorf("listing the databases: %w", err)
+	}
+	seen := "databases:"
 	var failures []error
 	for _, d := range s.spec.Databases {
+		existed := slices.Contains(strings.Fields(comment[0]), d.Name)
 		rows, err := session.Rows(ctx, 1, "SELECT datallowconn AND datconnlimit NOT IN (0, -2) FROM pg_database WHERE datname = "+wire.Literal(d.Name))
 		switch {
 		case err != nil:
-		case len(rows) == 0 && seen[d.Name]:
-			err = errors.New("it was dropped or renamed: restore it, or remove it from postgreSQL.databases")
+		case len(rows) == 0 && existed:
+			err = errors.New("it was dropped or renamed: restore or create it, or remove it from postgreSQL.databases")
 		case len(rows) == 0:
 			_, err = session.Query(ctx, "CREATE DATABASE "+wire.Identifier(d.Name)+" OWNER "+wire.Identifier(d.Owner))
 		case rows[0][0] != "t":
 			err = errors.New("it refuses all clients: check its ALLOW_CONNECTIONS and CONNECTION LIMIT")
 		}
-		if err == nil || len(rows) > 0 {
-			seen[d.Name] = true
+		if err == nil || len(rows) > 0 || existed {
+			seen += " " + d.Name
 		}
 		if err != nil {
 			failures = append(failures, fmt.Errorf("the database %s: %w", d.Name, err))
 		}
+	}
+	if seen != comment[0] {
+		_, err := session.Query(ctx, "COMMENT ON ROLE "+pgconf.ReplicationUser+" IS "+wire.Literal(seen))
+		failures = append(failures, err)
 	}
 	return errors.Join(failures...)
 }
@@ -129,20 +141,19 @@ func (s *server) keepReplicationRole(ctx context.Context, session *wire.Session,
 	return nil
 }
 
-// accountsJob keeps a primary's roles and databases as the spec has them. Only the background work uses the maps' contents.
+// accountsJob keeps a primary's roles and databases as the spec has them. Only the background work uses the map's contents.
 type accountsJob struct {
 	job periodic
 	// verified has, by role, a digest of the last secret and password that matched, because the comparison is slow by design.
 	verified map[string]string
-	seen     map[string]bool
 }
 
 // keep returns the error of the last run.
 func (j *accountsJob) keep(current *server) error {
 	if j.verified == nil {
-		j.verified, j.seen = map[string]string{}, map[string]bool{}
+		j.verified = map[string]string{}
 	}
-	s, verified, seen := *current, j.verified, j.seen
+	s, verified := *current, j.verified
 	matches := func(role, secret, password string) bool {
 		pair := digest(secret, password)
 		if verified[role] != pair && scram.Matches(secret, password) {
@@ -155,7 +166,7 @@ func (j *accountsJob) keep(current *server) error {
 		defer cancel()
 		session := s.newSession()
 		defer session.Close()
-		return errors.Join(s.keepReplicationRole(ctx, session, matches), s.keepUsers(ctx, session, matches), s.keepDatabases(ctx, session, seen))
+		return errors.Join(s.keepReplicationRole(ctx, session, matches), s.keepUsers(ctx, session, matches), s.keepDatabases(ctx, session))
 	})
 	if wire.Busy(err) { // reported as RefusingClients
 		return nil

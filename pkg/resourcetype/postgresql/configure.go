@@ -106,7 +106,7 @@ func (i *instance) acceptForStart(ctx context.Context, firstStart bool) error {
 		return err
 	}
 	i.state.StartedFrom = i.programPath("")
-	if i.state.Access != nil {
+	if i.state.Access != nil && i.starts.failures == 0 {
 		return nil // commits may be waiting for this start, and the next Reconcile checks for changes
 	}
 	if err := i.acceptAccess(ctx); i.state.Access == nil {

@@ -45,10 +45,10 @@ func (s *server) hasSavedUnlogged() bool { return exists(s.workPath(unloggedInde
 
 // prepareUnlogged runs before each start. A failure to keep the tables does not keep the database down.
 func (s *server) prepareUnlogged(ctx context.Context, promoting bool) error {
-	if err := forks.RevealInit(s.spec.DataDirectory); err != nil {
-		return err
+	err := forks.RevealInit(s.spec.DataDirectory)
+	if err == nil {
+		err = s.saveUnlogged(ctx)
 	}
-	err := s.saveUnlogged(ctx)
 	if err == nil && promoting && s.hasSavedUnlogged() {
 		err = s.restoreUnlogged(ctx)
 	}
@@ -132,7 +132,7 @@ func (s *server) rebuildGiST(ctx context.Context, session *wire.Session) error {
 	rows, err := session.Rows(ctx, 1, `SELECT c.oid::regclass FROM pg_class c JOIN pg_am a ON a.oid = relam JOIN pg_index ON indexrelid = c.oid
 WHERE relpersistence = 'u' AND relkind = 'i' AND amname = 'gist' AND indisready`)
 	for _, row := range rows {
-		s.inst.Report("rebuilding the unlogged index " + row[0])
+		s.inst.Report("rebuilding the unlogged index %s", row[0])
 		// The index's expressions run as the table's owner, and may rely on the usual search path.
 		if _, err := session.Query(ctx, "SET search_path = public; REINDEX INDEX "+row[0]); err != nil {
 			return fmt.Errorf("rebuilding %s: %w", row[0], err)

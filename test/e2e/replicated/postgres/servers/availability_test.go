@@ -114,6 +114,8 @@ func TestRolesAreReconciled(t *testing.T) {
 	b.awaitReport("SpecNotApplied", "refuses all clients")
 	b.awaitPsql("dbname=postgres", "DROP DATABASE app", "DROP")
 	b.awaitReport("SpecNotApplied", "was dropped")
+	b.handOver(a, c)
+	a.awaitReport("SpecNotApplied", "was dropped")
 }
 
 // holdSession returns once a client has a session that does not end by itself.
