@@ -19,12 +19,17 @@ func TestPostgreSQL(t *testing.T) {
 		"outside the roots": {func(s *spec, _ *snapshot.Objects) { s.DataDirectory = "/etc/db" }, "dataDirectory: /etc/db is not under any of the mountRoots"},
 		"no durability": {func(s *spec, _ *snapshot.Objects) { s.Parameters = []v1alpha1.NameValue{{Name: "fsync", Value: "off"}} },
 			`parameters[0]: cannot set "fsync"`},
+		"wrong rule": {func(s *spec, _ *snapshot.Objects) { s.AccessRules = []string{"host all all"} }, "accessRules[0]: write TYPE"},
+		"too few owners": {func(s *spec, o *snapshot.Objects) {
+			s.MinSynchronousStandbys, o.Resources[len(o.Resources)-1].Spec.PossibleOwners = 1, []string{o.Nodes[0].Name}
+		}, "set it to at most 0"},
+		"older agents":    {func(s *spec, o *snapshot.Objects) { s.Version, o.Cluster.Status.FunctionalLevel = 18, version.Level2 }, "needs functional level 3"},
 		"unknown network": {func(s *spec, _ *snapshot.Objects) { s.Network = "nowhere" }, `has no network "nowhere"`},
 		"one port":        {func(s *spec, _ *snapshot.Objects) { s.Port = 0 }, "uses port 5432 on the same hosts"},
 		"one directory":   {func(s *spec, _ *snapshot.Objects) { s.DataDirectory = "/local/db1/more" }, "overlaps with the data directory"},
 	} {
 		o := good()
-		o.Cluster.Status.FunctionalLevel = version.Level2
+		o.Cluster.Status.FunctionalLevel = version.Level3
 		allowed := &o.Cluster.Spec.AllowedResourceTypes[0]
 		allowed.Types, allowed.MountRoots = []string{"*"}, append(allowed.MountRoots, "/local")
 		specs := []*spec{{DataDirectory: "/local/db1", Port: 5432}, {DataDirectory: "/local/db2", Port: 5433}}

@@ -204,6 +204,7 @@ func (j *copyJob) rewind(ctx context.Context) error {
 // clone keeps the old data until the new copy is complete.
 func (j *copyJob) clone(ctx context.Context) error {
 	j.percent.Store(0)
+	j.askForNewSlot(ctx)
 	dir, err := j.beginCopy()
 	if err != nil {
 		return err

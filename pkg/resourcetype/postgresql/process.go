@@ -209,7 +209,7 @@ func (s *server) shutDown(ctx context.Context) error {
 		err := await(ctx, func() (bool, error) {
 			if !checkpointed.IsZero() && time.Since(checkpointed) > senderGrace {
 				_ = proc.Signal(unix.SIGQUIT)
-			} else if pid, _ := s.auxiliary("checkpointer"); pid != 0 {
+			} else if pid, _ := s.auxiliary("checkpointer"); pid != 0 && !s.checkpointerLingers() {
 				checkpointed = time.Time{}
 			} else if checkpointed.IsZero() {
 				checkpointed = time.Now()

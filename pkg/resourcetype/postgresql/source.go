@@ -61,6 +61,9 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 	if !slices.ContainsFunc(goal.Peers, func(p resourcetype.Peer) bool { return p.Name == from }) {
 		return nil, fmt.Errorf("node %s is not a possible owner of %s", from, inst.Resource)
 	}
+	if string(request) == requestNewSlot {
+		return nil, replaceSlot(ctx, inst, from)
+	}
 	if string(request) == requestRestart {
 		return nil, t.grantRestart(ctx, inst, goal, from)
 	}

@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strconv"
@@ -165,4 +166,19 @@ func TestServerThatRefusesClients(t *testing.T) {
 	if err := kind.IsAlive(t.Context(), inst); err == nil || !strings.Contains(err.Error(), "cannot commit") {
 		t.Errorf("IsAlive: %v", err)
 	}
+}
+
+func TestDemotionDoesNotWaitForTheArchiver(t *testing.T) {
+	a, _, _ := newCluster(t)
+	a.setParameter("archive_mode", "on")
+	a.setParameter("archive_command", "sleep 600")
+	a.set(func() { a.goal.Create = true })
+	a.promote()
+	a.exec("SELECT pg_switch_wal()")
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	a.exclusively(func() {
+		kind, inst, goal := a.call()
+		must(t, kind.Demote(ctx, inst, goal))
+	})
 }
