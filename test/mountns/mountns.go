@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"syscall"
 	"testing"
 
@@ -34,6 +35,7 @@ func Main(m *testing.M) {
 	cmd.Env = append(os.Environ(), marker+"=1")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
+	runtime.LockOSThread() // the signal is sent when the starting thread ends
 	if err := cmd.Run(); err != nil {
 		fmt.Fprintln(os.Stderr, "running the tests in a mount namespace (needs root):", err)
 		os.Exit(1)

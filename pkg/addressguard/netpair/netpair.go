@@ -54,6 +54,7 @@ func Main(m *testing.M) {
 	cmd.Env = append(os.Environ(), marker+"=1")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
+	runtime.LockOSThread() // the signal is sent when the starting thread ends
 	if err := cmd.Run(); err != nil {
 		fmt.Fprintln(os.Stderr, "running the tests in a network namespace (needs root):", err)
 		os.Exit(1)

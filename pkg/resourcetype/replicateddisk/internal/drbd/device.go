@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -187,6 +188,8 @@ func run(ctx context.Context, object, name string, args ...string) (string, erro
 		cmd := exec.CommandContext(ctx, name, args...)
 		cmd.Env = append(os.Environ(), "LC_ALL=C", "DRBD_DONT_WARN_ON_VERSION_MISMATCH=1")
 		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+		runtime.LockOSThread() // the signal is sent when the starting thread ends
+		defer runtime.UnlockOSThread()
 		var problems strings.Builder
 		cmd.Stderr = &problems
 		out, err := cmd.Output()
