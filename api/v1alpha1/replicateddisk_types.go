@@ -1,8 +1,11 @@
 package v1alpha1
 
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 // ReplicatedDisk is a local disk that DRBD mirrors synchronously between the resource's two possible owners. Quorate initialises a
 // blank device. It overwrites a device that holds data only at an operator's request.
 // +kubebuilder:validation:XValidation:rule="!has(self.mountPath) || has(self.fsType)",message="fsType is needed with mountPath",fieldPath=".fsType"
+// +kubebuilder:validation:XValidation:rule="!has(self.minSyncMiBPerSecond) || self.minSyncMiBPerSecond <= (has(self.maxSyncMiBPerSecond) ? self.maxSyncMiBPerSecond : 100)",message="minSyncMiBPerSecond must not exceed maxSyncMiBPerSecond, which is 100 by default",fieldPath=".minSyncMiBPerSecond"
 type ReplicatedDisk struct {
 	// device is the backing device. The path must be the same on both hosts and stable across reboots, such as a logical volume or
 	// /dev/disk/by-partlabel/NAME. Both devices must have the same size. DRBD keeps its metadata at the end. It is immutable.
@@ -37,6 +40,27 @@ type ReplicatedDisk struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=4096
 	MaxSyncMiBPerSecond int32 `json:"maxSyncMiBPerSecond,omitempty"`
+	// minSyncMiBPerSecond is the rate to which that synchronisation slows down while applications use the disk. It is also the rate
+	// of a verification. Default: a quarter of maxSyncMiBPerSecond.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=4096
+	MinSyncMiBPerSecond int32 `json:"minSyncMiBPerSecond,omitempty"`
+	// verifyAt requests one verification, which starts at this time or as soon as possible after it. A verification compares all
+	// blocks of the two copies while they are in use. The replica reports differences in status.instances, and repairs nothing.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self >= timestamp('2000-01-01T00:00:00Z')",message="verifyAt must be a time such as 2030-01-31T02:00:00Z"
+	// +kubebuilder:validation:Pattern=`^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-](0\d|1[0-4]):[0-5]\d)$`
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Format=date-time
+	VerifyAt *metav1.Time `json:"verifyAt,omitempty"`
+	// verifyInterval is the time from the start of one verification to the start of the next, such as 168h. Default: none is scheduled.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1m')",message="verifyInterval must be at least 1m"
+	VerifyInterval *metav1.Duration `json:"verifyInterval,omitempty"`
 	// fsType is the file system, which Quorate creates when it first promotes blank devices. Omit it to use the raw device.
 	// +optional
 	// +kubebuilder:validation:Enum=ext4;xfs

@@ -24,7 +24,7 @@ var tunable = map[string][]string{
 	"ipAddress":          {"whenIsolated", "tickleACKs"},
 	"loopbackDisk":       {"fsck", "resize", "size", "mountHolders"},
 	"physicalDisk":       {"fsck", "resize", "mountHolders"},
-	"replicatedDisk":     {"fsck", "resize", "mountHolders", "network", "maxSyncMiBPerSecond"},
+	"replicatedDisk":     {"fsck", "resize", "mountHolders", "network", "maxSyncMiBPerSecond", "minSyncMiBPerSecond", "verifyAt", "verifyInterval"},
 	"genericApplication": {"stop", "health"},
 	"container":          {"stop", "looksAlive", "isAlive", "pullPolicy"},
 	"fileShare":          {"clients", "subdirectories", "dfsRoot", "dfsLinks", "smb", "nfs"},

@@ -72,6 +72,15 @@ var gatedFields = []gatedField{
 		return s.PostgreSQL != nil && s.PostgreSQL.MinSynchronousStandbys > 0
 	}},
 	{"spec.replicatedDisk", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.ReplicatedDisk != nil }},
+	{"spec.replicatedDisk.minSyncMiBPerSecond", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.ReplicatedDisk != nil && s.ReplicatedDisk.MinSyncMiBPerSecond != 0
+	}},
+	{"spec.replicatedDisk.verifyAt", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.ReplicatedDisk != nil && s.ReplicatedDisk.VerifyAt != nil
+	}},
+	{"spec.replicatedDisk.verifyInterval", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.ReplicatedDisk != nil && s.ReplicatedDisk.VerifyInterval != nil
+	}},
 	{"spec.ocf.promotable", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.OCF != nil && s.OCF.Promotable != nil }},
 	// Older agents never kill the holders of a mount, so Report is safe at every level.
 	{"spec.physicalDisk.mountHolders", version.Level2, func(s *v1alpha1.ResourceSpec) bool {

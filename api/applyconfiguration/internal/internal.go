@@ -2846,6 +2846,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: maxSyncMiBPerSecond
       type:
         scalar: numeric
+    - name: minSyncMiBPerSecond
+      type:
+        scalar: numeric
     - name: minor
       type:
         scalar: numeric
@@ -2870,6 +2873,12 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: resize
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ResizePolicy
+    - name: verifyAt
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
+    - name: verifyInterval
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
 - name: com.github.quorate.quorate.api.v1alpha1.ReservationKind
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ResizePolicy

@@ -4,6 +4,7 @@ package v1alpha1
 
 import (
 	apiv1alpha1 "github.com/quorate/quorate/api/v1alpha1"
+	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // ReplicatedDiskApplyConfiguration represents a declarative configuration of the ReplicatedDisk type for use
@@ -26,6 +27,14 @@ type ReplicatedDiskApplyConfiguration struct {
 	// maxSyncMiBPerSecond limits the rate at which an outdated copy is brought up to date. It does not limit the replication of new
 	// writes. Default 100.
 	MaxSyncMiBPerSecond *int32 `json:"maxSyncMiBPerSecond,omitempty"`
+	// minSyncMiBPerSecond is the rate to which that synchronisation slows down while applications use the disk. It is also the rate
+	// of a verification. Default: a quarter of maxSyncMiBPerSecond.
+	MinSyncMiBPerSecond *int32 `json:"minSyncMiBPerSecond,omitempty"`
+	// verifyAt requests one verification, which starts at this time or as soon as possible after it. A verification compares all
+	// blocks of the two copies while they are in use. The replica reports differences in status.instances, and repairs nothing.
+	VerifyAt *v1.Time `json:"verifyAt,omitempty"`
+	// verifyInterval is the time from the start of one verification to the start of the next, such as 168h. Default: none is scheduled.
+	VerifyInterval *v1.Duration `json:"verifyInterval,omitempty"`
 	// fsType is the file system, which Quorate creates when it first promotes blank devices. Omit it to use the raw device.
 	FSType *string `json:"fsType,omitempty"`
 	// mountPath is where the primary mounts the file system. It must be under a mountRoot that the Cluster allows.
@@ -87,6 +96,30 @@ func (b *ReplicatedDiskApplyConfiguration) WithNetwork(value string) *Replicated
 // If called multiple times, the MaxSyncMiBPerSecond field is set to the value of the last call.
 func (b *ReplicatedDiskApplyConfiguration) WithMaxSyncMiBPerSecond(value int32) *ReplicatedDiskApplyConfiguration {
 	b.MaxSyncMiBPerSecond = &value
+	return b
+}
+
+// WithMinSyncMiBPerSecond sets the MinSyncMiBPerSecond field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the MinSyncMiBPerSecond field is set to the value of the last call.
+func (b *ReplicatedDiskApplyConfiguration) WithMinSyncMiBPerSecond(value int32) *ReplicatedDiskApplyConfiguration {
+	b.MinSyncMiBPerSecond = &value
+	return b
+}
+
+// WithVerifyAt sets the VerifyAt field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the VerifyAt field is set to the value of the last call.
+func (b *ReplicatedDiskApplyConfiguration) WithVerifyAt(value v1.Time) *ReplicatedDiskApplyConfiguration {
+	b.VerifyAt = &value
+	return b
+}
+
+// WithVerifyInterval sets the VerifyInterval field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the VerifyInterval field is set to the value of the last call.
+func (b *ReplicatedDiskApplyConfiguration) WithVerifyInterval(value v1.Duration) *ReplicatedDiskApplyConfiguration {
+	b.VerifyInterval = &value
 	return b
 }
 

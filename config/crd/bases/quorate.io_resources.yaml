@@ -2474,6 +2474,14 @@ spec:
                     maximum: 4096
                     minimum: 1
                     type: integer
+                  minSyncMiBPerSecond:
+                    description: |-
+                      minSyncMiBPerSecond is the rate to which that synchronisation slows down while applications use the disk. It is also the rate
+                      of a verification. Default: a quarter of maxSyncMiBPerSecond.
+                    format: int32
+                    maximum: 4096
+                    minimum: 1
+                    type: integer
                   minor:
                     description: |-
                       minor is the number of the replicated device, /dev/drbdMINOR. No other DRBD device on the two hosts may have it. It is
@@ -2538,6 +2546,26 @@ spec:
                     - Grow
                     - None
                     type: string
+                  verifyAt:
+                    description: |-
+                      verifyAt requests one verification, which starts at this time or as soon as possible after it. A verification compares all
+                      blocks of the two copies while they are in use. The replica reports differences in status.instances, and repairs nothing.
+                    format: date-time
+                    pattern: ^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-](0\d|1[0-4]):[0-5]\d)$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: verifyAt must be a time such as 2030-01-31T02:00:00Z
+                      rule: self >= timestamp('2000-01-01T00:00:00Z')
+                  verifyInterval:
+                    description: 'verifyInterval is the time from the start of one
+                      verification to the start of the next, such as 168h. Default:
+                      none is scheduled.'
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: verifyInterval must be at least 1m
+                      rule: duration(self) >= duration('1m')
                 required:
                 - device
                 - minor
@@ -2547,6 +2575,12 @@ spec:
                 - fieldPath: .fsType
                   message: fsType is needed with mountPath
                   rule: '!has(self.mountPath) || has(self.fsType)'
+                - fieldPath: .minSyncMiBPerSecond
+                  message: minSyncMiBPerSecond must not exceed maxSyncMiBPerSecond,
+                    which is 100 by default
+                  rule: '!has(self.minSyncMiBPerSecond) || self.minSyncMiBPerSecond
+                    <= (has(self.maxSyncMiBPerSecond) ? self.maxSyncMiBPerSecond :
+                    100)'
               restart:
                 default: {}
                 description: restart configures what happens when the resource fails.

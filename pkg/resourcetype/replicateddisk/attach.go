@@ -67,7 +67,7 @@ func (d *disk) attach(ctx context.Context, s drbd.Status) error {
 			return err
 		}
 	}
-	d.attachedAt, d.inspectAfter = time.Now(), time.Time{}
+	d.attachedAt, d.inspectAfter, d.body = time.Now(), time.Time{}, nil
 	return d.device.Attach(ctx)
 }
 
@@ -128,7 +128,7 @@ func (d *disk) checkSize(ctx context.Context) error {
 	if peer.Name == "" {
 		return d.noAddress()
 	}
-	o, err := d.ask(ctx)
+	o, err := d.ask(ctx, request{})
 	if err != nil {
 		return &finding{reasonWaitingForPeer, fmt.Sprintf("%s is initialised once %s reports the size of its device: %v.", d.spec.Device, peer.Name, err), ""}
 	}
@@ -142,11 +142,11 @@ func (d *disk) checkSize(ctx context.Context) error {
 // initialize destroys what the backing device holds.
 func (d *disk) initialize(ctx context.Context) error {
 	d.inst.Log.Info("Initialising a backing device", "device", d.spec.Device)
-	d.inspectAfter = time.Time{}
+	d.inspectAfter, d.verifier = time.Time{}, nil
 	if err := d.device.Initialize(ctx); err != nil {
 		return err
 	}
-	return errors.Join(d.marker(discarded).set(rand.Text()), d.marker(failed).clear(), d.marker(formatting).clear())
+	return errors.Join(d.marker(discarded).set(rand.Text()), d.marker(failed).clear(), d.marker(formatting).clear(), d.marker(verified).clear())
 }
 
 // keepOrDiscard returns the finding, unless an operator has discarded the data that it is about.

@@ -5,21 +5,23 @@ import (
 
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/stamp"
 )
 
 func TestWhichCopiesMayBePromoted(t *testing.T) {
-	used, fresh := drbd.Generations{Current: 0x50}, drbd.Generations{Current: 4}
+	used, fresh := evidence{Generations: drbd.Generations{Current: 0x50}}, evidence{Generations: drbd.Generations{Current: 4}}
 	for name, tc := range map[string]struct {
 		disk                   drbd.DiskState
 		copy                   localCopy
 		plain, created, forced bool
 	}{
-		"after a power cut": {drbd.Consistent, localCopy{generations: used}, true, true, true},
-		"blank":             {drbd.Inconsistent, localCopy{generations: fresh, head: drbd.Content{Blank: true}}, false, true, false},
-		"unadopted data":    {drbd.Inconsistent, localCopy{generations: fresh}, false, false, true},
-		"outdated":          {drbd.Outdated, localCopy{generations: used}, false, false, true},
-		"failed disk":       {drbd.Consistent, localCopy{generations: used, failed: true}, false, false, true},
-		"half synchronised": {drbd.Inconsistent, localCopy{generations: used}, false, false, false},
+		"after a power cut": {drbd.Consistent, localCopy{evidence: used}, true, true, true},
+		"blank":             {drbd.Inconsistent, localCopy{evidence: fresh, head: drbd.Content{Blank: true}}, false, true, false},
+		"unadopted data":    {drbd.Inconsistent, localCopy{evidence: fresh}, false, false, true},
+		"outdated":          {drbd.Outdated, localCopy{evidence: used}, false, false, true},
+		"failed disk":       {drbd.Consistent, localCopy{evidence: used, failed: true}, false, false, true},
+		"older snapshot":    {drbd.Consistent, localCopy{evidence: used, reverted: true}, false, false, true},
+		"half synchronised": {drbd.Inconsistent, localCopy{evidence: used}, false, false, false},
 	} {
 		c := tc.copy
 		c.Status = drbd.Status{Exists: true, Disk: tc.disk}
@@ -53,12 +55,39 @@ func TestReplicaState(t *testing.T) {
 	}
 }
 
-func TestOnlyUnacknowledgedWritesAreOverwritten(t *testing.T) {
-	for relation, want := range map[drbd.Relation][2]bool{
-		drbd.Behind: {true, true}, drbd.Forked: {false, true}, drbd.Diverged: {false, true}, drbd.Unrelated: {false, false},
+func TestOnlyOlderCopiesAreOverwritten(t *testing.T) {
+	at := func(current, bitmap, count uint64) evidence {
+		return evidence{Generations: drbd.Generations{Current: current, Bitmap: bitmap}, Stamp: stamp.Stamp{Count: count}, Formatted: true}
+	}
+	zeroed := func(e evidence) evidence {
+		e.Formatted = false
+		return e
+	}
+	for name, tc := range map[string]struct {
+		replica, primary evidence
+		want             verdict
+		promoted         bool
+	}{
+		"equal":                            {at(10, 0, 8), at(10, 0, 8), copyChanges, true},
+		"the replica has missed a write":   {at(10, 0, 7), at(20, 10, 8), copyChanges, true},
+		"a former primary has crashed":     {at(10, 0, 9), at(20, 10, 8), copyChanges, true},
+		"raw devices":                      {zeroed(at(10, 0, 0)), zeroed(at(20, 10, 0)), copyChanges, true},
+		"replica from a snapshot":          {at(10, 0, 6), at(10, 0, 8), copyAll, true},
+		"replica with a zeroed start":      {zeroed(at(10, 0, 8)), at(10, 0, 8), copyAll, true},
+		"replica from a very old snapshot": {at(10, 0, 2), at(50, 0, 8), keep, true},
+		"primary from a snapshot":          {at(10, 0, 8), at(10, 0, 6), keep, false},
+		"the same, after its promotion":    {at(10, 0, 8), at(20, 10, 6), keep, false},
+		"primary of an older generation":   {at(20, 10, 0), at(10, 0, 0), keep, false},
+		"primary from a very old snapshot": {at(50, 0, 8), at(10, 0, 2), keep, false},
+		"primary with a zeroed start":      {at(10, 0, 8), zeroed(at(10, 0, 8)), keep, false},
+		"both are damaged":                 {at(10, 0, 6), zeroed(at(10, 0, 8)), keep, false},
+		"both have written alone":          {at(30, 10, 8), at(20, 10, 8), keep, false},
 	} {
-		if got := [2]bool{mayOverwrite(relation, false), mayOverwrite(relation, true)}; got != want {
-			t.Errorf("relation %d without and with MayRewind: got %v, want %v", relation, got, want)
+		if got := judge(tc.replica, tc.primary); got != tc.want {
+			t.Errorf("%s: got verdict %d, want %d", name, got, tc.want)
+		}
+		if got := supersedes(tc.primary, tc.replica); got != tc.promoted {
+			t.Errorf("%s: promoted = %t", name, got)
 		}
 	}
 }

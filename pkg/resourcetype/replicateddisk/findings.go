@@ -3,8 +3,10 @@ package replicateddisk
 import (
 	"crypto/sha256"
 	"fmt"
+	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/blocks"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
@@ -18,6 +20,10 @@ const (
 	reasonNoAddress      = "NoAddress"
 	reasonCannotListen   = "CannotListen"
 	reasonDiskFailed     = "DiskFailed"
+
+	reasonNotStamped         = "NotStamped"
+	reasonCopiesDiffer       = "CopiesDiffer"
+	reasonVerificationFailed = "VerificationFailed"
 )
 
 // finding is a state that an operator should know of. Reconcile reports it in place of an error.
@@ -85,11 +91,36 @@ func (d *disk) diskFailed() *finding {
 			"a blank device. If the other copy is lost, %s loses the writes since the failure.", d.spec.Device, d.command("promote")), ""}
 }
 
+func (d *disk) dataMissing() *finding {
+	return &finding{v1alpha1.InstanceReasonMissingWrites, fmt.Sprintf(
+		"%[1]s lacks data that it once had: it may have been overwritten, or restored from a snapshot. The group can start on %[2]s without "+
+			"loss if that copy is intact and in sync. To serve this copy and lose what only %[2]s has, run %[3]s.",
+		d.spec.Device, d.peer().Name, d.command("promote")), ""}
+}
+
+func (d *disk) copiesDiffer(found differences, summary string) *finding {
+	return &finding{reasonCopiesDiffer, strings.TrimSpace(fmt.Sprintf(
+		"%[1]s differs from the copy on %[2]s in %[3]d KiB, starting at byte %[4]d. Either may be the damaged one, so Quorate repairs neither. "+
+			"To keep the blocks of %[2]s and lose these, run %[5]s. To keep these, move the group here and reinitialize %[2]s. %[6]s",
+		d.spec.Device, d.goal.Primary, found.Blocks*blocks.Size>>10, found.First, d.command("reinitialize"), summary)),
+		d.dataID(fmt.Sprint("differs at ", found.First))}
+}
+
+// notStamped returns nil if err is nil.
+func notStamped(err error) *finding {
+	if err == nil {
+		return nil
+	}
+	return &finding{reasonNotStamped, "A disk that returns to an older snapshot may go unnoticed, because the stamp cannot be written: " + err.Error() + ".", ""}
+}
+
 // explain says why an unconnected copy is not promoted automatically. It returns nil if DRBD has no objection.
 func (d *disk) explain(c localCopy) error {
 	switch {
 	case c.failed:
 		return d.diskFailed()
+	case c.reverted:
+		return d.dataMissing()
 	case c.partial():
 		return &finding{v1alpha1.InstanceReasonNotReady, "The copy is partly synchronised, and is unusable until the primary completes it.", ""}
 	case c.Disk == drbd.Outdated:

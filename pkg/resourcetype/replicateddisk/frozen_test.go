@@ -3,6 +3,7 @@ package replicateddisk
 import (
 	"encoding/json"
 	"net/netip"
+	"reflect"
 	"testing"
 
 	"github.com/quorate/quorate/internal/frozen"
@@ -18,10 +19,10 @@ func TestFrozenFormats(t *testing.T) {
 	wantJSON(t, `{"local":"10.0.0.1:7789","peer":"","secret":"S"}`, drbd.Link{Local: netip.MustParseAddrPort("10.0.0.1:7789"), Secret: "S"})
 }
 
-func wantJSON[T comparable](t *testing.T, text string, want T) {
+func wantJSON[T any](t *testing.T, text string, want T) {
 	t.Helper()
 	var got T
-	if err := json.Unmarshal([]byte(text), &got); err != nil || got != want {
+	if err := json.Unmarshal([]byte(text), &got); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%s: got %+v, %v", text, got, err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/fileformat"
 )
 
 // Names of the markers in Goal.StateDir.
@@ -16,6 +17,12 @@ const (
 	formatting = "formatting"
 	// discarded holds a random text that changes with each discard, and with it every DataID.
 	discarded = "discarded"
+	// stamped holds the result of lastStamp.
+	stamped = "stamp"
+	// superseded holds the id of a copy whose promotion was refused in favour of the peer's.
+	superseded = "superseded"
+	// verified holds the verification.
+	verified = "verification"
 )
 
 // marker is the path of a fact that survives a power cut.
@@ -34,12 +41,18 @@ func (m marker) text() string {
 }
 
 func (m marker) set(text string) error {
-	file, err := os.OpenFile(string(m), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	file, err := os.OpenFile(string(m)+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	_, err = file.WriteString(text)
-	return errors.Join(err, file.Sync(), file.Close(), durable.SyncDir(filepath.Dir(string(m))))
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(file.Name(), string(m)); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(string(m)))
 }
 
 func (m marker) clear() error {
@@ -50,4 +63,27 @@ func (m marker) clear() error {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(string(m)))
+}
+
+// markerFormat is the version of the markers that hold JSON.
+const markerFormat = 1
+
+// load returns the value in a marker, or the zero value if it has none that can be read.
+func load[T comparable](m marker) T {
+	var value, zero T
+	if fileformat.Unmarshal([]byte(m.text()), markerFormat, &value) != nil {
+		return zero
+	}
+	return value
+}
+
+func store[T comparable](m marker, value T) error {
+	if load[T](m) == value {
+		return nil
+	}
+	raw, err := fileformat.Marshal(markerFormat, value)
+	if err != nil {
+		return err
+	}
+	return m.set(string(raw))
 }

@@ -84,8 +84,8 @@ func (d *disk) mount(ctx context.Context) error {
 	case err != nil:
 		return err
 	case found.Blank:
-		return fmt.Errorf("%s is blank, and Quorate creates a file system only at the first promotion: remove mountPath, and run mkfs.%s on the primary",
-			path, d.spec.FSType)
+		return fmt.Errorf("the start of %s is blank, and Quorate creates a file system only at the first promotion. Remove mountPath. Then, on the "+
+			"primary, repair the file system from a backup superblock, or run mkfs.%s, which loses all data", path, d.spec.FSType)
 	case found.Name != d.spec.FSType:
 		return fmt.Errorf("%s holds %s, not %s, so Quorate leaves it untouched: correct fsType", path, describe(found.Name), d.spec.FSType)
 	}
@@ -120,6 +120,11 @@ func (d *disk) unmount(ctx context.Context) error {
 		return err
 	}
 	if m.Is(place.Major, place.Minor) {
+		d.stamping.Lock()
+		defer d.stamping.Unlock()
+		if _, err := d.advanceStamp(); err != nil {
+			d.inst.Log.Error(err, "Failed to advance the stamp; a recent snapshot of the disk will not be recognised", "mountPath", place.Path)
+		}
 		d.inst.Report("unmounting %s", place.Path)
 		if err := filesystem.Unmount(ctx, place.Path); err != nil {
 			return err

@@ -4,33 +4,17 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"os"
 	"slices"
-	"time"
 
-	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
-const (
-	defaultSyncMiBPerSecond = 100
-	callLimit               = 5 * time.Second
-)
-
-// offer is an instance's answer to its peer.
-type offer struct {
-	// Size of the backing device in bytes.
-	Size int64 `json:"size"`
-	// Secret and Generations are set only by a primary that is ready for the peer to connect.
-	Secret      string           `json:"secret,omitempty"`
-	Generations drbd.Generations `json:"generations,omitzero"`
-}
+const defaultSyncMiBPerSecond = 100
 
 // peer returns the other end of the mirror, whose name is empty if there is none. There are two other nodes while the group has yet to
 // leave a primary that is no longer a possible owner. That primary keeps its replica, and both others look to it.
@@ -90,7 +74,7 @@ func (d *disk) configure(ctx context.Context, s drbd.Status, secret string) erro
 		return err
 	}
 	changed, err := d.device.Configure(drbd.Config{
-		Link: link, Host: host, SyncMiBPerSecond: cmp.Or(d.spec.MaxSyncMiBPerSecond, defaultSyncMiBPerSecond), FailureMarker: string(d.marker(failed)),
+		Link: link, Host: host, SyncMiBPerSecond: d.maxRate(), MinSyncMiBPerSecond: d.minRate(), FailureMarker: string(d.marker(failed)),
 	})
 	if err == nil && changed && secret == "" && s.Attached() {
 		err = d.device.ApplyDiskOptions(ctx)
@@ -99,7 +83,7 @@ func (d *disk) configure(ctx context.Context, s drbd.Status, secret string) erro
 }
 
 // connect makes a configured device seek its peer.
-func (d *disk) connect(ctx context.Context, discard bool) error {
+func (d *disk) connect(ctx context.Context) error {
 	link, err := d.device.Link()
 	if err != nil {
 		return err
@@ -115,47 +99,12 @@ func (d *disk) connect(ctx context.Context, discard bool) error {
 	if err := listener.Close(); err != nil {
 		return err
 	}
-	return d.device.Connect(ctx, discard)
+	return d.device.Connect(ctx)
 }
 
-// ask returns the peer's offer.
-func (d *disk) ask(ctx context.Context) (offer, error) {
-	var o offer
-	peer := d.peer()
-	if !peer.Up {
-		return o, errors.New("it is not up")
-	}
-	ctx, cancel := context.WithTimeout(ctx, callLimit)
-	defer cancel()
-	raw, err := d.goal.Call(ctx, peer.Name, []byte("{}"))
-	if err == nil {
-		err = json.Unmarshal(raw, &o)
-	}
-	return o, err
-}
+func (d *disk) maxRate() int32 { return cmp.Or(d.spec.MaxSyncMiBPerSecond, defaultSyncMiBPerSecond) }
 
-// Serve implements resourcetype.Promotable. The answer to any request is an offer.
-func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal, from string, _ []byte) ([]byte, error) {
-	d, err := t.open(inst, goal)
-	if err != nil {
-		return nil, err
-	}
-	if from == "" || from != d.peer().Name {
-		return nil, fmt.Errorf("%s is not the peer of %s", from, inst.NodeName)
-	}
-	var o offer
-	if o.Size, err = filesystem.DeviceSize(d.spec.Device); err != nil {
-		return nil, err
-	}
-	if s, err := d.promoted(); err == nil && goal.Promoted && s.Listening() && !s.Frozen && !d.marker(formatting).isSet() {
-		link, err := d.device.Link()
-		if err != nil {
-			return nil, err
-		}
-		o.Secret = link.Secret
-		if o.Generations, err = d.device.Generations(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return json.Marshal(o)
+// minRate is never 0, which would turn DRBD's throttling off.
+func (d *disk) minRate() int32 {
+	return min(cmp.Or(d.spec.MinSyncMiBPerSecond, max(d.maxRate()/4, 1)), d.maxRate())
 }

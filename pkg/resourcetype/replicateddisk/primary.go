@@ -23,7 +23,8 @@ const primaryInterval = 250 * time.Millisecond
 func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
 	return t.with(inst, goal, func(d *disk) error {
 		err := d.promote(ctx)
-		if _, ok := errors.AsType[*finding](err); ok {
+		_, refused := errors.AsType[*resourcetype.RefusedError](err)
+		if _, ok := errors.AsType[*finding](err); ok && !refused {
 			return resourcetype.Unmet(model.PreconditionPromotable, err)
 		}
 		return err
@@ -50,10 +51,19 @@ func (d *disk) promote(ctx context.Context) error {
 	if err := c.mayPromote(d.goal); err != nil {
 		return resourcetype.Unmet(model.PreconditionPromotable, fmt.Errorf("%s: %w", d.spec.Device, err))
 	}
+	if err := d.yieldToPeer(ctx, c); err != nil {
+		return err
+	}
 	if err := d.takeRole(ctx, c); err != nil {
 		return err
 	}
+	if c.reverted || c.empty() {
+		if err := d.acceptCopy(c.Stamp.Offset); err != nil {
+			return err
+		}
+	}
 	d.peerUp = d.peer().Up
+	d.stampFailure.Store(nil)
 	if err := d.format(ctx); err != nil {
 		return err
 	}
@@ -67,6 +77,8 @@ func (c localCopy) mayPromote(goal resourcetype.Goal) error {
 		return errors.New("the device is blank, but the resource has had data")
 	case c.empty(), c.intact(), goal.Forced && !c.partial():
 		return nil
+	case c.reverted:
+		return errors.New("the device lacks data that it once had")
 	case c.failed:
 		return errors.New("the device has failed, and may lack acknowledged writes")
 	}
@@ -166,7 +178,10 @@ func (d *disk) reconcilePrimary(ctx context.Context) (resourcetype.InstanceState
 	if err := d.release(ctx, s); err != nil {
 		return state, err
 	}
-	return state, d.maintainLink(ctx, s, peer)
+	if err := d.maintainLink(ctx, s, peer); err != nil || d.goal.Frozen || !s.Mirrored() {
+		return state, err
+	}
+	return state, d.keepStamping()
 }
 
 func replicaState(s drbd.Status, peer resourcetype.Peer) resourcetype.ReplicaState {
@@ -197,5 +212,5 @@ func (d *disk) maintainLink(ctx context.Context, s drbd.Status, peer resourcetyp
 	if err := d.configure(ctx, s, ""); err != nil || !s.StandAlone() {
 		return err
 	}
-	return d.connect(ctx, false)
+	return d.connect(ctx)
 }

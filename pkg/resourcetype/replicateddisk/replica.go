@@ -1,8 +1,10 @@
 package replicateddisk
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -19,9 +21,13 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 	state := resourcetype.InstanceState{Role: v1alpha1.RoleStopped}
 	err := t.with(inst, goal, func(d *disk) (err error) {
 		if goal.Promoted {
+			d.verifier = nil
 			state, err = d.reconcilePrimary(ctx)
 		} else {
 			state, err = d.reconcileReplica(ctx)
+		}
+		if ctx.Err() == nil {
+			d.started.Store(true)
 		}
 		return err
 	})
@@ -38,21 +44,23 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 // localCopy is the data of an attached device.
 type localCopy struct {
 	drbd.Status
-	// generations are read only while the device is not connected, and head only if they are fresh.
-	generations drbd.Generations
-	head        drbd.Content
+	// evidence and head are read only while the device is not connected.
+	evidence
+	head drbd.Content
 	// failed is the marker of that name.
 	failed bool
+	// reverted is true if the copy lacks data that it once had.
+	reverted bool
 }
 
-func (c localCopy) empty() bool { return c.generations.Fresh() && c.head.Blank }
+func (c localCopy) empty() bool { return c.Generations.Fresh() && c.head.Blank }
 
 // partial reports whether a synchronisation has begun and not finished. Such a copy mixes old and new blocks.
-func (c localCopy) partial() bool { return c.Disk == drbd.Inconsistent && !c.generations.Fresh() }
+func (c localCopy) partial() bool { return c.Disk == drbd.Inconsistent && !c.Generations.Fresh() }
 
 // intact reports whether the copy has every write that it has confirmed.
 func (c localCopy) intact() bool {
-	return (c.Disk == drbd.UpToDate || c.Disk == drbd.Consistent) && !c.failed
+	return (c.Disk == drbd.UpToDate || c.Disk == drbd.Consistent) && !c.failed && !c.reverted
 }
 
 func (c localCopy) state() resourcetype.InstanceState {
@@ -66,8 +74,11 @@ func (c localCopy) state() resourcetype.InstanceState {
 	case c.partial():
 		state.Role, state.SyncPercent = v1alpha1.RoleSyncing, c.SyncPercent
 	}
-	if c.generations.Current != 0 && !c.generations.Fresh() {
-		state.Position = position(c.generations) + ", " + string(c.Disk)
+	if c.Generations.Current != 0 && !c.Generations.Fresh() {
+		state.Position = position(c.Generations) + ", " + string(c.Disk)
+		if c.Stamp.Count > 0 {
+			state.Position += fmt.Sprint(", stamp ", c.Stamp.Count)
+		}
 	}
 	return state
 }
@@ -77,11 +88,29 @@ func (d *disk) localCopy(ctx context.Context) (c localCopy, err error) {
 	if c.Status, err = d.device.Status(); err != nil || !c.Attached() || c.Connected() {
 		return c, err
 	}
-	if c.generations, err = d.device.Generations(ctx); err != nil || !c.generations.Fresh() {
+	last := d.lastStamp()
+	if c.evidence, c.head, err = d.examine(ctx, last.Offset); err != nil {
 		return c, err
 	}
-	c.head, err = bounded.Do(ctx, d.spec.Device, inspectLimit, func() (drbd.Content, error) { return drbd.InspectHead(d.spec.Device) })
+	// A missing stamp proves nothing here: its file may have been deleted.
+	olderStamp := c.Stamp.Count > 0 && predates(c.Stamp, last)
+	c.reverted = c.Disk != drbd.Inconsistent && (olderStamp || d.marker(superseded).text() == c.id())
+	if c.empty() && !d.marker(discarded).isSet() {
+		c.head, err = d.inspectBody(ctx)
+	}
 	return c, err
+}
+
+// inspectBody looks for data behind a blank start, on a device that Quorate has not initialised.
+func (d *disk) inspectBody(ctx context.Context) (drbd.Content, error) {
+	if d.body == nil {
+		body, err := bounded.Do(ctx, d.spec.Device, inspectLimit, func() (drbd.Content, error) { return drbd.InspectBody(d.spec.Device) })
+		if err != nil {
+			return body, err
+		}
+		d.body = &body
+	}
+	return *d.body, nil
 }
 
 func (d *disk) reconcileReplica(ctx context.Context) (resourcetype.InstanceState, error) {
@@ -102,7 +131,17 @@ func (d *disk) reconcileReplica(ctx context.Context) (resourcetype.InstanceState
 	if err == nil && !c.Connected() {
 		err = d.explain(c)
 	}
-	return c.state(), err
+	state := c.state()
+	mirrors := c.Mirrored() && c.Disk == drbd.UpToDate && c.PeerPrimary && d.goal.Primary == d.peer().Name
+	if err != nil || !mirrors || d.goal.Frozen {
+		d.verifier = nil
+		return state, err
+	}
+	size, err := d.device.Size()
+	if err == nil {
+		err = d.verify(ctx, size, &state)
+	}
+	return state, err
 }
 
 // runUnpromoted leaves the device attached, secondary and configured.
@@ -131,7 +170,7 @@ func (d *disk) follow(ctx context.Context, c localCopy) error {
 		return errors.Join(d.marker(failed).clear(), d.marker(formatting).clear())
 	case c.Connected():
 		return nil
-	case c.generations.Fresh() && !c.empty():
+	case c.Generations.Fresh() && !c.empty():
 		return d.keepOrDiscard(ctx, d.unadopted(c.head))
 	case peer.Name == "" || d.goal.Primary != peer.Name:
 		return d.device.Disconnect(ctx)
@@ -145,7 +184,7 @@ func (d *disk) join(ctx context.Context, c localCopy) error {
 	if !d.endpoint(d.inst.NodeName).IsValid() || !d.endpoint(d.goal.Primary).IsValid() {
 		return d.noAddress()
 	}
-	primary, err := d.ask(ctx)
+	primary, err := d.ask(ctx, request{StampOffset: c.Stamp.Offset})
 	if err != nil {
 		return &finding{reasonWaitingForPeer, "The primary " + d.goal.Primary + " does not answer: " + err.Error() + ".", ""}
 	}
@@ -157,20 +196,20 @@ func (d *disk) join(ctx context.Context, c localCopy) error {
 			return err
 		}
 	}
-	relation := c.generations.RelationTo(primary.Generations)
-	if !mayOverwrite(relation, d.goal.MayRewind) {
-		return d.keepOrDiscard(ctx, d.diverged(c.generations, relation))
-	}
-	if relation == drbd.Diverged {
+	switch verdict, err := d.judgeReplica(ctx, c, primary); {
+	case err != nil:
+		return err
+	case verdict == keep:
+		return d.keepOrDiscard(ctx, d.diverged(c.Generations, c.Generations.RelationTo(primary.Generations)))
+	case verdict == copyAll:
+		d.inst.Log.Info("The backing device has lost data that the primary has; copying all of it", "device", d.spec.Device)
 		return d.startOver(ctx)
+	}
+	if err := d.acceptCopy(cmp.Or(primary.Copy, &c.evidence).Stamp.Offset); err != nil {
+		return err
 	}
 	if err := d.configure(ctx, c.Status, primary.Secret); err != nil {
 		return err
 	}
-	return d.connect(ctx, relation == drbd.Forked)
-}
-
-// mayOverwrite reports whether a copy may be synchronised from the primary without an operator's request.
-func mayOverwrite(relation drbd.Relation, mayRewind bool) bool {
-	return relation == drbd.Behind || mayRewind && relation != drbd.Unrelated
+	return d.connect(ctx)
 }

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -49,6 +50,17 @@ type memory struct {
 	content      drbd.Content
 	inspectAfter time.Time
 	attachedAt   time.Time
+	// started is true once a Reconcile has tried to attach the device.
+	started atomic.Bool
+	// body is the inspection of an attached device whose metadata an administrator has created.
+	body *drbd.Content
+
+	// stamping is held while the stamp's file is open, and while the file system is being unmounted.
+	stamping     sync.Mutex
+	stampRunning atomic.Bool
+	stampedAt    time.Time
+	stampFailure atomic.Pointer[finding]
+	verifier     *verifier
 }
 
 // disk is an instance for the duration of one call.

@@ -64,6 +64,16 @@ func InspectHead(path string) (Content, error) {
 	return scan(file, chunk)
 }
 
+// InspectBody reads the part of a backing device before the metadata. DRBD may have attached the device.
+func InspectBody(path string) (Content, error) {
+	file, size, err := openBacking(path, os.O_RDONLY)
+	if err != nil {
+		return Content{}, err
+	}
+	defer func() { _ = file.Close() }()
+	return scan(file, UsableSize(size))
+}
+
 func openBacking(path string, flags int) (*os.File, int64, error) {
 	file, err := os.OpenFile(path, flags, 0)
 	if err != nil {

@@ -27,6 +27,8 @@ type Config struct {
 	// Host is the kernel's host name, by which drbdadm finds its section.
 	Host             string
 	SyncMiBPerSecond int32
+	// MinSyncMiBPerSecond is the rate to which DRBD slows a synchronisation while applications use the disk.
+	MinSyncMiBPerSecond int32
 	// FailureMarker is a file that DRBD creates if the backing device fails while the peer can go on without it.
 	FailureMarker string
 }
@@ -49,6 +51,7 @@ resource %[1]s {
 		fencing resource-and-stonith;
 		on-io-error call-local-io-error;
 		c-max-rate %[6]dM;
+		c-min-rate %[12]dM;
 		c-fill-target 1M;
 	}
 	net {
@@ -90,7 +93,7 @@ func (d Device) Render(c Config) (string, error) {
 		c.Local, c.Peer = netip.MustParseAddrPort("127.0.0.1:1"), netip.MustParseAddrPort("127.0.0.1:2")
 	}
 	return fmt.Sprintf(configFormat, d.Name, d.file("alone"), d.Minor, filepath.Base(c.FailureMarker), filepath.Dir(c.FailureMarker),
-		c.SyncMiBPerSecond, c.Secret, d.Backing, c.Host, endpoint(c.Local, " "), endpoint(c.Peer, " ")), nil
+		c.SyncMiBPerSecond, c.Secret, d.Backing, c.Host, endpoint(c.Local, " "), endpoint(c.Peer, " "), c.MinSyncMiBPerSecond), nil
 }
 
 func endpoint(a netip.AddrPort, separator string) string {

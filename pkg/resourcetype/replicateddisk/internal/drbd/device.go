@@ -99,12 +99,17 @@ func (d Device) Attach(ctx context.Context) error {
 // ApplyDiskOptions applies a changed configuration to an attached device.
 func (d Device) ApplyDiskOptions(ctx context.Context) error { return d.adm(ctx, "disk-options") }
 
-// Connect makes the device seek its peer. With discard, a split brain is resolved in the peer's favour.
-func (d Device) Connect(ctx context.Context, discard bool) error {
-	if discard {
-		return d.adm(ctx, "connect", "--discard-my-data")
+// Connect makes the device seek its peer.
+func (d Device) Connect(ctx context.Context) error { return d.adm(ctx, "connect") }
+
+// Size returns the bytes of data. It also works on a replica, whose device cannot be opened.
+func (d Device) Size() (int64, error) {
+	raw, err := os.ReadFile("/sys/block/drbd" + d.minor() + "/size")
+	if err != nil {
+		return 0, err
 	}
-	return d.adm(ctx, "connect")
+	sectors, err := strconv.ParseInt(strings.TrimSpace(string(raw)), 10, 64)
+	return sectors * 512, err
 }
 
 // Disconnect drops the connection as a network failure would. A graceful disconnect would mark the replica as outdated, and the

@@ -61,7 +61,7 @@ func TestRelation(t *testing.T) {
 		"4:0:0:0":     Behind,
 		"41:0:30:4":   Behind, // a primary that crashed
 		"30:0:4:0":    Behind,
-		"61:40:30:4":  Forked,
+		"61:40:30:4":  Diverged,
 		"60:30:4:0":   Diverged,
 		"60:50:40:30": Diverged, // ahead of the primary
 		"70:4:0:0":    Unrelated,
@@ -113,6 +113,11 @@ func TestInspect(t *testing.T) {
 	if c := inspect(path); !c.Metadata {
 		t.Errorf("metadata: got %+v", c)
 	}
+	for device, blank := range map[string]bool{path: true, backing(t, MinSize/2, []byte{1}): false} {
+		if c, err := InspectBody(device); c.Blank != blank || err != nil {
+			t.Errorf("before the metadata: got %+v, %v; want blank = %t", c, err, blank)
+		}
+	}
 	if err := wipe(path); err != nil || !inspect(path).Blank {
 		t.Errorf("wiping: %v, %+v", err, inspect(path))
 	}
@@ -122,7 +127,7 @@ func TestConfigure(t *testing.T) {
 	d := Device{Name: "quorate-1", Minor: 3, Backing: "/dev/vg/data", Dir: t.TempDir()}
 	c := Config{
 		Link: Link{Local: netip.MustParseAddrPort("[fd00::1]:7789"), Peer: netip.MustParseAddrPort("[fd00::2]:7789"), Secret: "SECRET"},
-		Host: "a", SyncMiBPerSecond: 5, FailureMarker: "/var/lib/x/failed",
+		Host: "a", SyncMiBPerSecond: 5, MinSyncMiBPerSecond: 2, FailureMarker: "/var/lib/x/failed",
 	}
 	for _, want := range []bool{true, false} {
 		if changed, err := d.Configure(c); changed != want || err != nil {
@@ -133,7 +138,7 @@ func TestConfigure(t *testing.T) {
 		t.Errorf("got %+v, %v", link, err)
 	}
 	text, _ := d.Render(c)
-	for _, line := range []string{"usage-count no;", "protocol C;", "fencing resource-and-stonith;", `on "a" { address ipv6 [fd00::1]:7789; }`} {
+	for _, line := range []string{"usage-count no;", "protocol C;", "c-min-rate 2M;", "fencing resource-and-stonith;", `on "a" { address ipv6 [fd00::1]:7789; }`} {
 		if !strings.Contains(text, line) {
 			t.Errorf("%q is missing from\n%s", line, text)
 		}

@@ -1,0 +1,126 @@
+package replicateddisk
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/pkg/filesystem"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/blocks"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
+)
+
+const callLimit = 5 * time.Second
+
+// request is an instance's question to its peer. Older agents ignore all fields.
+type request struct {
+	// Examine asks for offer.Copy even if the peer is not the primary.
+	Examine bool `json:"examine,omitempty"`
+	// StampOffset is for a peer that does not know where the stamp is.
+	StampOffset int64 `json:"stampOffset,omitempty"`
+	// Hash asks for offer.Sums.
+	Hash blocks.Range `json:"hash,omitzero"`
+	// Verification is for the peer to store.
+	Verification *verification `json:"verification,omitempty"`
+}
+
+// offer is an instance's answer to its peer.
+type offer struct {
+	// Size of the backing device in bytes.
+	Size int64 `json:"size"`
+	// Secret and Generations are set only by a primary that is ready for the peer to connect.
+	Secret      string           `json:"secret,omitempty"`
+	Generations drbd.Generations `json:"generations,omitzero"`
+	// Copy is set by such a primary, and on request by any instance with a complete copy.
+	Copy *evidence `json:"copy,omitempty"`
+	// Starting is true if the instance has not tried to attach its device yet.
+	Starting bool     `json:"starting,omitempty"`
+	Sums     []uint64 `json:"sums,omitempty"`
+}
+
+// ask returns the peer's offer.
+func (d *disk) ask(ctx context.Context, r request) (offer, error) {
+	var o offer
+	peer := d.peer()
+	if !peer.Up {
+		return o, errors.New("it is not up")
+	}
+	raw, err := json.Marshal(r)
+	if err != nil {
+		return o, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, callLimit)
+	defer cancel()
+	raw, err = d.goal.Call(ctx, peer.Name, raw)
+	if err == nil {
+		err = json.Unmarshal(raw, &o)
+	}
+	return o, err
+}
+
+// Serve implements resourcetype.Promotable. The answer to any request is an offer.
+func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal, from string, raw []byte) ([]byte, error) {
+	d, err := t.open(inst, goal)
+	if err != nil {
+		return nil, err
+	}
+	if from == "" || from != d.peer().Name {
+		return nil, fmt.Errorf("%s is not the peer of %s", from, inst.NodeName)
+	}
+	var r request
+	if err := json.Unmarshal(raw, &r); err != nil {
+		return nil, err
+	}
+	var o offer
+	stampOffset := cmp.Or(d.lastStamp().Offset, r.StampOffset)
+	switch {
+	case r.Hash.Length > 0:
+		o.Sums, err = blocks.Sums(ctx, d.spec.Device, r.Hash)
+	case r.Verification != nil:
+		err = store(d.marker(verified), *r.Verification)
+	case r.Examine:
+		o = d.offerEvidence(ctx, stampOffset)
+	default:
+		o, err = d.offerConnection(ctx, stampOffset)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(o)
+}
+
+// offerEvidence omits a copy that cannot be read, because it could not be promoted either.
+func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) offer {
+	started := d.started.Load()
+	s, err := d.device.Status()
+	if err != nil || !s.Attached() || s.Disk == drbd.Inconsistent {
+		return offer{Starting: !started}
+	}
+	e, _, err := d.examine(ctx, stampOffset)
+	if err != nil {
+		return offer{}
+	}
+	return offer{Copy: &e}
+}
+
+func (d *disk) offerConnection(ctx context.Context, stampOffset int64) (o offer, err error) {
+	if o.Size, err = filesystem.DeviceSize(d.spec.Device); err != nil {
+		return o, err
+	}
+	s, err := d.promoted()
+	ready := err == nil && d.goal.Promoted && s.Listening() && !s.Frozen && !d.marker(formatting).isSet()
+	if !ready {
+		return o, nil
+	}
+	link, err := d.device.Link()
+	if err != nil {
+		return o, err
+	}
+	e, _, err := d.examine(ctx, stampOffset)
+	o.Secret, o.Generations, o.Copy = link.Secret, e.Generations, &e
+	return o, err
+}
