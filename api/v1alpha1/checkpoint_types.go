@@ -3,7 +3,7 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // AcceptCheckpointAnnotation on a Resource lets it start from an older checkpoint when the newest one may be on an unreachable
-// node. Its value is the status.checkpoint.version shown while the resource waits, so it applies only once.
+// node, or save a path that has lost all its files. Its value is the version that status.checkpoint.message names, so it applies only once.
 const AcceptCheckpointAnnotation = "quorate.io/accept-checkpoint"
 
 // CheckpointState says whether a resource's checkpointed files would survive a failover.

@@ -16,6 +16,8 @@ type Checkpoints struct {
 	Inactive string `json:"inactive,omitempty"`
 	// EverSaved is false only if the resource's status shows that it has never had a save.
 	EverSaved bool `json:"everSaved,omitempty"`
+	// Expected is true only if the resource's status shows that it has had a save.
+	Expected bool `json:"expected,omitempty"`
 	// Accept is the value of v1alpha1.AcceptCheckpointAnnotation.
 	Accept string `json:"accept,omitempty"`
 }

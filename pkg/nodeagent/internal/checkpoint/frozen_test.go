@@ -23,6 +23,7 @@ func TestFrozenCheckpoints(t *testing.T) {
 	frozen.Format(t, "state/checkpoint-content.tar", (*archive.Archive).Encode, archive.Decode, func(a *archive.Archive) {
 		a.Roots = []string{"/etc/app", "/etc/absent"}
 		a.Entries[0].Path, a.Entries[0].Mode = "/etc/app", 0o750|fs.ModeSetgid
+		a.Entries[0].ACLs = [2]archive.ACL{{{Tag: 2, Rights: 6, ID: 33, Name: "www-data"}}, {{Tag: 1, Rights: 7}}}
 	})
 	frozen.Format(t, "state/checkpoint-tree.tar", (*archive.Archive).Encode, archive.Decode, func(a *archive.Archive) {
 		owner := a.Entries[0].Owner

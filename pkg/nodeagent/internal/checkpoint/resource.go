@@ -77,7 +77,7 @@ func (s *Service) Configure(id resourcetype.Identity, c *monitor.Checkpoints) {
 	}
 	r := s.resource(id)
 	changed := r.inactive != inactive || len(r.roots) != len(roots)
-	r.roots, r.inactive, r.hints = roots, inactive, protocol.Hints{EverSaved: c.EverSaved, Accept: c.Accept}
+	r.roots, r.inactive, r.hints = roots, inactive, protocol.Hints{EverSaved: c.EverSaved, Expected: c.Expected, Accept: c.Accept}
 	if len(roots) > 0 || s.workers[id.UID] != nil {
 		s.worker(id.UID).wakeUp()
 	}

@@ -1,13 +1,10 @@
 package checkpoint
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 )
@@ -32,12 +29,10 @@ func (w *worker) start() {
 		return
 	}
 	hints := w.want.hints
-	if accepted, err := os.ReadFile(w.acceptFile()); err == nil {
-		hints.Accept = strings.TrimSpace(string(accepted))
-	}
+	hints.Accept = w.accepted()
 	decision := w.machine.Decide(w.now(), hints)
 	if !decision.Ready {
-		w.progress.waiting = decision.Missing
+		w.progress.waiting, w.progress.lost = decision.Missing, decision.Lost
 		return
 	}
 	_ = os.Remove(w.acceptFile()) // it applies once, and usually does not exist
@@ -46,7 +41,7 @@ func (w *worker) start() {
 	}
 	restored, err := w.restore(decision.Restore)
 	if err == nil {
-		w.beginSaving(!restored)
+		w.beginSaving(!restored || !decision.Restore)
 		w.finishStart(nil)
 		return
 	}
@@ -69,24 +64,17 @@ func (w *worker) finishStart(err error) {
 	w.claimed, w.answered, w.progress.waiting = nil, w.claimed, nil
 }
 
-// restore writes the replica's files to the host: all of them, or only the paths that are missing altogether (O35).
+// restore writes the replica's files to the host: all of them, or only the paths that are missing or emptied (O35).
 func (w *worker) restore(all bool) (restored bool, err error) {
 	replica := w.machine.Replica()
 	if replica.Head.Version.IsZero() {
 		return false, nil
 	}
-	data, err := w.file.Data()
+	saved, err := w.lastSave()
 	if err != nil {
-		return false, errorIf(all, err)
+		return false, errorIf(all || slices.ContainsFunc(w.want.roots, vacantOnHost), err)
 	}
-	saved, err := archive.Decode(data)
-	if err != nil {
-		return false, errorIf(all, err)
-	}
-	roots := slices.DeleteFunc(saved.Covered(w.want.roots), func(root string) bool {
-		_, err := os.Lstat(root)
-		return !all && (!errors.Is(err, fs.ErrNotExist) || !saved.Has(root))
-	})
+	roots := slices.DeleteFunc(saved.Covered(w.want.roots), func(root string) bool { return !all && !lostOnHost(saved, root) })
 	if len(roots) == 0 {
 		return false, nil
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 const (
@@ -58,7 +59,7 @@ func (t *watch) settled(moved bool, now time.Duration) bool {
 	return !moved || now-t.changedAt >= maxSettle
 }
 
-// beginSaving makes the host's files the checkpoint. If they were not just restored, it keeps the save that they replace: they may
+// beginSaving makes the host's files the checkpoint. If they were not all just restored, it keeps the save that they replace: they may
 // be half written after a power cut.
 func (w *worker) beginSaving(keepPrevious bool) {
 	w.machine.UseLocalFiles()
@@ -115,6 +116,8 @@ func (w *worker) stop(request *stopRequest) {
 }
 
 func (w *worker) read() (*archive.Archive, []byte, error) {
+	settings := w.service.cfg.Snapshot().Settings
+	w.reader.ACLs = settings != nil && settings.FunctionalLevel >= version.Level3 // older agents would restore only the mode
 	files, err := w.reader.Read(w.want.roots)
 	if err != nil {
 		return nil, nil, err
@@ -128,7 +131,10 @@ func (w *worker) read() (*archive.Archive, []byte, error) {
 
 // save never fails the resource: the last safe save stays, and the status reports the error.
 func (w *worker) save() {
-	_, data, err := w.read()
+	files, data, err := w.read()
+	if err == nil {
+		err = w.checkNothingLost(files)
+	}
 	if err == nil {
 		err = w.machine.Save(w.now(), archive.Digest(data), data)
 	}

@@ -33,6 +33,8 @@ type progress struct {
 	failure string
 	// waiting are the nodes whose answers the start needs.
 	waiting []model.NodeID
+	// lost is true if the start waits because no node has a save any more.
+	lost bool
 
 	safe   protocol.Version
 	safeAt time.Time
@@ -108,7 +110,7 @@ func (w *worker) status(now time.Duration) *v1alpha1.CheckpointStatus {
 		status.Version, status.SavedAt = p.safe.String(), new(metav1.NewTime(p.safeAt.Truncate(time.Second)))
 	}
 	switch {
-	case w.claimed != nil && len(p.waiting) > 0 && now-w.claimedAt >= reportAfter:
+	case w.claimed != nil && (len(p.waiting) > 0 || p.lost) && now-w.claimedAt >= reportAfter:
 		status = &v1alpha1.CheckpointStatus{State: v1alpha1.CheckpointWaiting, Version: head.String(), Message: w.waitingMessage(head)}
 		if head.IsZero() && !w.want.hints.EverSaved {
 			status.Version = "" // any version would tell this and later starts that a save exists
@@ -127,10 +129,13 @@ func (w *worker) status(now time.Duration) *v1alpha1.CheckpointStatus {
 }
 
 func (w *worker) waitingMessage(reachable protocol.Version) string {
-	return fmt.Sprintf("a newer save than %[1]s may be on %[2]s. Either bring those nodes up and allow TCP on the Cluster's heartbeat.port, "+
-		"or give up the newer changes: kubectl annotate --overwrite -n %[3]s resources.quorate.io/%[4]s %[5]s=%[1]s "+
-		"(without the API server, on the owner: echo %[1]s >%[6]s)",
-		reachable, w.names(w.progress.waiting), w.want.id.Namespace, w.want.id.Name, v1alpha1.AcceptCheckpointAnnotation, w.acceptFile())
+	accept := w.acceptCommand(reachable.String())
+	if w.progress.lost {
+		return "the checkpoint was saved before, but no node has it any more. Put the right files on this node, such as those of the last " +
+			"owner, and then start with this node's files: " + accept
+	}
+	return fmt.Sprintf("a newer save than %s may be on %s. Either bring those nodes up and allow TCP on the Cluster's heartbeat.port, "+
+		"or give up the newer changes: %s", reachable, w.names(w.progress.waiting), accept)
 }
 
 func (w *worker) pendingMessage() string {

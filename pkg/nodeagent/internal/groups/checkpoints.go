@@ -29,10 +29,12 @@ func checkpointsOf(w *apicache.Reader, g *v1alpha1.ResourceGroup, around *groupC
 		if !hasCheckpoints(r) {
 			continue
 		}
+		recorded := r.Status.Checkpoint != nil && r.Status.Checkpoint.Version != ""
 		c := &monitor.Checkpoints{
 			Inactive: validation.InactiveCheckpoints(objects, r),
 			// A journal's copy of the objects may lack this part of the status.
-			EverSaved: w.FromJournal || r.Status.Checkpoint != nil && r.Status.Checkpoint.Version != "",
+			EverSaved: w.FromJournal || recorded,
+			Expected:  recorded,
 			Accept:    strings.TrimSpace(r.Annotations[v1alpha1.AcceptCheckpointAnnotation]),
 		}
 		for _, checkpoint := range r.Spec.Checkpoints {

@@ -23,10 +23,15 @@ const (
 	MaxEntries = 2000
 	// maxPath bounds the names, which MaxBytes does not count.
 	maxPath = 1024
+	// aclEntryBytes is what an entry of an ACL counts toward MaxBytes.
+	aclEntryBytes = 32
 )
 
 // rootsRecord is the PAX record that lists the saved paths, so that an absent one can be told from one that was not saved.
 const rootsRecord = "QUORATE.paths"
+
+// aclsRecord is the PAX record that is present if Archive.HasACLs is true.
+const aclsRecord = "QUORATE.acls"
 
 // modeBits are the parts of a mode that chmod sets.
 const modeBits = fs.ModePerm | fs.ModeSetuid | fs.ModeSetgid | fs.ModeSticky
@@ -37,6 +42,8 @@ type Entry struct {
 	Path string
 	Mode fs.FileMode
 	Owner
+	// ACLs are the access ACL and the default ACL.
+	ACLs [2]ACL
 	// Data is the content of a file, or the target of a link.
 	Data []byte
 }
@@ -44,6 +51,8 @@ type Entry struct {
 // Archive is the state of some paths.
 type Archive struct {
 	Roots []string
+	// HasACLs is true if ACLs were saved. Otherwise a restore neither sets nor removes any.
+	HasACLs bool
 	// Entries are in the order of a depth-first walk.
 	Entries []Entry
 }
@@ -77,6 +86,13 @@ func (a *Archive) Covered(paths []string) []string {
 	return Roots(covered)
 }
 
+// Vacant reports whether the path is missing, an empty file, or a directory without any file or link below it.
+func (a *Archive) Vacant(p string) bool {
+	return !slices.ContainsFunc(a.Entries, func(e Entry) bool {
+		return Within(e.Path, p) && !e.Mode.IsDir() && (e.Path != p || len(e.Data) > 0)
+	})
+}
+
 // Has reports whether the archive has an entry at the path.
 func (a *Archive) Has(p string) bool {
 	return slices.ContainsFunc(a.Entries, func(e Entry) bool { return e.Path == p })
@@ -93,6 +109,9 @@ func (a *Archive) Encode() ([]byte, error) {
 	var buffer bytes.Buffer
 	w := tar.NewWriter(&buffer)
 	roots := map[string]string{rootsRecord: strings.Join(a.Roots, "//")} // no clean path contains the separator
+	if a.HasACLs {
+		roots[aclsRecord] = "1"
+	}
 	if err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeXGlobalHeader, PAXRecords: roots}); err != nil {
 		return nil, fmt.Errorf("encoding the list of paths: %w", err)
 	}
@@ -118,6 +137,12 @@ func (e *Entry) header() *tar.Header {
 			h.Mode |= bit.unix
 		}
 	}
+	h.PAXRecords = map[string]string{}
+	for i, acl := range e.ACLs {
+		if len(acl) > 0 {
+			h.PAXRecords[aclKinds[i].record] = acl.String()
+		}
+	}
 	switch e.Mode.Type() {
 	case fs.ModeDir:
 		h.Typeflag = tar.TypeDir
@@ -136,7 +161,7 @@ func Decode(encoded []byte) (*Archive, error) {
 	if err != nil || h.Typeflag != tar.TypeXGlobalHeader {
 		return nil, errors.Join(errors.New("the save does not begin with its list of paths"), err)
 	}
-	a := &Archive{Roots: strings.Split(h.PAXRecords[rootsRecord], "//")}
+	a := &Archive{Roots: strings.Split(h.PAXRecords[rootsRecord], "//"), HasACLs: h.PAXRecords[aclsRecord] != ""}
 	if i := slices.IndexFunc(a.Roots, func(root string) bool { return !validPath(root) }); i >= 0 {
 		return nil, fmt.Errorf("the save has an invalid path %q", a.Roots[i])
 	}
@@ -150,14 +175,25 @@ func Decode(encoded []byte) (*Archive, error) {
 		if h.Size < 0 || h.Size > room || !a.admits(&e) {
 			return nil, fmt.Errorf("the save has an invalid entry %q", e.Path)
 		}
-		if e.Data, err = io.ReadAll(r); err != nil {
+		if err := e.decode(h, r); err != nil {
 			return nil, fmt.Errorf("reading %q from the save: %w", e.Path, err)
-		}
-		if e.Mode.Type() == fs.ModeSymlink {
-			e.Data = []byte(h.Linkname)
 		}
 		a.Entries = append(a.Entries, e)
 	}
+}
+
+// decode reads the entry's ACLs and data.
+func (e *Entry) decode(h *tar.Header, content io.Reader) (err error) {
+	for i, kind := range aclKinds {
+		if e.ACLs[i], err = parseACL(h.PAXRecords[kind.record]); err != nil {
+			return err
+		}
+	}
+	e.Data, err = io.ReadAll(content)
+	if e.Mode.Type() == fs.ModeSymlink {
+		e.Data = []byte(h.Linkname)
+	}
+	return err
 }
 
 func (a *Archive) admits(e *Entry) bool {

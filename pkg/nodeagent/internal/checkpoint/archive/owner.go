@@ -49,14 +49,34 @@ func (a *Archive) ResolveOwners() {
 	})
 }
 
+// mapOwners changes the owners, and the users and groups in ACLs.
 func (a *Archive) mapOwners(change func(Owner) Owner) {
 	changed := map[Owner]Owner{}
-	for i := range a.Entries {
-		o := &a.Entries[i].Owner
-		if _, found := changed[*o]; !found {
-			changed[*o] = change(*o)
+	cached := func(o Owner) Owner {
+		if _, found := changed[o]; !found {
+			changed[o] = change(o)
 		}
-		*o = changed[*o]
+		return changed[o]
+	}
+	for i := range a.Entries {
+		e := &a.Entries[i]
+		e.Owner = cached(e.Owner)
+		for _, acl := range e.ACLs {
+			acl.mapOwners(cached)
+		}
+	}
+}
+
+func (acl ACL) mapOwners(change func(Owner) Owner) {
+	for i := range acl {
+		switch e := &acl[i]; e.Tag {
+		case tagUser:
+			o := change(Owner{UID: int(e.ID), User: e.Name})
+			e.ID, e.Name = uint32(o.UID), o.User
+		case tagGroup:
+			o := change(Owner{GID: int(e.ID), Group: e.Name})
+			e.ID, e.Name = uint32(o.GID), o.Group
+		}
 	}
 }
 

@@ -112,6 +112,8 @@ func Signature(roots []string) (uint64, error) {
 
 // Reader reads the same paths repeatedly. The zero value is ready to use.
 type Reader struct {
+	// ACLs makes Read include the ACLs.
+	ACLs bool
 	// flushed are the files that the last read has left durable. Flushing a clean file can still cost a flush of the disk's cache.
 	flushed map[fileState]bool
 }
@@ -127,7 +129,7 @@ type fileState struct {
 // Read returns the current state of the paths, which must come from Roots. It also flushes the files, so that a power cut cannot
 // leave them older than a save of them.
 func (r *Reader) Read(roots []string) (*Archive, error) {
-	a, flushed := &Archive{Roots: roots}, map[fileState]bool{}
+	a, flushed := &Archive{Roots: roots, HasACLs: r.ACLs}, map[fileState]bool{}
 	flushChanged := func(f *os.File, data []byte) error {
 		var st unix.Stat_t
 		err := unix.Fstat(int(f.Fd()), &st)
@@ -137,16 +139,21 @@ func (r *Reader) Read(roots []string) (*Archive, error) {
 		}
 		return flush(f)
 	}
-	w := walker{flush: func(dir *os.File) error { return flushChanged(dir, nil) }, visit: func(parent dir, name string, st *unix.Stat_t) (err error) {
+	w := walker{flush: func(dir *os.File) error { return flushChanged(dir, nil) }}
+	w.visit = func(parent dir, name string, st *unix.Stat_t) (err error) {
 		e := Entry{Path: parent.path(name), Mode: modeOf(st), Owner: Owner{UID: int(st.Uid), GID: int(st.Gid)}}
 		if e.Mode.IsRegular() {
 			e.Data, err = readFile(parent, name, st, flushChanged)
 		} else if !e.Mode.IsDir() {
 			e.Data, err = parent.readlink(name)
 		}
+		if err == nil && r.ACLs && e.Mode.Type() != fs.ModeSymlink {
+			e.ACLs, err = readACLs(parent, name, st)
+			w.bytes += aclEntryBytes * int64(len(e.ACLs[0])+len(e.ACLs[1]))
+		}
 		a.Entries = append(a.Entries, e)
 		return err
-	}}
+	}
 	if err := w.walkRoots(roots); err != nil {
 		return nil, err
 	}

@@ -17,12 +17,13 @@ const tempPrefix = ".quorate-restore-"
 type restorer struct {
 	entries  map[string]*Entry
 	children map[string][]string
+	hasACLs  bool
 }
 
 // Restore makes the paths equal to the archive, durably. Each file is replaced atomically, and a restore that was interrupted
 // can be repeated. It deletes what the archive lacks, except for sockets, pipes and devices in directories that remain.
 func (a *Archive) Restore(roots []string) error {
-	r := restorer{entries: map[string]*Entry{}, children: map[string][]string{}}
+	r := restorer{entries: map[string]*Entry{}, children: map[string][]string{}, hasACLs: a.HasACLs}
 	for i := range a.Entries {
 		p := a.Entries[i].Path
 		r.entries[p], r.children[path.Dir(p)] = &a.Entries[i], append(r.children[path.Dir(p)], path.Base(p))
@@ -61,10 +62,10 @@ func (r *restorer) restore(parent dir, name string) error {
 	if e.Mode.IsDir() {
 		return r.restoreDir(parent, name, e)
 	}
-	if exists && unchanged(parent, name, &st, e) {
+	if exists && r.unchanged(parent, name, &st, e) {
 		return nil
 	}
-	return replace(parent, name, e)
+	return r.replace(parent, name, e)
 }
 
 func (r *restorer) restoreDir(parent dir, name string, e *Entry) error {
@@ -78,7 +79,7 @@ func (r *restorer) restoreDir(parent dir, name string, e *Entry) error {
 	defer d.Close()
 	present, err := d.names()
 	// The owner and mode come first, because they may be all that protects the files inside.
-	if err := errors.Join(err, setOwnerAndMode(d.File, e)); err != nil {
+	if err := errors.Join(err, r.setOwnerAndMode(d.File, e)); err != nil {
 		return err
 	}
 	names := r.children[e.Path]
@@ -95,21 +96,26 @@ func (r *restorer) restoreDir(parent dir, name string, e *Entry) error {
 	return flush(d.File)
 }
 
-func unchanged(parent dir, name string, st *unix.Stat_t, e *Entry) bool {
+func (r *restorer) unchanged(parent dir, name string, st *unix.Stat_t, e *Entry) bool {
 	if !e.Mode.IsRegular() || modeOf(st) != e.Mode || int(st.Uid) != e.UID || int(st.Gid) != e.GID || st.Size != int64(len(e.Data)) {
 		return false
+	}
+	if r.hasACLs {
+		if acls, err := readACLs(parent, name, st); err != nil || !equalACLs(acls, e.ACLs) {
+			return false
+		}
 	}
 	data, err := readFile(parent, name, st, func(f *os.File, _ []byte) error { return flush(f) })
 	return err == nil && bytes.Equal(data, e.Data)
 }
 
 // replace writes a file or link under a temporary name, and renames it.
-func replace(parent dir, name string, e *Entry) error {
+func (r *restorer) replace(parent dir, name string, e *Entry) error {
 	temp := tempPrefix + Digest([]byte(name))[:16]
 	_ = unix.Unlinkat(parent.fd(), temp, 0) // left by a crash; if it stays, the creation fails
 	var err error
 	if e.Mode.IsRegular() {
-		err = writeFile(parent, temp, e)
+		err = r.writeFile(parent, temp, e)
 	} else if err = unix.Symlinkat(string(e.Data), parent.fd(), temp); err == nil {
 		err = chownLink(parent, temp, e.Owner)
 	}
@@ -122,22 +128,27 @@ func replace(parent dir, name string, e *Entry) error {
 	return parent.failed("writing", name, err)
 }
 
-func writeFile(parent dir, name string, e *Entry) error {
+func (r *restorer) writeFile(parent dir, name string, e *Entry) error {
 	f, err := parent.open(name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL)
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(e.Data)
 	if err == nil {
-		err = setOwnerAndMode(f, e)
+		err = r.setOwnerAndMode(f, e)
 	}
 	return errors.Join(err, flush(f), f.Close())
 }
 
 // setOwnerAndMode sets the mode last, because Chown clears the set-user-ID bit, and never on a file that has stayed root's.
-func setOwnerAndMode(f *os.File, e *Entry) error {
+func (r *restorer) setOwnerAndMode(f *os.File, e *Entry) error {
 	if err := f.Chown(e.UID, e.GID); err != nil {
 		return err
+	}
+	if r.hasACLs { // before the mode, whose group bits are the ACL's mask
+		if err := writeACLs(f, e.ACLs); err != nil {
+			return err
+		}
 	}
 	return f.Chmod(e.Mode & modeBits)
 }

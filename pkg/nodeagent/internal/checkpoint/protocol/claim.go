@@ -27,6 +27,8 @@ type claim struct {
 type Hints struct {
 	// EverSaved is true if the resource's status records a save.
 	EverSaved bool
+	// Expected is true if a save is known to have existed, so that finding none is a loss and not a first start.
+	Expected bool
 	// Accept is the version that an operator accepts although a newer one may exist.
 	Accept string
 	// Writers, if set, are all nodes that may have written a save. The claim then trusts neither a forced quorum nor the list of
@@ -46,6 +48,8 @@ type Decision struct {
 	Accepted bool
 	// Missing are the nodes that may hold a newer save.
 	Missing []model.NodeID
+	// Lost is true if all nodes have answered, and none has the expected save.
+	Lost bool
 }
 
 // Claim begins the search for the newest save, before the resource starts at the epoch.
@@ -73,9 +77,10 @@ func (m *Machine) Decide(now time.Duration, hints Hints) Decision {
 	}
 	finalSaveDue := slices.Contains(silent, head.Writer) && !m.claim.stalled[head.Writer]
 	found, missing := m.evidence(&hints, silent)
-	enough := found && !finalSaveDue || !enforced(ruleEvidence)
+	absent := hints.Expected && head.Version.IsZero()
+	enough := found && !finalSaveDue && !absent || !enforced(ruleEvidence)
 	if !enough && hints.Accept != head.Version.String() {
-		return Decision{Missing: missing}
+		return Decision{Missing: missing, Lost: absent && len(missing) == 0}
 	}
 	m.open(m.claim.epoch)
 	return Decision{Ready: true, Accepted: !enough, Restore: !head.Version.IsZero() && (!m.replica.Local || !enforced(ruleLocal))}
