@@ -14,9 +14,9 @@ type LoopbackDisk struct {
 	// +kubebuilder:validation:Pattern=`^(/[^/]+)+$`
 	// +kubebuilder:validation:XValidation:rule="!self.matches('/[.][.]?(/|$)')",message="file must be an absolute path without . or .. in it"
 	File string `json:"file"`
-	// size of the file. If set, a missing file is created with this size and a blank file is formatted. If unset, the file must
-	// exist and contain a file system. A smaller file is extended, even while the disk is online; a larger file is left
-	// unchanged.
+	// size of the file. If set, the first start creates a missing file with this size, and formats a file that holds only zeros.
+	// Otherwise the file must exist and contain a file system. A smaller file is extended, even while the disk is online; a larger
+	// file is left unchanged.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="(type(self) == string && self.matches('[eE].{4}')) || quantity(string(self)).compareTo(quantity('1Mi')) >= 0",message="size must be at least 1Mi"
 	Size *resource.Quantity `json:"size,omitempty"`

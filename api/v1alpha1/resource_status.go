@@ -61,6 +61,9 @@ type ResourceStatus struct {
 	// onlineSince is when the resource last came online.
 	// +optional
 	OnlineSince *metav1.MicroTime `json:"onlineSince,omitempty"`
+	// provisioned is true once a LoopbackDisk has been online. From then on, its file is never created or formatted again.
+	// +optional
+	Provisioned bool `json:"provisioned,omitempty"`
 	// foreignReservation is an operator's latest request to remove the reservation keys of another cluster or program from the
 	// disk.
 	// +optional

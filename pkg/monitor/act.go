@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pkg/lifecycle"
@@ -217,6 +218,7 @@ func (g *group) instance(r *resource, serial uint64) *resourcetype.Instance {
 	inst.CgroupRoot, inst.RunDir = m.opts.CgroupRoot, m.opts.RunDir
 	inst.Log = about(m.opts.Log, "resource", record.Resource.String(), "type", record.Type)
 	uid := record.Resource.UID
+	inst.Provisioned = slices.ContainsFunc(g.desired.Resources, func(d ResourceDesired) bool { return d.Resource.UID == uid && d.Provisioned })
 	timing := g.machine.Timing(uid)
 	inst.PendingTimeout, inst.IsAliveInterval = min(timing.Pending, timing.Deadlock), timing.IsAlive
 	inst.SaveData = func(v any) error {

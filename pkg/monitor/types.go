@@ -106,6 +106,8 @@ type ResourceDesired struct {
 	Containers map[string]netip.Addr `json:"containers,omitempty"`
 	// Checkpoints is nil if the Spec has none.
 	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
+	// Provisioned is the Resource's status.provisioned.
+	Provisioned bool `json:"provisioned,omitempty"`
 }
 
 // GroupReport is what the agent tells of a group; times are durations since boot, see lifecycle.Report.

@@ -55,7 +55,7 @@ func Encode(o *snapshot.Objects, limit int) ([]byte, error) {
 	for _, r := range o.Resources {
 		r = r.DeepCopy()
 		strip(&r.ObjectMeta)
-		r.Status = v1alpha1.ResourceStatus{OriginalUID: r.Status.OriginalUID}
+		r.Status = v1alpha1.ResourceStatus{OriginalUID: r.Status.OriginalUID, Provisioned: r.Status.Provisioned}
 		c.Resources = append(c.Resources, r)
 	}
 	raw, err := c.pack()

@@ -203,6 +203,8 @@ type Instance struct {
 	Disks map[string]string
 	// Containers are the addresses of those Container resources of the group that the Spec of a balancer names, by their names.
 	Containers map[string]netip.Addr
+	// Provisioned is the Resource's status.provisioned: its storage has held data, and must not be created again.
+	Provisioned bool `json:",omitempty"`
 	// ProviderFailed is there for Offline alone: something has failed without which the resource serves nobody, and is not started again before this
 	// one has stopped. Whoever waits for clients to leave does not wait then.
 	ProviderFailed bool `json:",omitempty"`

@@ -3347,6 +3347,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: originalUID
       type:
         scalar: string
+    - name: provisioned
+      type:
+        scalar: boolean
     - name: reason
       type:
         scalar: string

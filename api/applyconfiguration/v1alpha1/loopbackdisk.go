@@ -15,9 +15,9 @@ import (
 type LoopbackDiskApplyConfiguration struct {
 	// file is the path of the backing file, the same on all hosts. It is immutable.
 	File *string `json:"file,omitempty"`
-	// size of the file. If set, a missing file is created with this size and a blank file is formatted. If unset, the file must
-	// exist and contain a file system. A smaller file is extended, even while the disk is online; a larger file is left
-	// unchanged.
+	// size of the file. If set, the first start creates a missing file with this size, and formats a file that holds only zeros.
+	// Otherwise the file must exist and contain a file system. A smaller file is extended, even while the disk is online; a larger
+	// file is left unchanged.
 	Size *resource.Quantity `json:"size,omitempty"`
 	// fsType is the file system; a blank file is formatted with it if size is set. Default ext4.
 	FSType *string `json:"fsType,omitempty"`

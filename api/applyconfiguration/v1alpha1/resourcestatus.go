@@ -36,6 +36,8 @@ type ResourceStatusApplyConfiguration struct {
 	LastTransitionTime *v1.MicroTime `json:"lastTransitionTime,omitempty"`
 	// onlineSince is when the resource last came online.
 	OnlineSince *v1.MicroTime `json:"onlineSince,omitempty"`
+	// provisioned is true once a LoopbackDisk has been online. From then on, its file is never created or formatted again.
+	Provisioned *bool `json:"provisioned,omitempty"`
 	// foreignReservation is an operator's latest request to remove the reservation keys of another cluster or program from the
 	// disk.
 	ForeignReservation *ForeignClearingApplyConfiguration `json:"foreignReservation,omitempty"`
@@ -138,6 +140,14 @@ func (b *ResourceStatusApplyConfiguration) WithLastTransitionTime(value v1.Micro
 // If called multiple times, the OnlineSince field is set to the value of the last call.
 func (b *ResourceStatusApplyConfiguration) WithOnlineSince(value v1.MicroTime) *ResourceStatusApplyConfiguration {
 	b.OnlineSince = &value
+	return b
+}
+
+// WithProvisioned sets the Provisioned field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Provisioned field is set to the value of the last call.
+func (b *ResourceStatusApplyConfiguration) WithProvisioned(value bool) *ResourceStatusApplyConfiguration {
+	b.Provisioned = &value
 	return b
 }
 

@@ -1623,9 +1623,9 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      size of the file. If set, a missing file is created with this size and a blank file is formatted. If unset, the file must
-                      exist and contain a file system. A smaller file is extended, even while the disk is online; a larger file is left
-                      unchanged.
+                      size of the file. If set, the first start creates a missing file with this size, and formats a file that holds only zeros.
+                      Otherwise the file must exist and contain a file system. A smaller file is extended, even while the disk is online; a larger
+                      file is left unchanged.
                     maxLength: 64
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?[0-9]{1,2}))?$
                     x-kubernetes-int-or-string: true
@@ -3229,6 +3229,10 @@ spec:
                 maxLength: 64
                 pattern: ^[0-9A-Za-z][-0-9A-Za-z]*$
                 type: string
+              provisioned:
+                description: provisioned is true once a LoopbackDisk has been online.
+                  From then on, its file is never created or formatted again.
+                type: boolean
               reason:
                 description: reason is a CamelCase identifier for the cause of the
                   state.

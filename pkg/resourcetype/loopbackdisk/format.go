@@ -76,14 +76,19 @@ func (r *record) prepare(
 		return err
 	}
 	begun := r.Formatting.covers(inst, id, found)
+	if found.Blank && !begun {
+		if err := checkUnused(ctx, inst, p, file); err != nil {
+			return err
+		}
+	}
 	switch {
 	case (found.Blank || begun) && p.Size == nil:
 		return fmt.Errorf("disk %s is blank: set size to have it formatted with %s", p.File, p.FSType)
 	case found.Blank || begun:
 		return r.format(ctx, inst, p, fs, file, id, device)
 	case found.Name == "":
-		return fmt.Errorf("disk %s is neither blank nor a known file system, so Quorate leaves it untouched. If nothing on it is needed, delete "+
-			"the file or make it blank (truncate -s 0, then -s with its size); an unfinished format on another host also causes this", p.File)
+		return fmt.Errorf("disk %s is neither blank nor a known file system, so Quorate leaves it untouched. Its superblock may be damaged, or a "+
+			"format on another host is unfinished. %s", p.File, repairOrFormat(p))
 	case found.Name != p.FSType:
 		return fmt.Errorf("disk %s has a file system of type %s, not %s, so Quorate leaves it untouched; correct fsType, or name another file", p.File, found.Name, p.FSType)
 	}

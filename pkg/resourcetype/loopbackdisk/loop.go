@@ -42,6 +42,9 @@ func openIdle(inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk, create bool
 }
 
 func makeFile(inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk) (*os.File, error) {
+	if inst.Provisioned {
+		return nil, lostData(p, "missing")
+	}
 	if err := inst.MayStart(); err != nil {
 		return nil, fmt.Errorf("creating %s: %w", p.File, err)
 	}

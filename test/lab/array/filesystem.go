@@ -117,7 +117,9 @@ func (n *diskNode) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut
 	out.Nlink = 1
 	out.Size = uint64(info.Size())
 	out.Blksize = 4096
-	out.Blocks = out.Size / 512
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		out.Blocks = uint64(st.Blocks) // a new disk is sparse, so no agent has to read it to find it blank
+	}
 	return 0
 }
 

@@ -117,6 +117,7 @@ func (r *rebuilder) identify(ctx context.Context, o client.Object) error {
 		return patchStatus(ctx, r.api, from, func(to *v1alpha1.Resource) {
 			if to.Identity() != uid {
 				to.Status.OriginalUID, to.Status.GroupName, to.Status.Epoch = uid, from.Status.GroupName, max(to.Status.Epoch, from.Status.Epoch)
+				to.Status.Provisioned = to.Status.Provisioned || from.Status.Provisioned
 			}
 		})
 	case *v1alpha1.ResourceGroup:

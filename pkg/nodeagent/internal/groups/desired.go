@@ -136,7 +136,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		Online: r.Spec.DesiredState != v1alpha1.DesiredOffline && r.DeletionTimestamp == nil && mayRunOn(r, s.node.Name),
 		Timing: snapshot.Timing(r, s.cluster), NetworkName: snapshot.NetworkNameOf(r, s.resources),
 		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources),
-		Checkpoints: s.checkpoints[r.Identity()],
+		Checkpoints: s.checkpoints[r.Identity()], Provisioned: r.Status.Provisioned,
 	}
 	if r.Spec.NetworkName != nil || r.Spec.FileShare != nil {
 		out.Addresses = snapshot.AddressesOf(r, s.resources)

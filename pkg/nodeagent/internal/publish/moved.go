@@ -31,6 +31,7 @@ func (p *Publisher) letGo(r *v1alpha1.Resource) *v1alpha1.ResourceStatus {
 		GroupName: r.Status.GroupName, Epoch: int64(old.Running), Reason: v1alpha1.ResourceReasonLeftGroup,
 		Message:            snapshot.Farewell(r),
 		Checkpoint:         r.Status.Checkpoint,
+		Provisioned:        r.Status.Provisioned,
 		LastTransitionTime: &metav1.MicroTime{Time: p.now().Truncate(time.Microsecond)},
 	}
 }

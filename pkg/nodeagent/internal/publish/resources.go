@@ -107,6 +107,7 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 	}
 	status := ResourceStatus(&report.Resources[at], report.Group.Name, p.cfg.NodeName, epoch, p.specOf(&report, object, &shown), p.cfg.Boot, before)
 	status.Checkpoint = p.checkpointStatus(object, before.Checkpoint)
+	status.Provisioned = provisioned(w, object, before, &status)
 	p.addBalancer(&status, object.Identity(), before, shared)
 	return p.writeIfChanged(ctx, object, key, before, status, shared)
 }
