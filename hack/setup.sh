@@ -48,6 +48,7 @@ servers=(
   "samba:/usr/sbin/smbd"
   "samba-vfs-modules:/usr/lib/*/samba/vfs/acl_xattr.so"
   "libnss-wrapper:/usr/lib/*/libnss_wrapper.so"
+  "acl:/usr/bin/setfacl /bin/setfacl"
   "smbclient:/usr/bin/smbclient"
   # Samba's domain controller, and a member of its domain
   "samba-ad-provision:/usr/share/samba/setup/provision.ldif"

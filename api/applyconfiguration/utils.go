@@ -120,6 +120,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.DiskWitnessApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DNSRegistration"):
 		return &apiv1alpha1.DNSRegistrationApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("DomainIDMapping"):
+		return &apiv1alpha1.DomainIDMappingApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("EnvVar"):
 		return &apiv1alpha1.EnvVarApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("EnvVarSource"):
@@ -296,6 +298,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.SMBGroupApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SMBOptions"):
 		return &apiv1alpha1.SMBOptionsApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("SMBUser"):
+		return &apiv1alpha1.SMBUserApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SourceRoutes"):
 		return &apiv1alpha1.SourceRoutesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Stop"):

@@ -158,8 +158,8 @@ type ContainerMount struct {
 	// +kubebuilder:validation:Pattern=`^(/[^/]+)+$`
 	// +kubebuilder:validation:XValidation:rule="!self.matches('/[.][.]?(/|$)')",message="hostPath must be an absolute path without . or .. in it"
 	HostPath string `json:"hostPath,omitempty"`
-	// subPath is a directory under the disk's mountPath or under hostPath; defaults to the root of either. It is created if it
-	// does not exist. Symbolic links in it are not followed.
+	// subPath is a directory under the disk's mountPath or under hostPath; defaults to the root of either. It is created at its
+	// first use; if it is missing later, the container does not start. Symbolic links in it are not followed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:XValidation:rule="!self.startsWith('/') && !self.matches('(^|/)[.][.]?(/|$)')",message="subPath must be a relative path without . or .. in it"

@@ -31,7 +31,8 @@ type FileShare struct {
 	// protocol of the export.
 	// +required
 	Protocol ShareProtocol `json:"protocol"`
-	// path of the directory, below the mountPath of a disk of the group.
+	// path of the directory, at or below the mountPath of a disk of the group. It is created at its first use; if it is missing
+	// later, the share fails.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
@@ -120,7 +121,32 @@ type SMBOptions struct {
 	// need a Role that lets them get it.
 	// +optional
 	UsersSecretRef *LocalSecretReference `json:"usersSecretRef,omitempty"`
-	// groups of those users, for use in clients, administrators and file ACLs.
+	// users gives users the ids that they have in existing data. Other users get ids from 70000 up. The ids apply to all shares of
+	// the group, and the server keeps them when an entry is removed.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=256
+	Users []SMBUser `json:"users,omitempty"`
+	// forceUser makes all clients access files as this user: a name in users, or nobody. It does not change who may connect.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	ForceUser string `json:"forceUser,omitempty"`
+	// serverSID is the SID of the server whose data is adopted (`net getlocalsid`). Set it on all SMB shares of the group before the
+	// first one starts. By default, the server gets a random SID.
+	// +optional
+	// +kubebuilder:validation:MaxLength=41
+	// +kubebuilder:validation:Pattern=`^S-1-5-21(-[0-9]{1,10}){3}$`
+	ServerSID string `json:"serverSID,omitempty"`
+	// unixPermissions uses only modes and POSIX ACLs, like Samba without the module acl_xattr. New files then get the group of a
+	// set-group-ID directory, and no ACL of their own. Stored Windows ACLs are ignored.
+	// +optional
+	UnixPermissions bool `json:"unixPermissions,omitempty"`
+	// appleDouble stores macOS resource forks in ._ files, where they can have any size. By default they are extended attributes,
+	// of which ext4 holds about 4 KiB for each file. A change hides the forks that were stored the other way.
+	// +optional
+	AppleDouble bool `json:"appleDouble,omitempty"`
+	// groups of the users of usersSecretRef, for use in clients, administrators and file ACLs.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -160,6 +186,31 @@ type SMBOptions struct {
 	Domain *ShareDomain `json:"domain,omitempty"`
 }
 
+// SMBUser holds the ids that a user has in existing data.
+type SMBUser struct {
+	// name of the user.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=32
+	Name string `json:"name"`
+	// uid of the user, outside 70000 to 99999.
+	// +required
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=999999999
+	UID int32 `json:"uid"`
+	// gid of the user's primary group; by default that of smbusers, 70000.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=999999999
+	GID int32 `json:"gid,omitempty"`
+	// rid is the last part of the user's SID on the former server. Windows ACLs with that SID then apply to the user. It needs
+	// serverSID.
+	// +optional
+	// +kubebuilder:validation:Minimum=1000
+	// +kubebuilder:validation:Maximum=999999999
+	RID int32 `json:"rid,omitempty"`
+}
+
 // SMBGroup is a group of the users of an SMB share.
 type SMBGroup struct {
 	// name of the group.
@@ -173,6 +224,16 @@ type SMBGroup struct {
 	// +kubebuilder:validation:MaxItems=256
 	// +kubebuilder:validation:items:MaxLength=32
 	Members []string `json:"members,omitempty"`
+	// gid that the group has in existing data, outside 70000 to 99999.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=999999999
+	GID int32 `json:"gid,omitempty"`
+	// rid is the last part of the group's SID on the former server, if it had one (`net groupmap list`). It needs gid and serverSID.
+	// +optional
+	// +kubebuilder:validation:Minimum=1000
+	// +kubebuilder:validation:Maximum=999999999
+	RID int32 `json:"rid,omitempty"`
 }
 
 // ShareDomain is the Active Directory domain of an SMB server.
@@ -199,6 +260,37 @@ type ShareDomain struct {
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:Pattern=`^[^/\\,=\x00-\x1f]+(/[^/\\,=\x00-\x1f]+)*$`
 	OrganizationalUnit string `json:"organizationalUnit,omitempty"`
+	// idMapping gives the domain's accounts the ids that they have in existing data. By default they get ids from 1000000000 up.
+	// A change restarts the server, and does not change the owners of files.
+	// +optional
+	IDMapping *DomainIDMapping `json:"idMapping,omitempty"`
+}
+
+// IDMappingBackend is a source of the uids and gids of domain accounts.
+// +kubebuilder:validation:Enum=RID;AD
+type IDMappingBackend string
+
+// Backends of id mappings.
+const (
+	IDMappingRID IDMappingBackend = "RID"
+	IDMappingAD  IDMappingBackend = "AD"
+)
+
+// DomainIDMapping corresponds to Samba's `idmap config DOMAIN`.
+type DomainIDMapping struct {
+	// backend RID adds an account's RID to firstID. AD reads the attributes uidNumber and gidNumber.
+	// +required
+	Backend IDMappingBackend `json:"backend"`
+	// firstID is the lowest id of the range.
+	// +required
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=999999999
+	FirstID int32 `json:"firstID"`
+	// lastID is the highest id of the range, which must not overlap 70000 to 99999.
+	// +required
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=999999999
+	LastID int32 `json:"lastID"`
 }
 
 // NFSSquash says which users of an NFS client act as the anonymous user.
@@ -233,6 +325,10 @@ type NFSOptions struct {
 	// unprivilegedPorts accepts clients whose source port is above 1023, as the export option `insecure` does.
 	// +optional
 	UnprivilegedPorts bool `json:"unprivilegedPorts,omitempty"`
+	// allowUnenforcedACLs serves files with POSIX ACLs even if the host's NFS-Ganesha ignores them, so that clients can get access
+	// that an ACL forbids. Without it, a new share with such files does not start, and a running one reports them.
+	// +optional
+	AllowUnenforcedACLs bool `json:"allowUnenforcedACLs,omitempty"`
 	// leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover;
 	// default 60. The server uses the largest value among the group's shares when it starts.
 	// +optional

@@ -14,12 +14,14 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/chronicle"
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/nfsconf"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
@@ -59,7 +61,7 @@ type changing struct {
 	since, begun time.Time
 }
 
-// SetupWithManager starts the validator with the manager. Of groups and resources it needs the specs only.
+// SetupWithManager starts the validator with the manager.
 func (v *Validator) SetupWithManager(mgr ctrl.Manager, signs *inventory.Signs) error {
 	h, specs := inventory.Handler(mgr.GetClient(), calm), builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	return ctrl.NewControllerManagedBy(mgr).
@@ -68,9 +70,18 @@ func (v *Validator) SetupWithManager(mgr ctrl.Manager, signs *inventory.Signs) e
 		Watches(&v1alpha1.Node{}, h).
 		Watches(&v1alpha1.QuorumConfig{}, h, specs).
 		Watches(&v1alpha1.ResourceGroup{}, h, specs).
-		Watches(&v1alpha1.Resource{}, h, specs).
+		Watches(&v1alpha1.Resource{}, h, builder.WithPredicates(predicate.Funcs{UpdateFunc: resourceFactsChanged})).
 		WatchesRawSource(signs.Source()).
 		Complete(v)
+}
+
+func resourceFactsChanged(e event.UpdateEvent) bool {
+	old, wasResource := e.ObjectOld.(*v1alpha1.Resource)
+	now, isResource := e.ObjectNew.(*v1alpha1.Resource)
+	if !wasResource || !isResource {
+		return true
+	}
+	return old.Generation != now.Generation || nfsconf.WarnsOfACLs(old) != nfsconf.WarnsOfACLs(now)
 }
 
 // Reconcile validates the Cluster named by the request, if that is due or asked for.

@@ -13,6 +13,8 @@ import (
 const (
 	// StateDir is the directory at the top of a disk that holds the state of the group's file servers.
 	StateDir = ".quorate-shares"
+	// RecordsDir is the directory at the top of a disk or a hostPath that records which paths have been in use there.
+	RecordsDir = ".quorate-paths"
 	// StateKey is the entry of Mounts for the disk on which new server state is created. No resource can have this name.
 	StateKey = "/state"
 )
@@ -82,13 +84,30 @@ func Common(mounts []string, disks map[string]string) []string {
 	return slices.Compact(common)
 }
 
-// Unshareable says why a path on the disk at mount cannot be shared, or returns "".
-func Unshareable(path, mount string) string {
-	switch {
-	case path == mount:
-		return "the top directory of a disk holds the file server's state and cannot be shared: use a directory below it, such as " + mount + "/share"
+// admitsRoot reports whether a client of the share can act as root.
+func admitsRoot(share *v1alpha1.FileShare) bool {
+	if nfs := share.NFS; nfs != nil {
+		anonymousIsRoot := nfs.AnonymousUID != nil && *nfs.AnonymousUID == 0
+		if anonymousIsRoot || nfs.Squash == v1alpha1.SquashNone {
+			return true
+		}
+	}
+	if share.SMB != nil && len(share.SMB.Administrators) > 0 {
+		return true
+	}
+	return slices.ContainsFunc(share.Clients, func(c v1alpha1.ShareClient) bool { return c.Squash == v1alpha1.SquashNone })
+}
+
+// Unshareable says why a share cannot have its path on the disk at mount, or returns "".
+func Unshareable(share *v1alpha1.FileShare, mount string) string {
+	switch path := share.Path; {
+	case path == mount && admitsRoot(share):
+		return "the top directory of a disk holds the file server's state, so no client may act as root there: remove squash None, " +
+			"anonymousUID 0 and smb.administrators, or share a directory below it"
 	case Within(path, mount+"/"+StateDir):
 		return mount + "/" + StateDir + " holds the file server's state and cannot be shared: choose another directory"
+	case Within(path, mount+"/"+RecordsDir):
+		return mount + "/" + RecordsDir + " holds Quorate's records and cannot be shared: choose another directory"
 	}
 	return ""
 }

@@ -173,6 +173,16 @@ var cases = map[string]struct {
 		r.Spec.FileShare = &v1alpha1.FileShare{Protocol: v1alpha1.ShareNFS, Path: snapshot.MountPath(resourceOf(o, "news-disk")) + "/a", ShareName: "a"}
 		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: problemPortInUse, Object: "NFS/2049", Message: "taken"}}
 	}, []string{"Software Fail: taken (PortInUse): free the port on node-c [Node/node-c Resource/demo/news-app]"}},
+	"unenforced ACLs": {func(o *snapshot.Objects) {
+		r := resourceOf(o, "news-app")
+		o.Cluster.Status.FunctionalLevel = 2
+		for _, n := range o.Nodes {
+			n.Status.Agent.FunctionalLevel = 2
+		}
+		r.Spec.Type, r.Spec.GenericApplication = v1alpha1.TypeFileShare, nil
+		r.Spec.FileShare = &v1alpha1.FileShare{Protocol: v1alpha1.ShareNFS, Path: snapshot.MountPath(resourceOf(o, "news-disk")) + "/a", ShareName: "a"}
+		r.Status.Message = "POSIX ACLs are not enforced by this host's NFS-Ganesha"
+	}, []string{"Software Warning: POSIX ACLs are not enforced [Resource/demo/news-app]"}},
 	"no guardian": {func(o *snapshot.Objects) {
 		agent(o, "node-a").Guards.Guardian = false
 	}, []string{"SelfFencing Fail: the guardian is not running [Node/node-a]"}},

@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/nfsconf"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
@@ -53,11 +54,20 @@ func FactsOf(o *snapshot.Objects) *Facts {
 	}
 	for _, r := range o.Resources {
 		if r.DeletionTimestamp == nil && !snapshot.IsCore(r, o.Name) {
-			out.Resources = append(out.Resources, &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Name}, Spec: r.Spec})
+			out.Resources = append(out.Resources, resourceFacts(r))
 		}
 	}
 	out.Sort()
 	return &Facts{objects: out, refused: &refused}
+}
+
+// resourceFacts leaves out the status, except for a warning about the resource's data.
+func resourceFacts(r *v1alpha1.Resource) *v1alpha1.Resource {
+	out := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Name}, Spec: r.Spec}
+	if nfsconf.WarnsOfACLs(r) {
+		out.Status.Message = nfsconf.ACLWarning
+	}
+	return out
 }
 
 // inEffect sets aside the changes that the manager has refused.

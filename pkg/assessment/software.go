@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/nfsconf"
 	"github.com/quorate/quorate/internal/pgconf"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -45,6 +46,18 @@ func software(s *scene) []Finding {
 	}
 	if len(open) > 0 {
 		found = append(found, unknown(open, "these agents have not checked their hosts against the resources' requirements yet, or their version is too old"))
+	}
+	return append(found, unenforcedACLs(s)...)
+}
+
+// unenforcedACLs repeats what the owners of NFS shares report about POSIX ACLs.
+func unenforcedACLs(s *scene) []Finding {
+	var found []Finding
+	for _, r := range s.Resources {
+		if nfsconf.WarnsOfACLs(r) {
+			found = append(found, warning([]string{resourceRef(r)}, "%s by the owner's NFS-Ganesha, and the share has some (its status "+
+				"names a file): remove them, install a build that enforces them, or set nfs.allowUnenforcedACLs", nfsconf.ACLWarning))
+		}
 	}
 	return found
 }

@@ -92,6 +92,7 @@ func (g *group) renewRecord(uid string, op lifecycle.Op) {
 	r.record.FailToken = d.FailToken
 	r.record.Spec, r.record.Networks, r.record.NetworkName, r.record.Addresses = d.Spec, g.desired.Networks, d.NetworkName, d.Addresses
 	r.record.Disks, r.record.Containers = d.Disks, d.Containers
+	r.record.Created = d.Created
 	r.record.DependsOn = nil
 	for _, dependency := range d.DependsOn {
 		for _, other := range g.desired.Resources {

@@ -100,6 +100,8 @@ type ResourceDesired struct {
 	NetworkName string `json:"networkName,omitempty"`
 	// Addresses of a NetworkName; see resourcetype.Instance.
 	Addresses []netip.Addr `json:"addresses,omitempty"`
+	// Created is the creation time of the Resource; see resourcetype.Instance.
+	Created int64 `json:"created,omitempty"`
 	// Disks that the Spec names; see resourcetype.Instance.
 	Disks map[string]string `json:"disks,omitempty"`
 	// Containers that the Spec of a balancer names; see resourcetype.Instance.

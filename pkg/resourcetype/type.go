@@ -179,6 +179,8 @@ type Instance struct {
 	Epoch      model.Epoch
 	// Spec is the v1alpha1.ResourceSpec as JSON.
 	Spec json.RawMessage
+	// Created is when the Resource was created, in seconds since 1970; 0 if that is unknown.
+	Created int64 `json:",omitempty"`
 	// Data is what the type has saved about this instance; nil when it has saved nothing.
 	Data json.RawMessage
 	// SaveData makes v the instance's Data, here and in the record on disk, before it returns. It is called before an act whose

@@ -39,6 +39,7 @@ type Resource struct {
 	FailToken  string                `json:"failToken,omitempty"`
 	Addresses  []netip.Addr          `json:"addresses,omitempty"`
 	Disks      map[string]string     `json:"disks,omitempty"`
+	Created    int64                 `json:"created,omitempty"`
 	Containers map[string]netip.Addr `json:"containers,omitempty"`
 	// DependsOn are the UIDs of the resources that it uses, for the order in which all is stopped.
 	DependsOn []string `json:"dependsOn,omitempty"`

@@ -44,6 +44,18 @@ var gatedFields = []gatedField{
 		return s.IPAddress != nil && s.IPAddress.TickleACKs
 	}},
 	{"spec.fileShare", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.FileShare != nil }},
+	{"spec.fileShare.nfs.allowUnenforcedACLs", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return s.FileShare != nil && s.FileShare.NFS != nil && s.FileShare.NFS.AllowUnenforcedACLs
+	}},
+	{"spec.fileShare.smb.users", version.Level3, func(s *v1alpha1.ResourceSpec) bool { return len(smbOf(s).Users) > 0 }},
+	{"spec.fileShare.smb.forceUser", version.Level3, func(s *v1alpha1.ResourceSpec) bool { return smbOf(s).ForceUser != "" }},
+	{"spec.fileShare.smb.serverSID", version.Level3, func(s *v1alpha1.ResourceSpec) bool { return smbOf(s).ServerSID != "" }},
+	{"spec.fileShare.smb.unixPermissions", version.Level3, func(s *v1alpha1.ResourceSpec) bool { return smbOf(s).UnixPermissions }},
+	{"spec.fileShare.smb.appleDouble", version.Level3, func(s *v1alpha1.ResourceSpec) bool { return smbOf(s).AppleDouble }},
+	{"spec.fileShare.smb.groups[].gid", version.Level3, setsGroupIDs}, // rid needs gid
+	{"spec.fileShare.smb.domain.idMapping", version.Level3, func(s *v1alpha1.ResourceSpec) bool {
+		return smbOf(s).Domain != nil && smbOf(s).Domain.IDMapping != nil
+	}},
 	{"spec.checkpoints", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return len(s.Checkpoints) > 0 }},
 	{"spec.storagePauseTimeout", version.Level2, func(s *v1alpha1.ResourceSpec) bool { return s.StoragePauseTimeout != nil }},
 	{"spec.ocf.secretParameters", version.Level2, func(s *v1alpha1.ResourceSpec) bool {

@@ -22,7 +22,11 @@ func domainOf(r *v1alpha1.Resource) string {
 		return ""
 	}
 	if d := smbconf.Options(r.Spec.FileShare).Domain; d != nil {
-		return strings.ToUpper(d.Realm + " (" + d.Workgroup + ")")
+		name := strings.ToUpper(d.Realm + " (" + d.Workgroup + ")")
+		if m := d.IDMapping; m != nil {
+			name += fmt.Sprintf(" with idMapping %s %d-%d", m.Backend, m.FirstID, m.LastID)
+		}
+		return name
 	}
 	return ""
 }

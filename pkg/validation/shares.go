@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/sharedisk"
 	"github.com/quorate/quorate/internal/smbconf"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // shares checks each file share, and then the shares of one server against each other.
@@ -26,7 +27,8 @@ func shares(s *scope) []Finding {
 		field, message := s.unusableShare(r)
 		return aboutResource(r, field, v1alpha1.ReasonInvalid, message), message != ""
 	}))
-	return slices.Concat(found, s.note(s.shareNamesTwice()), s.note(s.shareDomains()), s.sharesWithoutCommonDisk(), s.eachResource(s.nfsWithoutDirsync))
+	return slices.Concat(found, s.note(s.shareNamesTwice()), s.note(s.shareDomains()), s.note(s.shareIdentities()),
+		s.sharesWithoutCommonDisk(), s.eachResource(s.nfsWithoutDirsync))
 }
 
 // unusableShare returns what is wrong with a share by itself.
@@ -41,8 +43,11 @@ func (s *scope) unusableShare(r *v1alpha1.Resource) (field, message string) {
 	}
 	group := s.resources[snapshot.GroupKeyOf(r)]
 	holder := sharedisk.Holder(share.Path, sharedisk.Disks(r, group))
-	if why := sharedisk.Unshareable(share.Path, holder); holder != "" && why != "" {
+	if why := sharedisk.Unshareable(share, holder); holder != "" && why != "" {
 		return pathField, why
+	}
+	if share.Path == holder && s.FunctionalLevel() < version.Level3 {
+		return pathField, "older agents cannot share the top directory of a disk: use a directory below it, or upgrade to functional level 3"
 	}
 	for _, disk := range group {
 		switch mount := snapshot.MountPath(disk); {

@@ -33,6 +33,18 @@ func TestShares(t *testing.T) {
 	badClient, xfs := share("a", nfs, top+"/a", "a"), diskAt("xfs", "/srv/quorate/xfs")
 	badClient.Spec.FileShare.Clients = []v1alpha1.ShareClient{{Client: "10.0.0.256"}}
 	xfs.Spec.LoopbackDisk.FSType = "xfs"
+	type options = v1alpha1.SMBOptions
+	with := func(name string, o options) *v1alpha1.Resource {
+		r := share(name, smb, top, name)
+		o.UsersSecretRef = &v1alpha1.LocalSecretReference{Name: "users"}
+		r.Spec.FileShare.SMB = &o
+		return r
+	}
+	user := func(name string, uid, rid int32) options {
+		return options{ServerSID: "S-1-5-21-1-2-3", Users: []v1alpha1.SMBUser{{Name: name, UID: uid, RID: rid}}}
+	}
+	alice := with("a", user("alice", 1000, 1000))
+	wideRange := &v1alpha1.ShareDomain{IDMapping: &v1alpha1.DomainIDMapping{FirstID: 10000, LastID: 999999}}
 	type resources = []*v1alpha1.Resource
 	for name, tc := range map[string]struct {
 		add  resources
@@ -44,7 +56,18 @@ func TestShares(t *testing.T) {
 		"one name twice":             {resources{first, share("b", nfs, top+"/b", "docs")}, "demo/b: spec.fileShare.shareName: Resource a"},
 		"no address":                 {resources{shareOn("a", nfs, top+"/a", "a", "shop-disk")}, "must depend on an IPAddress"},
 		"outside the disk":           {resources{share("a", nfs, top+"s/a", "a")}, "must depend on the disk"},
-		"top of the disk":            {resources{share("a", nfs, top, "a")}, "top directory"},
+		"top of the disk":            {add: resources{share("a", nfs, top, "a")}},
+		"root at the top":            {resources{with("a", options{Administrators: []string{"alice"}})}, "no client may act as root"},
+		"records":                    {resources{share("a", nfs, top+"/.quorate-paths", "a")}, "holds Quorate's records"},
+		"the same ids twice":         {add: resources{alice, with("b", user("Alice", 1000, 1000))}},
+		"two uids of a user":         {resources{alice, with("b", user("Alice", 1001, 1000))}, "two sets of ids"},
+		"two users of a uid":         {resources{alice, with("b", user("bob", 1000, 0))}, "have the id 1000"},
+		"another user's derived RID": {resources{alice, with("b", user("bob", 1001, 3000))}, "the same rid"},
+		"allocated uid":              {resources{with("a", user("bob", 70001, 0))}, "allocates itself"},
+		"SID on one share only":      {resources{alice, with("b", options{})}, "demo/b: spec.fileShare.smb.serverSID"},
+		"SID out of range":           {resources{with("a", options{ServerSID: "S-1-5-21-1-2-9999999999"})}, "not the SID of a server"},
+		"forced root":                {resources{with("a", options{ForceUser: "root"})}, "has no uid"},
+		"overlapping id ranges":      {resources{with("a", options{Domain: wideRange})}, "lower lastID to 69999"},
 		"state directory":            {resources{share("a", nfs, top+"/.quorate-shares/smb", "a")}, "holds the file server's state"},
 		"line break":                 {resources{share("a", nfs, top+"/a", "a\nb")}, "control characters"},
 		"mistyped client":            {resources{badClient}, "spec.fileShare.clients[0].client"},

@@ -1443,6 +1443,18 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: device
       type:
         scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.DomainIDMapping
+  map:
+    fields:
+    - name: backend
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.IDMappingBackend
+    - name: firstID
+      type:
+        scalar: numeric
+    - name: lastID
+      type:
+        scalar: numeric
 - name: com.github.quorate.quorate.api.v1alpha1.EnvVar
   map:
     fields:
@@ -1945,6 +1957,8 @@ var schemaYAML = typed.YAMLObject(`types:
         scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.HistoryKind
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.IDMappingBackend
+  scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.IPAddress
   map:
     fields:
@@ -2121,6 +2135,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.NFSOptions
   map:
     fields:
+    - name: allowUnenforcedACLs
+      type:
+        scalar: boolean
     - name: anonymousGID
       type:
         scalar: numeric
@@ -3436,6 +3453,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.SMBGroup
   map:
     fields:
+    - name: gid
+      type:
+        scalar: numeric
     - name: members
       type:
         list:
@@ -3445,6 +3465,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: name
       type:
         scalar: string
+    - name: rid
+      type:
+        scalar: numeric
 - name: com.github.quorate.quorate.api.v1alpha1.SMBOptions
   map:
     fields:
@@ -3454,12 +3477,18 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             scalar: string
           elementRelationship: associative
+    - name: appleDouble
+      type:
+        scalar: boolean
     - name: comment
       type:
         scalar: string
     - name: domain
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ShareDomain
+    - name: forceUser
+      type:
+        scalar: string
     - name: groups
       type:
         list:
@@ -3477,17 +3506,46 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: requireEncryption
       type:
         scalar: boolean
+    - name: serverSID
+      type:
+        scalar: string
     - name: sync
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.SMBSync
+    - name: unixPermissions
+      type:
+        scalar: boolean
     - name: userLimit
       type:
         scalar: numeric
+    - name: users
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.SMBUser
+          elementRelationship: associative
+          keys:
+          - name
     - name: usersSecretRef
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.LocalSecretReference
 - name: com.github.quorate.quorate.api.v1alpha1.SMBSync
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.SMBUser
+  map:
+    fields:
+    - name: gid
+      type:
+        scalar: numeric
+    - name: name
+      type:
+        scalar: string
+    - name: rid
+      type:
+        scalar: numeric
+    - name: uid
+      type:
+        scalar: numeric
 - name: com.github.quorate.quorate.api.v1alpha1.SecretKeyReference
   map:
     fields:
@@ -3560,6 +3618,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.ShareDomain
   map:
     fields:
+    - name: idMapping
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.DomainIDMapping
     - name: joinSecretRef
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.LocalSecretReference

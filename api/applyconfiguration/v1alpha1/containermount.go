@@ -12,8 +12,8 @@ type ContainerMountApplyConfiguration struct {
 	// hostPath is a directory on the host, under one of the mountRoots that the Cluster allows. It is not shared between hosts
 	// and is not fenced.
 	HostPath *string `json:"hostPath,omitempty"`
-	// subPath is a directory under the disk's mountPath or under hostPath; defaults to the root of either. It is created if it
-	// does not exist. Symbolic links in it are not followed.
+	// subPath is a directory under the disk's mountPath or under hostPath; defaults to the root of either. It is created at its
+	// first use; if it is missing later, the container does not start. Symbolic links in it are not followed.
 	SubPath *string `json:"subPath,omitempty"`
 	// path is the absolute mount path in the container.
 	Path *string `json:"path,omitempty"`

@@ -14,7 +14,8 @@ import (
 type FileShareApplyConfiguration struct {
 	// protocol of the export.
 	Protocol *apiv1alpha1.ShareProtocol `json:"protocol,omitempty"`
-	// path of the directory, below the mountPath of a disk of the group.
+	// path of the directory, at or below the mountPath of a disk of the group. It is created at its first use; if it is missing
+	// later, the share fails.
 	Path *string `json:"path,omitempty"`
 	// shareName that clients use: \\NAME\shareName for SMB, ADDRESS:/shareName for NFS.
 	ShareName *string `json:"shareName,omitempty"`

@@ -21,6 +21,9 @@ type NFSOptionsApplyConfiguration struct {
 	Version3 *bool `json:"version3,omitempty"`
 	// unprivilegedPorts accepts clients whose source port is above 1023, as the export option `insecure` does.
 	UnprivilegedPorts *bool `json:"unprivilegedPorts,omitempty"`
+	// allowUnenforcedACLs serves files with POSIX ACLs even if the host's NFS-Ganesha ignores them, so that clients can get access
+	// that an ACL forbids. Without it, a new share with such files does not start, and a running one reports them.
+	AllowUnenforcedACLs *bool `json:"allowUnenforcedACLs,omitempty"`
 	// leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover;
 	// default 60. The server uses the largest value among the group's shares when it starts.
 	LeaseSeconds *int32 `json:"leaseSeconds,omitempty"`
@@ -69,6 +72,14 @@ func (b *NFSOptionsApplyConfiguration) WithVersion3(value bool) *NFSOptionsApply
 // If called multiple times, the UnprivilegedPorts field is set to the value of the last call.
 func (b *NFSOptionsApplyConfiguration) WithUnprivilegedPorts(value bool) *NFSOptionsApplyConfiguration {
 	b.UnprivilegedPorts = &value
+	return b
+}
+
+// WithAllowUnenforcedACLs sets the AllowUnenforcedACLs field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the AllowUnenforcedACLs field is set to the value of the last call.
+func (b *NFSOptionsApplyConfiguration) WithAllowUnenforcedACLs(value bool) *NFSOptionsApplyConfiguration {
+	b.AllowUnenforcedACLs = &value
 	return b
 }
 

@@ -17,6 +17,9 @@ type ShareDomainApplyConfiguration struct {
 	// organizationalUnit in which the join creates the computer account, from the top down, such as Servers/Files. Defaults to
 	// the domain's container for computers.
 	OrganizationalUnit *string `json:"organizationalUnit,omitempty"`
+	// idMapping gives the domain's accounts the ids that they have in existing data. By default they get ids from 1000000000 up.
+	// A change restarts the server, and does not change the owners of files.
+	IDMapping *DomainIDMappingApplyConfiguration `json:"idMapping,omitempty"`
 }
 
 // ShareDomainApplyConfiguration constructs a declarative configuration of the ShareDomain type for use with
@@ -54,5 +57,13 @@ func (b *ShareDomainApplyConfiguration) WithJoinSecretRef(value *LocalSecretRefe
 // If called multiple times, the OrganizationalUnit field is set to the value of the last call.
 func (b *ShareDomainApplyConfiguration) WithOrganizationalUnit(value string) *ShareDomainApplyConfiguration {
 	b.OrganizationalUnit = &value
+	return b
+}
+
+// WithIDMapping sets the IDMapping field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the IDMapping field is set to the value of the last call.
+func (b *ShareDomainApplyConfiguration) WithIDMapping(value *DomainIDMappingApplyConfiguration) *ShareDomainApplyConfiguration {
+	b.IDMapping = value
 	return b
 }

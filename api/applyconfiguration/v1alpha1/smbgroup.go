@@ -11,6 +11,10 @@ type SMBGroupApplyConfiguration struct {
 	Name *string `json:"name,omitempty"`
 	// members are users of usersSecretRef.
 	Members []string `json:"members,omitempty"`
+	// gid that the group has in existing data, outside 70000 to 99999.
+	GID *int32 `json:"gid,omitempty"`
+	// rid is the last part of the group's SID on the former server, if it had one (`net groupmap list`). It needs gid and serverSID.
+	RID *int32 `json:"rid,omitempty"`
 }
 
 // SMBGroupApplyConfiguration constructs a declarative configuration of the SMBGroup type for use with
@@ -34,5 +38,21 @@ func (b *SMBGroupApplyConfiguration) WithMembers(values ...string) *SMBGroupAppl
 	for i := range values {
 		b.Members = append(b.Members, values[i])
 	}
+	return b
+}
+
+// WithGID sets the GID field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the GID field is set to the value of the last call.
+func (b *SMBGroupApplyConfiguration) WithGID(value int32) *SMBGroupApplyConfiguration {
+	b.GID = &value
+	return b
+}
+
+// WithRID sets the RID field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the RID field is set to the value of the last call.
+func (b *SMBGroupApplyConfiguration) WithRID(value int32) *SMBGroupApplyConfiguration {
+	b.RID = &value
 	return b
 }

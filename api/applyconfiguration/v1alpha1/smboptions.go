@@ -14,7 +14,21 @@ type SMBOptionsApplyConfiguration struct {
 	// usersSecretRef names the Secret with the users of this share: each key is a user name, and its value is the password. Agents
 	// need a Role that lets them get it.
 	UsersSecretRef *LocalSecretReferenceApplyConfiguration `json:"usersSecretRef,omitempty"`
-	// groups of those users, for use in clients, administrators and file ACLs.
+	// users gives users the ids that they have in existing data. Other users get ids from 70000 up. The ids apply to all shares of
+	// the group, and the server keeps them when an entry is removed.
+	Users []SMBUserApplyConfiguration `json:"users,omitempty"`
+	// forceUser makes all clients access files as this user: a name in users, or nobody. It does not change who may connect.
+	ForceUser *string `json:"forceUser,omitempty"`
+	// serverSID is the SID of the server whose data is adopted (`net getlocalsid`). Set it on all SMB shares of the group before the
+	// first one starts. By default, the server gets a random SID.
+	ServerSID *string `json:"serverSID,omitempty"`
+	// unixPermissions uses only modes and POSIX ACLs, like Samba without the module acl_xattr. New files then get the group of a
+	// set-group-ID directory, and no ACL of their own. Stored Windows ACLs are ignored.
+	UnixPermissions *bool `json:"unixPermissions,omitempty"`
+	// appleDouble stores macOS resource forks in ._ files, where they can have any size. By default they are extended attributes,
+	// of which ext4 holds about 4 KiB for each file. A change hides the forks that were stored the other way.
+	AppleDouble *bool `json:"appleDouble,omitempty"`
+	// groups of the users of usersSecretRef, for use in clients, administrators and file ACLs.
 	Groups []SMBGroupApplyConfiguration `json:"groups,omitempty"`
 	// administrators are users and groups, written as in clients, that file permissions do not restrict. They act as root within the
 	// share, and can change any file's owner and ACL.
@@ -48,6 +62,51 @@ func SMBOptions() *SMBOptionsApplyConfiguration {
 // If called multiple times, the UsersSecretRef field is set to the value of the last call.
 func (b *SMBOptionsApplyConfiguration) WithUsersSecretRef(value *LocalSecretReferenceApplyConfiguration) *SMBOptionsApplyConfiguration {
 	b.UsersSecretRef = value
+	return b
+}
+
+// WithUsers adds the given value to the Users field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the Users field.
+func (b *SMBOptionsApplyConfiguration) WithUsers(values ...*SMBUserApplyConfiguration) *SMBOptionsApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithUsers")
+		}
+		b.Users = append(b.Users, *values[i])
+	}
+	return b
+}
+
+// WithForceUser sets the ForceUser field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ForceUser field is set to the value of the last call.
+func (b *SMBOptionsApplyConfiguration) WithForceUser(value string) *SMBOptionsApplyConfiguration {
+	b.ForceUser = &value
+	return b
+}
+
+// WithServerSID sets the ServerSID field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ServerSID field is set to the value of the last call.
+func (b *SMBOptionsApplyConfiguration) WithServerSID(value string) *SMBOptionsApplyConfiguration {
+	b.ServerSID = &value
+	return b
+}
+
+// WithUnixPermissions sets the UnixPermissions field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the UnixPermissions field is set to the value of the last call.
+func (b *SMBOptionsApplyConfiguration) WithUnixPermissions(value bool) *SMBOptionsApplyConfiguration {
+	b.UnixPermissions = &value
+	return b
+}
+
+// WithAppleDouble sets the AppleDouble field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the AppleDouble field is set to the value of the last call.
+func (b *SMBOptionsApplyConfiguration) WithAppleDouble(value bool) *SMBOptionsApplyConfiguration {
+	b.AppleDouble = &value
 	return b
 }
 

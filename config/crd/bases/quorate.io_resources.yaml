@@ -529,8 +529,8 @@ spec:
                           type: boolean
                         subPath:
                           description: |-
-                            subPath is a directory under the disk's mountPath or under hostPath; defaults to the root of either. It is created if it
-                            does not exist. Symbolic links in it are not followed.
+                            subPath is a directory under the disk's mountPath or under hostPath; defaults to the root of either. It is created at its
+                            first use; if it is missing later, the container does not start. Symbolic links in it are not followed.
                           maxLength: 256
                           type: string
                           x-kubernetes-validations:
@@ -857,6 +857,11 @@ spec:
                     description: nfs holds the settings that apply to protocol NFS
                       only.
                     properties:
+                      allowUnenforcedACLs:
+                        description: |-
+                          allowUnenforcedACLs serves files with POSIX ACLs even if the host's NFS-Ganesha ignores them, so that clients can get access
+                          that an ACL forbids. Without it, a new share with such files does not start, and a running one reports them.
+                        type: boolean
                       anonymousGID:
                         description: anonymousGID is the group id of squashed users;
                           default 65534.
@@ -898,8 +903,9 @@ spec:
                         type: boolean
                     type: object
                   path:
-                    description: path of the directory, below the mountPath of a disk
-                      of the group.
+                    description: |-
+                      path of the directory, at or below the mountPath of a disk of the group. It is created at its first use; if it is missing
+                      later, the share fails.
                     maxLength: 256
                     minLength: 1
                     pattern: ^(/[^/]+)+$
@@ -934,6 +940,11 @@ spec:
                         maxItems: 16
                         type: array
                         x-kubernetes-list-type: set
+                      appleDouble:
+                        description: |-
+                          appleDouble stores macOS resource forks in ._ files, where they can have any size. By default they are extended attributes,
+                          of which ext4 holds about 4 KiB for each file. A change hides the forks that were stored the other way.
+                        type: boolean
                       comment:
                         description: comment that clients see in the list of shares.
                         maxLength: 256
@@ -943,6 +954,36 @@ spec:
                           domain makes the group's SMB server a member of an Active Directory domain, under the group's network name. The shares of a
                           group that have a domain must have the same one. The server restarts when it joins.
                         properties:
+                          idMapping:
+                            description: |-
+                              idMapping gives the domain's accounts the ids that they have in existing data. By default they get ids from 1000000000 up.
+                              A change restarts the server, and does not change the owners of files.
+                            properties:
+                              backend:
+                                description: backend RID adds an account's RID to
+                                  firstID. AD reads the attributes uidNumber and gidNumber.
+                                enum:
+                                - RID
+                                - AD
+                                type: string
+                              firstID:
+                                description: firstID is the lowest id of the range.
+                                format: int32
+                                maximum: 999999999
+                                minimum: 1
+                                type: integer
+                              lastID:
+                                description: lastID is the highest id of the range,
+                                  which must not overlap 70000 to 99999.
+                                format: int32
+                                maximum: 999999999
+                                minimum: 1
+                                type: integer
+                            required:
+                            - backend
+                            - firstID
+                            - lastID
+                            type: object
                           joinSecretRef:
                             description: |-
                               joinSecretRef names a Secret with the keys username and password of an account that may join computers to the domain. The
@@ -981,13 +1022,26 @@ spec:
                         - realm
                         - workgroup
                         type: object
+                      forceUser:
+                        description: 'forceUser makes all clients access files as
+                          this user: a name in users, or nobody. It does not change
+                          who may connect.'
+                        maxLength: 32
+                        type: string
                       groups:
-                        description: groups of those users, for use in clients, administrators
-                          and file ACLs.
+                        description: groups of the users of usersSecretRef, for use
+                          in clients, administrators and file ACLs.
                         items:
                           description: SMBGroup is a group of the users of an SMB
                             share.
                           properties:
+                            gid:
+                              description: gid that the group has in existing data,
+                                outside 70000 to 99999.
+                              format: int32
+                              maximum: 999999999
+                              minimum: 1
+                              type: integer
                             members:
                               description: members are users of usersSecretRef.
                               items:
@@ -1001,6 +1055,14 @@ spec:
                               maxLength: 32
                               minLength: 1
                               type: string
+                            rid:
+                              description: rid is the last part of the group's SID
+                                on the former server, if it had one (`net groupmap
+                                list`). It needs gid and serverSID.
+                              format: int32
+                              maximum: 999999999
+                              minimum: 1000
+                              type: integer
                           required:
                           - name
                           type: object
@@ -1025,6 +1087,13 @@ spec:
                         description: requireEncryption refuses clients that do not
                           encrypt their traffic (SMB 3).
                         type: boolean
+                      serverSID:
+                        description: |-
+                          serverSID is the SID of the server whose data is adopted (`net getlocalsid`). Set it on all SMB shares of the group before the
+                          first one starts. By default, the server gets a random SID.
+                        maxLength: 41
+                        pattern: ^S-1-5-21(-[0-9]{1,10}){3}$
+                        type: string
                       sync:
                         description: |-
                           sync says when data is written to the disk. With Always, the default, the server acknowledges a write only once it is on the
@@ -1033,12 +1102,60 @@ spec:
                         - Always
                         - OnFlush
                         type: string
+                      unixPermissions:
+                        description: |-
+                          unixPermissions uses only modes and POSIX ACLs, like Samba without the module acl_xattr. New files then get the group of a
+                          set-group-ID directory, and no ACL of their own. Stored Windows ACLs are ignored.
+                        type: boolean
                       userLimit:
                         description: userLimit is the maximum number of simultaneous
                           connections to the share. By default there is no limit.
                         format: int32
                         minimum: 1
                         type: integer
+                      users:
+                        description: |-
+                          users gives users the ids that they have in existing data. Other users get ids from 70000 up. The ids apply to all shares of
+                          the group, and the server keeps them when an entry is removed.
+                        items:
+                          description: SMBUser holds the ids that a user has in existing
+                            data.
+                          properties:
+                            gid:
+                              description: gid of the user's primary group; by default
+                                that of smbusers, 70000.
+                              format: int32
+                              maximum: 999999999
+                              minimum: 1
+                              type: integer
+                            name:
+                              description: name of the user.
+                              maxLength: 32
+                              minLength: 1
+                              type: string
+                            rid:
+                              description: |-
+                                rid is the last part of the user's SID on the former server. Windows ACLs with that SID then apply to the user. It needs
+                                serverSID.
+                              format: int32
+                              maximum: 999999999
+                              minimum: 1000
+                              type: integer
+                            uid:
+                              description: uid of the user, outside 70000 to 99999.
+                              format: int32
+                              maximum: 999999999
+                              minimum: 1
+                              type: integer
+                          required:
+                          - name
+                          - uid
+                          type: object
+                        maxItems: 256
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
                       usersSecretRef:
                         description: |-
                           usersSecretRef names the Secret with the users of this share: each key is a user name, and its value is the password. Agents

@@ -142,6 +142,7 @@ var cases = map[string]string{
 		Resource/ip spec.dependsOn = [{"name":"fs"}]
 		Resource/nfsd spec = null
 		Todo home .*ADDRESS:/home
+		Todo home .*POSIX ACLs in /srv/files/exports/home
 		Todo fs fs is imported Offline: its device is a placeholder .*Online on ResourceGroup files
 		!Todo .*Offline: it needs
 		Note r0 r0 is imported Offline: it is part of Resource fs

@@ -48,6 +48,8 @@ func (im *importer) shares(all []*primitive) {
 		im.report.add(Todo, e.at, "install NFS-Ganesha, disable the kernel's server, and mount the share again on every client (docs/resources/file-shares.md)",
 			"%s became a FileShare: clients mount ADDRESS:/%s over NFSv4, and old file handles are invalid; it starts after the group's addresses",
 			e.id, e.share.ShareName)
+		im.report.add(Todo, e.at, "list them with getfacl -Rs before you migrate (docs/resources/file-shares.md#posix-acls)",
+			"the kernel's server enforces POSIX ACLs in %s, and Debian 12's NFS-Ganesha does not: there, a share with ACLs does not start", e.share.Path)
 		im.record(e.at, true)
 		if first == nil {
 			first = e.primitive
@@ -105,7 +107,8 @@ func readExports(all []*primitive) (exports []export, obstacle string) {
 // read fills in the share, or says why there is none.
 func (e *export) read(mount string) string {
 	directory, ok := absolute(e.params.value("directory"))
-	if !ok || !sharedisk.Within(directory, mount) || sharedisk.Unshareable(directory, mount) != "" || e.parent.shape == promotable {
+	below := ok && directory != mount && sharedisk.Within(directory, mount)
+	if !below || sharedisk.Unshareable(&v1alpha1.FileShare{Path: directory}, mount) != "" || e.parent.shape == promotable {
 		return "does not export a directory below the disk's mount point"
 	}
 	e.share = &v1alpha1.FileShare{Protocol: v1alpha1.ShareNFS, Path: directory, ShareName: path.Base(directory), NFS: &v1alpha1.NFSOptions{}}

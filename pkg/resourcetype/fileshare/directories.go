@@ -1,18 +1,16 @@
 package fileshare
 
 import (
-	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/sharedisk"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
 )
 
 // openMount opens the top directory of a disk. It refuses a directory on which nothing is mounted, which belongs to the host.
@@ -33,69 +31,49 @@ func openMount(mount string) (*os.File, error) {
 	return top, nil
 }
 
-// openChild opens a directory in parent. It follows no link and stays on the file system.
-func openChild(parent *os.File, name string) (*os.File, error) {
-	path := filepath.Join(parent.Name(), name)
-	fd, err := unix.Openat2(int(parent.Fd()), name, &unix.OpenHow{
-		Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS | unix.RESOLVE_NO_XDEV,
-	})
-	switch {
-	case errors.Is(err, unix.ELOOP):
-		return nil, fmt.Errorf("%s is a symbolic link: name a real directory on the disk", path)
-	case errors.Is(err, unix.EXDEV):
-		return nil, fmt.Errorf("%s is not on the group's disk: another file system is mounted there", path)
-	case err != nil:
-		return nil, &os.PathError{Op: "open", Path: path, Err: err}
+// onDisk calls use with the top directory of a disk.
+func onDisk(mount string, use func(datadir.Root) error) error {
+	top, err := openMount(mount)
+	if err != nil {
+		return err
 	}
-	return os.NewFile(uintptr(fd), path), nil
+	defer func() { _ = top.Close() }()
+	return use(datadir.Root{Dir: top})
 }
 
-// descend opens path, which lies below mount, one component at a time with step.
-func descend(mount, path string, step func(parent *os.File, name string) (*os.File, error)) (*os.File, error) {
-	dir, err := openMount(mount)
-	if err != nil {
-		return nil, err
-	}
-	for name := range strings.SplitSeq(strings.TrimPrefix(path, mount+"/"), "/") {
-		child, err := step(dir, name)
-		_ = dir.Close()
+// openExisting opens a directory on a disk. If the directory is lost, the error says what to do.
+func openExisting(mount, path string) (dir *os.File, err error) {
+	err = onDisk(mount, func(disk datadir.Root) error {
+		if _, err := disk.Exists(path); err != nil {
+			return err
+		}
+		dir, err = disk.Open(path)
+		return err
+	})
+	return dir, err
+}
+
+// relativePath is the share's path below the top of its disk.
+func (m *member) relativePath() string { return strings.TrimPrefix(m.Spec.Path, m.Mount) }
+
+// useDirectory creates the share's directory if it has never been in use. unrecorded says that an older agent may have used it.
+func (m *member) useDirectory(unrecorded bool) (created bool, err error) {
+	err = onDisk(m.Mount, func(disk datadir.Root) error {
+		exists, err := disk.Exists(m.relativePath())
 		if err != nil {
-			return nil, err
+			return err
 		}
-		dir = child
-	}
-	return dir, nil
-}
-
-// makeDirectory durably creates path with the given mode, and its parents, unless they exist.
-func makeDirectory(mount, path string, mode os.FileMode) (created bool, err error) {
-	dir, err := descend(mount, path, func(parent *os.File, name string) (*os.File, error) {
-		child, err := openChild(parent, name)
-		if !errors.Is(err, os.ErrNotExist) {
-			return child, err
+		if unrecorded && !exists {
+			return fmt.Errorf("%s is missing, and may have been shared before the upgrade: restore it, or create it to start empty", m.Spec.Path)
 		}
-		if err := unix.Mkdirat(int(parent.Fd()), name, 0o700); errors.Is(err, unix.EEXIST) {
-			return openChild(parent, name)
-		} else if err != nil {
-			return nil, &os.PathError{Op: "mkdir", Path: filepath.Join(parent.Name(), name), Err: err}
+		var dir *os.File
+		dir, created, err = disk.Use(m.relativePath(), 0o777|os.ModeSticky)
+		if err != nil {
+			return err
 		}
-		if child, err = openChild(parent, name); err != nil {
-			return nil, err
-		}
-		own := mode & 0o755
-		if created = child.Name() == path; created {
-			own = mode
-		}
-		if err := errors.Join(child.Chmod(own), child.Sync(), parent.Sync()); err != nil {
-			_ = child.Close()
-			return nil, err
-		}
-		return child, nil
+		return dir.Close()
 	})
-	if err != nil {
-		return false, err
-	}
-	return created, dir.Close()
+	return created, err
 }
 
 // handleOf returns the kernel's file handle of an entry of dir, or of dir itself if name is empty.
@@ -109,7 +87,7 @@ func handleOf(dir *os.File, name string) (string, error) {
 
 // open opens the share's directory. Once the member has a handle, it must still be that directory.
 func (m *member) open() (dir *os.File, handle string, err error) {
-	if dir, err = descend(m.Mount, m.Spec.Path, openChild); err != nil {
+	if dir, err = openExisting(m.Mount, m.relativePath()); err != nil {
 		return nil, "", err
 	}
 	if handle, err = handleOf(dir, ""); err == nil && m.Handle != "" && handle != m.Handle {
@@ -128,32 +106,4 @@ func (m *member) unchanged() error {
 		return err
 	}
 	return dir.Close()
-}
-
-func (s *share) stateDir(mount string) string {
-	return filepath.Join(mount, sharedisk.StateDir, strings.ToLower(string(s.spec.Protocol)))
-}
-
-// openStateDir finds the disk that has the server's state, or creates the state directory, and returns the disk's mount path.
-func (s *share) openStateDir(holder string) (string, error) {
-	mount := cmp.Or(s.inst.Disks[sharedisk.StateKey], holder)
-	mounts := append([]string{mount}, sharedisk.Common(nil, s.inst.Disks)...)
-	if i := slices.IndexFunc(mounts, func(m string) bool { _, err := os.Lstat(s.stateDir(m)); return err == nil }); i >= 0 {
-		mount = mounts[i]
-	}
-	if _, err := makeDirectory(mount, s.stateDir(mount), 0o700); err != nil {
-		return "", fmt.Errorf("creating the server's state directory: %w", err)
-	}
-	top := filepath.Join(mount, sharedisk.StateDir)
-	var stat unix.Stat_t
-	if err := unix.Lstat(top, &stat); err != nil {
-		return "", &os.PathError{Op: "lstat", Path: top, Err: err}
-	}
-	if int(stat.Uid) != os.Geteuid() {
-		return "", fmt.Errorf("%s holds the server's state but belongs to user %d: check its contents and run chown -R root on it", top, stat.Uid)
-	}
-	if stat.Mode&0o077 != 0 {
-		return mount, os.Chmod(top, 0o700)
-	}
-	return mount, nil
 }

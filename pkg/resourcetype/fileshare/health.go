@@ -78,7 +78,7 @@ func (s *share) awaitFailure(ctx context.Context) error {
 		var processes []process
 		err := s.settled(ctx, func(st *state) error {
 			_, err := s.serving(st)
-			processes = st.Processes
+			processes = st.essential()
 			return err
 		})
 		if err != nil {
@@ -120,6 +120,7 @@ func (s *share) update(ctx context.Context, edit func(*state, *member) error) er
 }
 
 func (s *share) maintain(ctx context.Context) error {
+	recordErr := s.locked(ctx, s.record) // an older agent may have started the share, or the disk may have been full
 	err := s.update(ctx, func(st *state, own *member) error {
 		before := *own
 		own.Spec, own.Addresses = *s.spec, s.inst.Addresses
@@ -141,13 +142,15 @@ func (s *share) maintain(ctx context.Context) error {
 		return err
 	}
 	_, skipped := resolve(st.Members, s.backend.Traits())
-	maintain := func() error { return s.backend.Maintain(ctx, s.server(st, st.Served), own, s.inst) }
+	maintain := func() error {
+		return s.withState(st, st.Served, func(srv *backend.Server) error { return s.backend.Maintain(ctx, srv, own, s.inst) })
+	}
 	if err = maintain(); errors.Is(err, backend.ErrOutdated) {
 		if err = s.update(ctx, func(st *state, _ *member) error { st.Dirty = true; return nil }); err == nil {
 			err = maintain()
 		}
 	}
-	return errors.Join(err, describeSkipped(skipped[own.Resource.UID]))
+	return errors.Join(err, recordErr, describeSkipped(skipped[own.Resource.UID]))
 }
 
 func describeSkipped(reasons []string) error {

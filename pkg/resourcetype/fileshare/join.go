@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/sharedisk"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
 )
 
 // online joins the server. A server starts only when the shares that come online together have all joined, because an NFS
@@ -22,13 +23,18 @@ func (s *share) online(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	if os.MkdirAll(s.dir, 0o755) == nil {
-		_ = os.WriteFile(s.refusalPath(s.inst.Resource.UID), s.refusal(), 0o600) // without it, the peers only wait longer
-	}
+	s.releasePeers()
 	if st, loadErr := s.load(); loadErr == nil && st.running() == nil && s.servesOthers(st) {
 		return resourcetype.Confine(err) // a failover would interrupt their clients
 	}
 	return err
+}
+
+// releasePeers lets the server start without this share.
+func (s *share) releasePeers() {
+	if os.MkdirAll(s.dir, 0o755) == nil {
+		_ = os.WriteFile(s.refusalPath(s.inst.Resource.UID), s.refusal(), 0o600) // without it, the peers only wait longer
+	}
 }
 
 func (s *share) servesOthers(st *state) bool {
@@ -44,20 +50,18 @@ func (s *share) refusalPath(uid string) string {
 func (s *share) refusal() []byte { return fmt.Append(nil, s.inst.Epoch) }
 
 func (s *share) join(ctx context.Context) error {
+	m, created, err := s.candidate(ctx)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, 2*changeTimeout)
 	defer cancel()
 	s.inst.GoesOn(ctx, "waiting for the group's %s server", s.spec.Protocol)
-	m, created, err := s.candidate()
-	if err != nil {
-		return resourcetype.Confine(err) // the disk reports its own failures
-	}
 	deadline := time.Now().Add(s.backend.Traits().Gather)
 	for admitted, done := false, false; ; admitted = true {
 		err := s.locked(ctx, func(st *state) (err error) {
-			if st.Started && st.running() != nil {
-				if err := s.reset(ctx, st); err != nil {
-					return err
-				}
+			if err := s.resetIfDead(ctx, st); err != nil {
+				return err
 			}
 			if !admitted || st.member(m.Resource.UID) == nil {
 				if err := s.admit(ctx, st, m, created); err != nil {
@@ -74,6 +78,7 @@ func (s *share) join(ctx context.Context) error {
 			return nil
 		})
 		if err == nil && done {
+			_ = s.locked(ctx, s.record) // Maintain tries again, and reports the error
 			return s.isAlive(ctx)
 		}
 		if err == nil {
@@ -85,28 +90,78 @@ func (s *share) join(ctx context.Context) error {
 	}
 }
 
-// candidate checks the share's directory, creates it if it is missing, and describes the share as a member.
-func (s *share) candidate() (m *member, created bool, err error) {
+func (s *share) resetIfDead(ctx context.Context, st *state) error {
+	if st.Started && st.running() != nil {
+		return s.reset(ctx, st)
+	}
+	return nil
+}
+
+// candidate checks the share's directory and the server's state, and describes the share as a member. What is wrong with them is
+// wrong on every host, and the disk reports its own failures, so those errors are confined.
+func (s *share) candidate(ctx context.Context) (m *member, created bool, err error) {
 	m = &member{
 		Resource: s.inst.Resource, Spec: *s.spec, NetworkName: s.inst.NetworkName, Addresses: s.inst.Addresses,
 		Mount: sharedisk.Holder(s.spec.Path, s.inst.Disks),
 	}
-	if m.Mount == "" {
-		return nil, false, fmt.Errorf("fileShare.path %s is on no disk that the share depends on: add the disk to dependsOn", s.spec.Path)
-	}
-	if why := sharedisk.Unshareable(s.spec.Path, m.Mount); why != "" {
-		return nil, false, fmt.Errorf("fileShare.path: %s", why)
-	}
-	if err := s.inst.MayStart(); err != nil {
+	waiting, cancel := context.WithTimeout(ctx, 2*changeTimeout)
+	defer cancel()
+	s.inst.GoesOn(waiting, "waiting for the group's %s server", s.spec.Protocol)
+	var stateMount string
+	err = s.locked(waiting, func(st *state) (err error) {
+		if err := s.resetIfDead(waiting, st); err != nil {
+			return err
+		}
+		stateMount, created, err = s.useDirectories(st, m)
+		return resourcetype.Confine(err)
+	})
+	cancel()
+	if err != nil {
 		return nil, false, err
 	}
-	if created, err = makeDirectory(m.Mount, s.spec.Path, 0o777|os.ModeSticky); err == nil {
-		err = m.scan()
+	if err := m.scan(); err != nil {
+		return nil, false, resourcetype.Confine(fmt.Errorf("fileShare.path: %w", err))
 	}
+	return m, created, resourcetype.Confine(s.inspect(ctx, stateMount, m))
+}
+
+// useDirectories creates the server's state directory and the share's directory at their first use.
+func (s *share) useDirectories(st *state, m *member) (stateMount string, created bool, err error) {
+	if m.Mount == "" {
+		return "", false, fmt.Errorf("fileShare.path %s is on no disk that the share depends on: add the disk to dependsOn", s.spec.Path)
+	}
+	if why := sharedisk.Unshareable(s.spec, m.Mount); why != "" {
+		return "", false, fmt.Errorf("fileShare.path: %s", why)
+	}
+	if err := s.inst.MayStart(); err != nil {
+		return "", false, err
+	}
+	if stateMount, err = s.stateDisk(st, m.Mount); err != nil {
+		return "", false, err
+	}
+	unrecorded := false
+	err = onDisk(stateMount, func(disk datadir.Root) error {
+		unrecorded = s.predatesRecords(disk)
+		return s.checkState(disk)
+	})
 	if err != nil {
-		return nil, false, fmt.Errorf("fileShare.path: %w", err)
+		return "", false, err
 	}
-	return m, created, nil
+	if created, err = m.useDirectory(unrecorded); err != nil {
+		return "", false, fmt.Errorf("fileShare.path: %w", err)
+	}
+	return stateMount, created, nil
+}
+
+// inspect lets the backend examine the share's files. If that takes long, the peers start without this share.
+func (s *share) inspect(ctx context.Context, stateMount string, m *member) error {
+	shares, _ := resolve([]member{*m}, s.backend.Traits())
+	return s.withState(&state{Mount: stateMount}, configuration{}, func(srv *backend.Server) error {
+		return s.backend.Inspect(ctx, srv, &shares[0], func(files int) {
+			s.releasePeers()
+			s.inst.Report("checking the permissions of a new share: %d files so far", files)
+		})
+	})
 }
 
 // admit makes the share a member, unless it conflicts with the others or its backend refuses it.
@@ -118,15 +173,11 @@ func (s *share) admit(ctx context.Context, st *state, m *member, created bool) e
 			return fmt.Errorf("fileShare.shareName %q is in use by %s: choose another", m.Spec.ShareName, other.Resource)
 		}
 	}
-	if len(st.Members) == 0 && !st.Started {
-		var err error
-		if st.Mount, err = s.openStateDir(m.Mount); err != nil {
-			return err
-		}
+	mount, err := s.stateDisk(st, m.Mount)
+	if err != nil {
+		return err
 	}
-	if !slices.Contains(sharedisk.Common(nil, s.inst.Disks), st.Mount) {
-		return fmt.Errorf("the group's %s server keeps its state on the disk at %s: add that disk to dependsOn", s.spec.Protocol, st.Mount)
-	}
+	st.Mount = mount
 	st.Members = append(st.Members, *m)
 	if err := s.prepare(ctx, st, created); err != nil {
 		if len(s.backend.Check(ctx, s.spec)) == 0 { // the host is not at fault
@@ -146,7 +197,7 @@ func (s *share) prepare(ctx context.Context, st *state, created bool) error {
 	own := *c.served(s.inst.Resource.UID)
 	own.Created = created
 	c.Shares = slices.DeleteFunc(c.Shares, func(other backend.Share) bool { return other.Resource.UID == own.Resource.UID })
-	return s.backend.Prepare(ctx, s.server(st, c), &own, s.inst)
+	return s.withState(st, c, func(srv *backend.Server) error { return s.backend.Prepare(ctx, srv, &own, s.inst) })
 }
 
 // gathered reports whether every peer has joined or has been refused.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -22,6 +23,9 @@ const (
 )
 
 var errExited = errors.New("has exited")
+
+// holdCommand only keeps its descriptors open.
+var holdCommand = []string{"/bin/sleep", "infinity"}
 
 // process is a main process of a server. The start time tells it from a later one with the same id.
 type process struct {
@@ -65,12 +69,20 @@ func (p process) follow(ctx context.Context, end func(error)) {
 	}
 }
 
+// essential returns the processes without which the server has failed.
+func (st *state) essential() []process {
+	if st.StateHolder == nil {
+		return st.Processes
+	}
+	return append(slices.Clone(st.Processes), *st.StateHolder)
+}
+
 // running returns nil if the server has started and none of its main processes has exited.
 func (st *state) running() error {
 	if !st.Ready {
 		return errors.New("the server is not running")
 	}
-	for _, p := range st.Processes {
+	for _, p := range st.essential() {
 		proc, err := p.open()
 		if errors.Is(err, errExited) {
 			return err

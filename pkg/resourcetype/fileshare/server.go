@@ -58,7 +58,7 @@ func onThisHost(a netip.Addr) bool {
 func (s *share) server(st *state, c configuration) *backend.Server {
 	srv := &backend.Server{
 		Group: s.inst.Group, NetworkName: c.NetworkName, Addresses: c.Addresses, Listening: st.Listening, Shares: c.Shares,
-		StateDir: s.stateDir(st.Mount), RunDir: s.serverDir(), LogPath: s.logPath, Cgroup: s.cgroup.Path(), Secret: s.secret, Log: s.inst.Log,
+		HeldStateDir: s.heldStateDir(st), RunDir: s.serverDir(), LogPath: s.logPath, Cgroup: s.cgroup.Path(), Secret: s.secret, Log: s.inst.Log,
 	}
 	for _, p := range st.Processes {
 		srv.PIDs = append(srv.PIDs, p.PID)
@@ -75,22 +75,23 @@ func (s *share) drive(ctx context.Context, st *state, c configuration, f func(co
 	for _, p := range st.Processes {
 		p.follow(ctx, cancel)
 	}
-	srv := s.server(st, c)
-	spawn := func(argv, env []string, files []*os.File) (int, error) {
-		p, err := s.spawn(argv, env, files)
-		if err != nil {
-			return 0, err
+	err := s.withState(st, c, func(srv *backend.Server) error {
+		spawn := func(argv, env []string, files []*os.File) (int, error) {
+			p, err := s.spawn(argv, env, files)
+			if err != nil {
+				return 0, err
+			}
+			p.follow(ctx, cancel)
+			st.Processes, srv.PIDs = append(st.Processes, p), append(srv.PIDs, p.PID)
+			return p.PID, s.save(st)
 		}
-		p.follow(ctx, cancel)
-		st.Processes, srv.PIDs = append(st.Processes, p), append(srv.PIDs, p.PID)
-		return p.PID, s.save(st)
-	}
-	srv.Spawn = func(argv, env []string) (int, error) { return spawn(argv, env, nil) }
-	srv.Hold = func(files ...*os.File) error {
-		_, err := spawn([]string{"/bin/sleep", "infinity"}, nil, files)
-		return err
-	}
-	err := f(ctx, srv)
+		srv.Spawn = func(argv, env []string) (int, error) { return spawn(argv, env, nil) }
+		srv.Hold = func(files ...*os.File) error {
+			_, err := spawn(holdCommand, nil, files)
+			return err
+		}
+		return f(ctx, srv)
+	})
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errExited) {
 		return fmt.Errorf("%w%s", cause, s.lastOutput())
 	}
@@ -116,6 +117,9 @@ func (s *share) start(ctx context.Context, st *state) (err error) {
 	}
 	st.Started, st.Ready, st.Processes, st.Listening = true, false, nil, c.Addresses
 	if err := errors.Join(s.save(st), os.MkdirAll(s.serverDir(), 0o755), s.cgroup.Create()); err != nil {
+		return err
+	}
+	if err := s.holdState(st); err != nil {
 		return err
 	}
 	if err := s.drive(ctx, st, c, s.backend.Start); err != nil {

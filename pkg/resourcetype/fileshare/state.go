@@ -49,6 +49,8 @@ type state struct {
 	Ready     bool         `json:"ready,omitempty"`
 	Processes []process    `json:"processes,omitempty"`
 	Listening []netip.Addr `json:"listening,omitempty"`
+	// StateHolder keeps the state directory open for the server. It is not among Processes, whose order older agents rely on.
+	StateHolder *process `json:"stateHolder,omitempty"`
 	// Served is the configuration in effect. Dirty says that an attempt to change it has not finished.
 	Served configuration `json:"served"`
 	Dirty  bool          `json:"dirty,omitempty"`

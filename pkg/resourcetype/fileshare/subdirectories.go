@@ -15,7 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/sharedisk"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
 )
 
 const (
@@ -62,7 +64,8 @@ func (m *member) scan() error {
 		return err
 	}
 	for _, e := range entries {
-		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") {
+		ofFileSystem := m.Spec.Path == m.Mount && e.Name() == "lost+found"
+		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") || ofFileSystem {
 			continue
 		}
 		d, err := inspect(dir, e.Name())
@@ -141,6 +144,7 @@ func resolve(members []member, traits backend.Traits) (shares []backend.Share, s
 	for i, m := range members {
 		shares = append(shares, backend.Share{
 			Resource: m.Resource, Spec: m.Spec, Exports: []backend.Export{{Name: m.Spec.ShareName, Path: m.Spec.Path, Handle: m.Handle}},
+			WholeDisk: m.Spec.Path == m.Mount,
 		})
 		taken[keyOf(traits, m.Spec.ShareName)] = m.Spec.Path
 		for _, d := range m.Subdirectories {
@@ -175,7 +179,7 @@ func resolve(members []member, traits backend.Traits) (shares []backend.Share, s
 
 // followSubdirectories updates the server whenever a subdirectory appears or disappears, until ctx ends.
 func (s *share) followSubdirectories(ctx context.Context) {
-	changed, err := watchDirectory(ctx, s.spec.Path)
+	changed, err := watchDirectory(ctx, &member{Spec: *s.spec, Mount: sharedisk.Holder(s.spec.Path, s.inst.Disks)})
 	if err != nil {
 		s.inst.Log.Info("Polling for subdirectories, because inotify is unavailable", "reason", err.Error())
 	}
@@ -197,14 +201,19 @@ func (s *share) followSubdirectories(ctx context.Context) {
 	}
 }
 
-// watchDirectory signals changes of the subdirectories of path. The watch does not keep the disk from being unmounted.
-func watchDirectory(ctx context.Context, path string) (<-chan struct{}, error) {
+// watchDirectory signals changes of the subdirectories of a share. The watch does not keep the disk from being unmounted.
+func watchDirectory(ctx context.Context, m *member) (<-chan struct{}, error) {
+	dir, _, err := m.open()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = dir.Close() }()
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
 		return nil, err
 	}
 	events := os.NewFile(uintptr(fd), "inotify")
-	if _, err := unix.InotifyAddWatch(fd, path, unix.IN_CREATE|unix.IN_DELETE|unix.IN_MOVE|unix.IN_ONLYDIR|unix.IN_DONT_FOLLOW); err != nil {
+	if _, err := unix.InotifyAddWatch(fd, datadir.Name(dir), unix.IN_CREATE|unix.IN_DELETE|unix.IN_MOVE|unix.IN_ONLYDIR); err != nil {
 		return nil, errors.Join(err, events.Close())
 	}
 	context.AfterFunc(ctx, func() { _ = events.Close() })

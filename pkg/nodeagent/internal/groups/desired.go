@@ -138,6 +138,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources),
 		Checkpoints: s.checkpoints[r.Identity()], Provisioned: r.Status.Provisioned,
 	}
+	out.Created = max(0, r.CreationTimestamp.Unix())
 	if r.Spec.NetworkName != nil || r.Spec.FileShare != nil {
 		out.Addresses = snapshot.AddressesOf(r, s.resources)
 	}

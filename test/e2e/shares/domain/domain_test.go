@@ -104,7 +104,7 @@ func TestDomain(t *testing.T) {
 	for _, step := range []struct {
 		name string
 		run  func(*testing.T, context.Context)
-	}{{"Join", join}, {"Access", access}, {"PowerCut", powerCut}, {"ControllerDown", controllerDown}} {
+	}{{"Join", join}, {"Access", access}, {"PowerCut", powerCut}, {"ControllerDown", controllerDown}, {"IDMapping", idMapping}} {
 		if !t.Run(step.name, func(t *testing.T) { step.run(t, ctx) }) {
 			t.Log(onOwner(t, ctx, "find /run/quorate -name '*smb*.log' -exec tail -n 40 {} +"))
 			return
@@ -192,5 +192,28 @@ func controllerDown(t *testing.T, ctx context.Context) {
 	awaitPut(t, ctx, "alice", "staff", "after")
 	if now := onOwner(t, ctx, "pgrep -o -x smbd"); now != server {
 		t.Errorf("smbd has restarted: process %s, before %s", now, server)
+	}
+}
+
+// idMapping gives the domain's accounts the ids of a former server. The server must still start without a domain controller.
+func idMapping(t *testing.T, ctx context.Context) {
+	must(t, cluster().Remove(ctx, domainShare("staff", "")))
+	shell(t, ctx, lab.Client, "samba-tool group addunixattrs 'Domain Users' 20000 -s "+conf+
+		"; samba-tool user addunixattrs alice 20001 --gid-number=20000 -s "+conf)
+	rid := shell(t, ctx, lab.Client, "samba-tool user show alice -s "+conf+" | sed -n 's/^objectSid.*-//p'")
+	for _, c := range []struct{ backend, owner, next string }{
+		{"RID", "1" + strings.TrimSpace(rid) + ":10513", "node-b"}, {"AD", "20001:20000", "node-a"},
+	} {
+		patch(t, ctx, "files-all", `{"domain":{"idMapping":{"backend":"`+c.backend+`","firstID":10000,"lastID":69999}}}`)
+		eventually(t, ctx, "alice has the ids "+c.owner, func() error {
+			awaitPut(t, ctx, "alice", "all", "mapped")
+			if got := onOwner(t, ctx, "cd "+files.Path("all")+"; stat -c %u:%g mapped; rm mapped"); got != c.owner {
+				return fmt.Errorf("her file belongs to %s", got)
+			}
+			return nil
+		})
+		restore := silenceController(t, ctx)
+		must(t, bed.Cluster.Move(ctx, fileserver.Timeout, files.Name, c.next))
+		restore()
 	}
 }

@@ -38,9 +38,12 @@ var shares = fileshare.New()
 
 func TestMain(m *testing.M) {
 	if os.Getenv(inside) != "" {
+		shares.UseSecrets(func(context.Context, string, string) (map[string][]byte, error) {
+			return map[string][]byte{"alice": []byte(password), "bob": []byte(password), "carol": []byte(password)}, nil
+		})
 		os.Exit(m.Run())
 	}
-	need.Package(need.Network, need.Binaries, need.Programs("ganesha.nfsd", "rpcbind", "nfs-cp"))
+	need.Package(need.Network, need.Binaries, need.Programs("ganesha.nfsd", "rpcbind", "nfs-cp", "smbd", "smbclient", "setfacl"))
 	// Ganesha rejects Bind_Addr of a family in which the host has loopback addresses only.
 	setup := fmt.Sprintf(`mount -t tmpfs tmpfs /run; ip link set lo up; for a in %s %s %s; do ip address add $a dev lo; done
 		rpcbind -f & trap "kill $!" EXIT; until rpcinfo >/dev/null 2>&1; do sleep 0.05; done; "$@"`, first, second, sixth)
@@ -164,6 +167,33 @@ func (g *group) processes() []int {
 	pids, err := cgroup.At(g.cgroups).Processes()
 	must(g.t, err)
 	return pids
+}
+
+func (g *group) process(name string) int {
+	g.t.Helper()
+	for _, pid := range g.processes() {
+		if comm, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); string(comm) == name+"\n" {
+			return pid
+		}
+	}
+	g.t.Fatalf("%s is not running", name)
+	return 0
+}
+
+// shell runs a script in the top directory of the disk.
+func (g *group) shell(script string) string {
+	g.t.Helper()
+	return mustRun(g.t, "sh", "-ec", `cd "$0"; `+script, g.mount)
+}
+
+// refused requires that a share does not start, and that its group would not fail over for it.
+func (g *group) refused(share *resourcetype.Instance, text string) {
+	g.t.Helper()
+	err := shares.Online(g.t.Context(), share)
+	if wantError(g.t, err, text); !resourcetype.IsConfined(err) {
+		g.t.Errorf("the group would fail over for: %v", err)
+	}
+	must(g.t, shares.Terminate(g.t.Context(), share))
 }
 
 func (g *group) url(version int, path string) string {

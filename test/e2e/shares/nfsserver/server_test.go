@@ -36,8 +36,9 @@ func TestOtherSharesAreUndisturbed(t *testing.T) {
 	wantError(t, g.list(4, "other"), "NOENT")
 	must(t, shares.Online(ctx, other))
 	must(t, os.RemoveAll(g.mount+"/other"))
-	wantError(t, shares.IsAlive(ctx, other), "no such file")
+	wantError(t, shares.IsAlive(ctx, other), "is now missing")
 	must(t, shares.Terminate(ctx, other))
+	must(t, os.Remove(g.mount+"/.quorate-paths/other"))
 	must(t, shares.Online(ctx, other))
 	must(t, g.put(3, "other/c"))
 
@@ -167,7 +168,7 @@ func TestBadInput(t *testing.T) {
 	for want, edit := range map[string]func(*v1alpha1.FileShare){
 		"is on no disk":       path(t.TempDir()),
 		"is a symbolic link":  path(g.mount + "/link/below"),
-		"the top directory":   path(g.mount),
+		"the top directory":   func(s *v1alpha1.FileShare) { s.Path, s.NFS.Squash = g.mount, v1alpha1.SquashNone },
 		"choose another dir":  path(g.mount + "/.quorate-shares/nfs"),
 		"ends in a backslash": path(g.mount + `/a\`),
 		"is in use by":        func(s *v1alpha1.FileShare) { s.ShareName = "good" },
@@ -256,7 +257,7 @@ func TestServerDies(t *testing.T) {
 	must(t, g.list(4, "a")) // an NFSv4.0 client, for which the next server waits a whole grace period
 	failed, err := shares.Watch(ctx, b)
 	must(t, err)
-	must(t, syscall.Kill(g.processes()[0], syscall.SIGKILL))
+	must(t, syscall.Kill(g.process("ganesha.nfsd"), syscall.SIGKILL))
 	wantError(t, <-failed, "has exited")
 	wantError(t, shares.Adopt(ctx, a), "has exited")
 	must(t, errors.Join(shares.Terminate(ctx, a), shares.Terminate(ctx, b)))

@@ -27,6 +27,9 @@ type Backend interface {
 	Traits() Traits
 	// Check returns what this host lacks for a share, or for any share if spec is nil.
 	Check(ctx context.Context, spec *v1alpha1.FileShare) []resourcetype.Problem
+	// Inspect runs before Prepare when a share goes online, without the lock. It may read all files of a share that has never been
+	// served, and then calls progress regularly. An error refuses the share.
+	Inspect(ctx context.Context, srv *Server, share *Share, progress func(files int)) error
 	// Prepare runs before a share joins the server and before its settings change. srv.Shares are the other shares, and the server
 	// may not be running. An error refuses this share or this change alone. inst.Variables is set only when the share goes online.
 	Prepare(ctx context.Context, srv *Server, share *Share, inst *resourcetype.Instance) error
@@ -54,6 +57,8 @@ type Traits struct {
 	CheckName func(name string) error
 	// MaxSubdirectories lowers the limit on the subdirectories of one share, unless it is 0.
 	MaxSubdirectories int
+	// StateFiles are the files in StateDir that must never be replaced by empty ones. Every server that has run has the first.
+	StateFiles []string
 	// HostService is the systemd unit of the distribution's own server, which may hold the port.
 	HostService string
 	// Gather is how long a share waits for others that start or stop with it, so that clients never reach a server that has only
@@ -70,8 +75,11 @@ type Server struct {
 	Addresses []netip.Addr
 	// Listening is Addresses as it was at the start; empty while the server is not running.
 	Listening []netip.Addr
-	// StateDir is on the group's disk and moves with it. Only root can enter it, and no share contains it.
+	// StateDir is on the group's disk and moves with it. A tenant may be able to write there. The path follows no symbolic link, and
+	// is valid in this process during this call. It is empty in Probe and Stop.
 	StateDir string
+	// HeldStateDir is the path of StateDir for the server's processes.
+	HeldStateDir string
 	// RunDir is on this host, for configuration and sockets. It is removed when the server stops.
 	RunDir string
 	// LogPath is the file that receives the output of the server's processes. It may be truncated at any time.
@@ -99,6 +107,8 @@ type Share struct {
 	// Exports are the directories to serve: first Spec.Path under Spec.ShareName, then the subdirectories if the spec asks for them.
 	// Names are unique within the server, valid UTF-8, and have no control characters and none of /\[]:|<>+=;,?*".
 	Exports []Export `json:"exports"`
+	// WholeDisk says that Spec.Path is the top directory of a disk, which also holds Quorate's own directories.
+	WholeDisk bool `json:"wholeDisk,omitempty"`
 	// Created tells Prepare that Spec.Path has just been created, with mode 1777.
 	Created bool `json:"-"`
 }

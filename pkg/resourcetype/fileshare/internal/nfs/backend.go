@@ -35,12 +35,15 @@ func New() *Backend { return &Backend{} }
 
 // Traits implements backend.Backend.
 func (*Backend) Traits() backend.Traits {
-	return backend.Traits{Port: nfsPort, HostService: "nfs-ganesha nfs-server", Gather: gather, MaxSubdirectories: maxSubdirectories}
+	return backend.Traits{
+		Port: nfsPort, HostService: "nfs-ganesha nfs-server", Gather: gather, MaxSubdirectories: maxSubdirectories,
+		StateFiles: []string{persistentFile},
+	}
 }
 
 // Check implements backend.Backend.
 func (*Backend) Check(ctx context.Context, spec *v1alpha1.FileShare) (problems []resourcetype.Problem) {
-	if _, err := findServer(); err != nil {
+	if _, _, err := findServer(); err != nil {
 		problems = append(problems, resourcetype.Problem{Reason: resourcetype.ReasonToolMissing, Object: program, Message: err.Error()})
 	}
 	if spec != nil && optionsOf(spec).Version3 && !rpcbindAnswers(ctx) {
@@ -51,21 +54,52 @@ func (*Backend) Check(ctx context.Context, spec *v1alpha1.FileShare) (problems [
 
 const program = "ganesha.nfsd"
 
-// findServer returns the path of the server, if the module for local file systems is installed too.
-func findServer() (string, error) {
-	path, err := exec.LookPath(program)
+// findServer returns the paths of the server and of its module for local file systems.
+func findServer() (path, module string, err error) {
+	path, err = exec.LookPath(program)
 	if err != nil {
 		path, err = exec.LookPath("/usr/bin/" + program)
 	}
 	if err != nil {
-		return "", errors.New("NFS shares need " + program + ": install the packages nfs-ganesha and nfs-ganesha-vfs")
+		return "", "", errors.New("NFS shares need " + program + ": install the packages nfs-ganesha and nfs-ganesha-vfs")
 	}
 	for _, dir := range []string{"lib*", "lib/*"} {
 		if found, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "..", dir, "ganesha/libfsalvfs.so")); len(found) > 0 {
-			return path, nil
+			return path, found[0], nil
 		}
 	}
-	return "", errors.New("NFS shares need Ganesha's module libfsalvfs.so: install the package nfs-ganesha-vfs")
+	return "", "", errors.New("NFS shares need Ganesha's module libfsalvfs.so: install the package nfs-ganesha-vfs")
+}
+
+// Inspect implements backend.Backend. A share that has an export id has been served, so nothing here can delay or prevent its failover.
+func (*Backend) Inspect(ctx context.Context, srv *backend.Server, share *backend.Share, progress func(files int)) error {
+	disk, err := loadPersistent(srv.StateDir)
+	if err != nil {
+		return err
+	}
+	if served := disk.IDs[exportKey(share.Exports[0])] != 0; served {
+		return nil
+	}
+	if err := checkTop(share); err != nil {
+		return err
+	}
+	return refuseACLs(ctx, srv.StateDir, share, progress)
+}
+
+// checkTop fails if clients could rename Quorate's own directories at the top of a disk.
+func checkTop(share *backend.Share) error {
+	if !share.WholeDisk {
+		return nil
+	}
+	var top syscall.Stat_t
+	if err := syscall.Stat(share.Spec.Path, &top); err != nil {
+		return &os.PathError{Op: "stat", Path: share.Spec.Path, Err: err}
+	}
+	othersRename := top.Mode&0o022 != 0 && top.Mode&syscall.S_ISVTX == 0
+	if top.Uid != 0 || othersRename {
+		return fmt.Errorf("clients could rename the server's state in %s: run chown root and chmod +t on that directory", share.Spec.Path)
+	}
+	return nil
 }
 
 // Prepare implements backend.Backend.
@@ -115,7 +149,8 @@ func (*Backend) Maintain(ctx context.Context, srv *backend.Server, share *backen
 	if err != nil {
 		return err
 	}
-	notes := []error{resolveAgain(ctx, srv.StateDir, &share.Spec), syncTree(ctx, srv.StateDir, share.Exports[0])}
+	notes := []error{resolveAgain(ctx, srv.StateDir, &share.Spec), syncTree(ctx, srv.StateDir, share.Exports[0]), checkTop(share)}
+	notes = slices.Insert(notes, 0, warnOfACLs(ctx, srv.StateDir, share)) // a long status message loses its end
 	if err := run.lacks(share.Exports); err != nil {
 		notes = append(notes, err, backend.ErrOutdated)
 	}

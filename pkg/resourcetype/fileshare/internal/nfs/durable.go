@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -20,11 +19,7 @@ import (
 
 // Ganesha acknowledges CREATE, RENAME and REMOVE, and records its clients, without an fsync. Directories with the attribute D
 // (chattr(1)), which new subdirectories inherit, make the kernel write such changes before the call returns.
-const (
-	dirsyncFlag = 0x10000 // FS_DIRSYNC_FL
-	// maxDepth bounds the descriptors that a walk holds open.
-	maxDepth = 256
-)
+const dirsyncFlag = 0x10000 // FS_DIRSYNC_FL
 
 func recoveryRoot(stateDir string) string { return filepath.Join(stateDir, "recovery") }
 
@@ -45,7 +40,12 @@ func prepareRecovery(stateDir string) error {
 		if err := makeSubdirectory(dir); err != nil {
 			return err
 		}
-		_ = syncDirectory(dir) // Maintain reports a file system without the attribute
+		opened, err := openDirectory(dir, 0)
+		if err != nil {
+			return err
+		}
+		_ = setDirsync(opened) // Maintain reports a file system without the attribute
+		_ = opened.Close()
 	}
 	return merge(old, current)
 }
@@ -70,8 +70,8 @@ func merge(from, to string) error {
 	return nil
 }
 
-func openDirectory(parent int, name string, resolve uint64) (*os.File, error) {
-	fd, err := unix.Openat2(parent, name, &unix.OpenHow{Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC, Resolve: resolve})
+func openDirectory(name string, resolve uint64) (*os.File, error) {
+	fd, err := unix.Openat2(unix.AT_FDCWD, name, &unix.OpenHow{Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC, Resolve: resolve})
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: name, Err: err}
 	}
@@ -79,7 +79,7 @@ func openDirectory(parent int, name string, resolve uint64) (*os.File, error) {
 }
 
 func syncDirectory(path string) error {
-	dir, err := openDirectory(unix.AT_FDCWD, path, unix.RESOLVE_NO_SYMLINKS)
+	dir, err := openDirectory(path, unix.RESOLVE_NO_SYMLINKS)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func syncTree(ctx context.Context, stateDir string, root backend.Export) error {
 	if _, err := os.Stat(done); err == nil {
 		return nil
 	}
-	dir, err := openDirectory(unix.AT_FDCWD, root.Path, unix.RESOLVE_NO_SYMLINKS)
+	dir, err := openDirectory(root.Path, unix.RESOLVE_NO_SYMLINKS)
 	if err != nil {
 		return err
 	}
@@ -108,37 +108,10 @@ func syncTree(ctx context.Context, stateDir string, root backend.Export) error {
 	if mountedDirsync(dir) {
 		return nil
 	}
-	if err := walk(ctx, dir, maxDepth); err != nil {
+	if err := (visitor{directory: setDirsync}).walk(ctx, dir, maxDepth); err != nil {
 		return fmt.Errorf("a power cut may lose new files and locks: add dirsync to the disk's mount options (chattr +D failed: %w)", err)
 	}
 	return writeFile(done, nil)
-}
-
-func walk(ctx context.Context, dir *os.File, depth int) error {
-	if err := errors.Join(ctx.Err(), setDirsync(dir)); err != nil || depth == 0 {
-		return err
-	}
-	for {
-		entries, err := dir.ReadDir(1024)
-		for _, e := range entries {
-			if !e.IsDir() {
-				continue
-			}
-			child, err := openDirectory(int(dir.Fd()), e.Name(), unix.RESOLVE_NO_XDEV)
-			if err != nil {
-				continue // it is gone, or is a mount point
-			}
-			if err := errors.Join(walk(ctx, child, depth-1), child.Close()); err != nil {
-				return err
-			}
-		}
-		if errors.Is(err, io.EOF) || errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err = errors.Join(err, ctx.Err()); err != nil {
-			return err
-		}
-	}
 }
 
 // mountedDirsync reports whether the mount options make all directories of dir's file system synchronous.

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -19,7 +20,13 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
-const persistentFormat = 1
+const (
+	persistentFile   = "server.json"
+	persistentFormat = 1
+)
+
+// validOwner keeps a changed file from adding settings to the configuration.
+var validOwner = regexp.MustCompile(`^[-\w]+$`)
 
 // persistent is what makes the server the same one on every host. It is written only when it changes, so a server starts on a full disk.
 type persistent struct {
@@ -36,7 +43,7 @@ type persistent struct {
 	changed bool
 }
 
-func persistentPath(stateDir string) string { return filepath.Join(stateDir, "server.json") }
+func persistentPath(stateDir string) string { return filepath.Join(stateDir, persistentFile) }
 
 func loadPersistent(stateDir string) (*persistent, error) {
 	p := &persistent{IDs: map[string]uint16{}}
@@ -51,7 +58,7 @@ func loadPersistent(stateDir string) (*persistent, error) {
 	if err = fileformat.Unmarshal(raw, persistentFormat, p); errors.Is(err, fileformat.ErrNewer) {
 		return nil, fmt.Errorf("%s: %w", persistentPath(stateDir), err)
 	}
-	if err != nil || p.Owner == "" || p.IDs == nil {
+	if err != nil || !validOwner.MatchString(p.Owner) || p.IDs == nil {
 		return nil, fmt.Errorf("%s is damaged: restore it from a backup, or delete it and remount all clients", persistentPath(stateDir))
 	}
 	return p, nil

@@ -51,7 +51,7 @@ func blkidCache(srv *backend.Server) string { return filepath.Join(srv.RunDir, "
 // configure writes what the server reads at a start or a reload. File handles contain the UUID of the file system, which the server
 // looks up for each export. It gets a fresh cache for that, because a device may hold another file system by now.
 func configure(srv *backend.Server, r *run, exports []export) error {
-	return errors.Join(os.RemoveAll(blkidCache(srv)), writeFile(configPath(srv), configuration(srv.StateDir, r, exports)))
+	return errors.Join(os.RemoveAll(blkidCache(srv)), writeFile(configPath(srv), configuration(srv.HeldStateDir, r, exports)))
 }
 
 func loadRun(srv *backend.Server) (*run, error) {
@@ -88,7 +88,7 @@ func (r *run) lacks(exports []backend.Export) error {
 
 // Start implements backend.Backend.
 func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
-	server, err := findServer()
+	server, _, err := findServer()
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -142,12 +141,28 @@ func writeAccounts(srv *backend.Server, id *identity, run *runState) error {
 	addUser(smbconf.GuestUser, firstID, firstID)
 	addGroup("root", 0, nil)
 	addGroup("nogroup", 65534, nil)
-	addGroup(smbconf.UsersGroup, firstID, nil)
+
+	adopted := map[string]uint32{}
+	var adoptedUsers []string
+	for _, a := range id.Adopted {
+		adopted[accountKey(a)] = uint32(a.ID)
+		members := run.Groups[a.Name]
+		if !a.IsGroup {
+			addUser(a.Name, uint32(a.ID), uint32(cmp.Or(a.GID, firstID)))
+			members = []string{a.Name}
+			adoptedUsers = append(adoptedUsers, a.Name)
+		}
+		addGroup(companionName(a), id.IDs[accountKey(a)], members)
+	}
+	addGroup(smbconf.UsersGroup, firstID, adoptedUsers)
 
 	hashes, bySecret := activeUsers(id, run)
 	for _, user := range slices.Sorted(maps.Keys(hashes)) {
-		uid := id.IDs[userKey(user)]
-		addUser(user, uid, firstID)
+		uid, isAdopted := adopted[userKey(user)]
+		if !isAdopted {
+			uid = id.IDs[userKey(user)]
+			addUser(user, uid, firstID)
+		}
 		// The fields of smbpasswd(5): no LAN Manager hash; a user whose password never expires; the time of the last change.
 		fmt.Fprintf(&passwords, "%s:%d:%s:%s:[UX         ]:LCT-00000001:\n", user, uid, strings.Repeat("X", 32), hashes[user])
 	}
@@ -156,7 +171,12 @@ func writeAccounts(srv *backend.Server, id *identity, run *runState) error {
 		addGroup(fmt.Sprintf("secret$%d", gid), gid, bySecret[secret]) // no group of a spec can have this name
 	}
 	for _, name := range slices.Sorted(maps.Keys(run.Groups)) {
-		addGroup(name, id.IDs[groupKey(name)], run.Groups[name])
+		addGroup(name, cmp.Or(adopted[groupKey(name)], id.IDs[groupKey(name)]), run.Groups[name])
+	}
+	for _, a := range id.Adopted {
+		if a.GID != 0 {
+			addGroup(primaryName(a.GID), uint32(a.GID), nil)
+		}
 	}
 	return errors.Join(
 		writeVolatile(filepath.Join(srv.RunDir, groupFile), group.String()),
@@ -173,13 +193,8 @@ func mapUsersGroup(ctx context.Context, srv *backend.Server, id *identity) error
 	if database, err := os.ReadFile(filepath.Join(srv.StateDir, "group_mapping.tdb")); err == nil && bytes.Contains(database, []byte(sid+"\x00")) {
 		return nil
 	}
-	cmd := exec.CommandContext(ctx, findProgram("net"), "--configfile="+filepath.Join(srv.RunDir, controlFile),
-		"groupmap", "add", "sid="+sid, "unixgroup="+smbconf.UsersGroup, "ntgroup="+smbconf.UsersGroup, "type=domain")
-	cmd.Env = environment(srv)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("net groupmap: %w: %s", err, bytes.TrimSpace(out))
-	}
-	return nil
+	_, err := localNet(ctx, srv, "groupmap", "add", "sid="+sid, "unixgroup="+smbconf.UsersGroup, "ntgroup="+smbconf.UsersGroup, "type=domain")
+	return err
 }
 
 // accountProblems reports users of a share who cannot use it.

@@ -37,8 +37,14 @@ type samba struct{}
 func New() backend.Backend { return samba{} }
 
 func (samba) Traits() backend.Traits {
-	return backend.Traits{Port: port, Key: smbconf.Key, CheckName: smbconf.CheckName, HostService: "smbd", Gather: gather}
+	return backend.Traits{
+		Port: port, Key: smbconf.Key, CheckName: smbconf.CheckName, HostService: "smbd", Gather: gather,
+		StateFiles: []string{identityFile, rangesFile, "share_info.tdb", "group_mapping.tdb"},
+	}
 }
+
+// Inspect accepts all files: smbd accesses them as the user, so the kernel enforces their permissions.
+func (samba) Inspect(context.Context, *backend.Server, *backend.Share, func(int)) error { return nil }
 
 func (samba) Prepare(ctx context.Context, srv *backend.Server, share *backend.Share, inst *resourcetype.Instance) error {
 	if field, err := smbconf.Check(&share.Spec); err != nil {
@@ -54,7 +60,13 @@ func (samba) Prepare(ctx context.Context, srv *backend.Server, share *backend.Sh
 		}
 	}
 	users, usersErr := readUsers(ctx, srv, share, inst.Variables)
+	if err := createIdentity(srv, smbconf.Options(&share.Spec).ServerSID); err != nil {
+		return err
+	}
 	return withIdentity(ctx, srv, func(id *identity) error {
+		if err := id.adopt(srv, smbconf.Options(&share.Spec)); err != nil {
+			return err
+		}
 		if err := prepareAccounts(srv, id, &share.Spec, users, usersErr); err != nil {
 			return err
 		}
@@ -74,13 +86,14 @@ func (samba) Start(ctx context.Context, srv *backend.Server) error {
 		if err := createRunDir(srv, id); err != nil {
 			return err
 		}
+		run.GroupSIDs = id.groupSIDs()
 		if err := configure(srv, id, run); err != nil {
 			return err
 		}
 		if err := mapUsersGroup(ctx, srv, id); err != nil {
 			srv.Log.Error(err, "Failed to map the group of the SMB users; they cannot edit each other's new files")
 		}
-		return nil
+		return mapGroupSIDs(ctx, srv, id)
 	})
 	if err != nil {
 		return err
@@ -131,6 +144,9 @@ func (samba) Apply(ctx context.Context, srv *backend.Server, before []backend.Sh
 			return err
 		}
 		if err := restartFor(srv, run.Member); err != nil {
+			return err
+		}
+		if err := remapGroupSIDs(ctx, srv, id, run); err != nil {
 			return err
 		}
 		run.retire(changes.removed, srv.Shares, time.Now())

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/sharedisk"
 	"github.com/quorate/quorate/internal/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
@@ -20,6 +21,14 @@ const noAccount = "S-1-0-1"
 
 // everyone is a SID that every session has.
 const everyone = "S-1-1-0"
+
+// modules returns a share's VFS modules. syncops makes new, renamed and deleted files durable, as "sync always" does for data.
+func modules(options *v1alpha1.SMBOptions) string {
+	return choose(options.AppleDouble, "fruit ", "") + choose(options.UnixPermissions, "", "acl_xattr ") + "streams_xattr syncops"
+}
+
+// hiddenAtTop are the names that clients of a whole disk can neither see nor use.
+const hiddenAtTop = "/" + sharedisk.StateDir + "/" + sharedisk.RecordsDir + "/lost+found/"
 
 // setting is a line of smb.conf. Of two settings with the same key, the later applies.
 type setting struct{ key, value string }
@@ -82,8 +91,12 @@ func globalSettings(srv *backend.Server, run *runState) []setting {
 		{"printcap name", "/dev/null"},
 		{"disable spoolss", "yes"},
 
-		// Defaults of all shares. syncops makes new, renamed and deleted files durable, as "sync always" does for data.
-		{"vfs objects", "acl_xattr streams_xattr syncops"},
+		// A Mac negotiates Apple's extensions once for all shares, and not all have the module fruit.
+		{"fruit:aapl", "no"},
+
+		// Defaults of all shares.
+		{"fruit:resource", "file"},
+		{"fruit:metadata", "stream"},
 		{"map acl inherit", "yes"},
 		{"map archive", "no"},
 		{"create mask", "0664"},
@@ -108,6 +121,7 @@ func shareSections(shares []backend.Share, id *identity, run *runState) (string,
 			}
 			hidden := smbconf.Options(spec).Hidden || strings.HasSuffix(export.Name, "$")
 			own := []setting{{"path", mountPoint(export)}, {"browseable", yesNo(!hidden)}, {"msdfs root", yesNo(spec.DFSRoot && n == 0)}}
+			own = append(own, setting{"veto files", choose(shares[i].WholeDisk, hiddenAtTop, "")})
 			text.WriteString(section(export.Name, append(own, common...)))
 		}
 	}
@@ -132,6 +146,8 @@ func shareSettings(spec *v1alpha1.FileShare, id *identity) ([]setting, error) {
 	return []setting{
 		{"available", "yes"},
 		{"comment", options.Comment},
+		{"vfs objects", modules(&options)},
+		{"force user", strings.ToLower(options.ForceUser)},
 		{"max connections", strconv.Itoa(limit)},
 		{"server smb encrypt", choose(options.RequireEncryption, "required", "default")},
 		{"sync always", yesNo(options.Sync != v1alpha1.SyncOnFlush)},

@@ -79,8 +79,15 @@ func wantedLinks(share *backend.Share) (map[string]string, error) {
 			targets = append(targets, strings.TrimPrefix(target, `\\`))
 		}
 		path := filepath.Join(share.Spec.Path, link.Name)
-		if _, err := os.Lstat(path); err == nil && readLink(path) == "" {
-			return nil, fmt.Errorf("the DFS link %q would replace %q: move that away, or rename the link", link.Name, path)
+		err := inDirectory(share.Spec.Path, func(dir string) error {
+			entry := filepath.Join(dir, link.Name)
+			if _, err := os.Lstat(entry); err == nil && readLink(entry) == "" {
+				return fmt.Errorf("the DFS link %q would replace %q: move that away, or rename the link", link.Name, path)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
 		}
 		wanted[path] = linkPrefix + strings.Join(targets, ",")
 	}

@@ -37,6 +37,8 @@ type member struct {
 	Name      string `json:"name"`
 	Realm     string `json:"realm"`
 	Workgroup string `json:"workgroup"`
+	// IDs is zero for the default mapping.
+	IDs v1alpha1.DomainIDMapping `json:"ids,omitzero"`
 }
 
 // memberFor returns the account that a share asks for, or nil.
@@ -45,7 +47,11 @@ func memberFor(srv *backend.Server, spec *v1alpha1.FileShare) *member {
 	if d == nil {
 		return nil
 	}
-	return &member{Name: netbiosName(srv), Realm: strings.ToUpper(d.Realm), Workgroup: strings.ToUpper(d.Workgroup)}
+	m := &member{Name: netbiosName(srv), Realm: strings.ToUpper(d.Realm), Workgroup: strings.ToUpper(d.Workgroup)}
+	if d.IDMapping != nil {
+		m.IDs = *d.IDMapping
+	}
+	return m
 }
 
 // wantedMember returns the account of the first share that has a domain, or nil.
@@ -80,7 +86,7 @@ func (m *member) settings(dir string) []setting {
 	if m == nil {
 		return nil
 	}
-	return []setting{
+	settings := []setting{
 		{"server role", "member server"},
 		{"security", "ads"},
 		{"netbios name", m.Name},
@@ -92,6 +98,13 @@ func (m *member) settings(dir string) []setting {
 		{"idmap config * : range", "1000000000-1999999999"},
 		{"idmap config * : rangesize", "1000000"},
 	}
+	if m.IDs.Backend == "" {
+		return settings
+	}
+	own := "idmap config " + m.Workgroup + " : "
+	return append(settings,
+		setting{own + "backend", strings.ToLower(string(m.IDs.Backend))},
+		setting{own + "range", fmt.Sprintf("%d-%d", m.IDs.FirstID, m.IDs.LastID)})
 }
 
 // environment adds the domain's accounts to nss_wrapper, and replaces the host's Kerberos configuration.
@@ -137,10 +150,10 @@ func (m *member) start(ctx context.Context, srv *backend.Server) error {
 	if _, err := os.Stat(m.secretsPath(srv)); err != nil {
 		return fmt.Errorf("the server has not joined the domain as %s: %w", m.key(), err)
 	}
-	for name, target := range map[string]string{secretsFile: m.secretsPath(srv), rangesFile: filepath.Join(srv.StateDir, rangesFile)} {
+	for name, target := range map[string]string{secretsFile: filepath.Base(m.secretsPath(srv)), rangesFile: rangesFile} {
 		link := filepath.Join(srv.RunDir, name)
 		_ = os.Remove(link) // if that fails, so does Symlink
-		if err := os.Symlink(target, link); err != nil {
+		if err := os.Symlink(filepath.Join(srv.HeldStateDir, target), link); err != nil {
 			return fmt.Errorf("linking Samba's database to the group's disk: %w", err)
 		}
 	}

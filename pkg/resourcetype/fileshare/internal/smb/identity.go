@@ -2,6 +2,7 @@ package smb
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -11,6 +12,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 
 	"github.com/google/renameio/v2"
@@ -18,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -28,8 +31,8 @@ const (
 
 	// firstID is the uid of guests and the gid of every account's primary group. The ids up to lastID are above those of the host's
 	// users, and below those that Debian gives to user namespaces.
-	firstID = 70000
-	lastID  = 99999
+	firstID = smbconf.FirstID
+	lastID  = smbconf.LastID
 )
 
 // identity is what makes a server the same on every host.
@@ -44,6 +47,8 @@ type identity struct {
 	Workgroups map[string]string `json:"workgroups,omitempty"`
 	// DomainSIDs are the SIDs of the domain accounts that shares name, by DOMAIN\name in lower case.
 	DomainSIDs map[string]string `json:"domainSIDs,omitempty"`
+	// Adopted are the accounts whose ids a share has set. They apply even while that share is offline.
+	Adopted []smbconf.Account `json:"adopted,omitempty"`
 }
 
 // storedSecret holds the users of a Secret as they were last read.
@@ -59,7 +64,16 @@ func groupKey(name string) string { return "group/" + name }
 // secretKey names the group of all users of a Secret.
 func secretKey(name string) string { return "secret/" + name }
 
-// withIdentity calls use with the server's identity, which it creates if there is none. It holds a lock on the state directory,
+// createIdentity gives a new server its identity, with a random SID if sid is empty. The caller holds the server's lock.
+func createIdentity(srv *backend.Server, sid string) error {
+	path := filepath.Join(srv.StateDir, identityFile)
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return writeDurable(path, &identity{SID: cmp.Or(sid, newSID())})
+}
+
+// withIdentity calls use with the server's identity. It holds a lock on the state directory,
 // because Maintain runs without the server's lock.
 func withIdentity(ctx context.Context, srv *backend.Server, use func(*identity) error) error {
 	dir, err := os.Open(srv.StateDir)
@@ -75,17 +89,35 @@ func withIdentity(ctx context.Context, srv *backend.Server, use func(*identity) 
 
 	id, path := &identity{}, filepath.Join(srv.StateDir, identityFile)
 	switch err := readState(path, id); {
-	case errors.Is(err, fs.ErrNotExist):
-		id.SID = newSID()
-		if err := writeDurable(path, id); err != nil {
-			return err
-		}
 	case err != nil:
 		return fmt.Errorf("%w; restore the file from a backup, because file owners and ACLs refer to the ids in it", err)
-	case id.SID == "":
-		return fmt.Errorf("%s has no SID; restore the file from a backup", path)
+	case !id.wellFormed():
+		return fmt.Errorf("%s has an invalid SID or account; restore the file from a backup", path)
 	}
 	return use(id)
+}
+
+var (
+	sidText  = regexp.MustCompile(`^S-1(-[0-9]+)+$`)
+	wordText = regexp.MustCompile(`^[-.\w]+$`)
+)
+
+// wellFormed reports whether the identity is safe to write into Samba's configuration. A tenant may have changed the file.
+func (id *identity) wellFormed() bool {
+	for _, sid := range id.DomainSIDs {
+		if !sidText.MatchString(sid) {
+			return false
+		}
+	}
+	for _, secret := range id.Secrets {
+		for user, hash := range secret.Hashes {
+			if !wordText.MatchString(user) || !wordText.MatchString(hash) || id.IDs[userKey(user)] == 0 {
+				return false
+			}
+		}
+	}
+	invalid := func(a smbconf.Account) bool { return a.Check() != nil }
+	return sidText.MatchString(id.SID) && !slices.ContainsFunc(id.Adopted, invalid)
 }
 
 func newSID() string {
@@ -97,7 +129,7 @@ func newSID() string {
 
 // update applies a change and saves it. After an error, id is as it was.
 func (id *identity) update(srv *backend.Server, change func(*identity) error) error {
-	next := &identity{SID: id.SID, IDs: map[string]uint32{}, Secrets: slices.Clone(id.Secrets)}
+	next := &identity{SID: id.SID, IDs: map[string]uint32{}, Secrets: slices.Clone(id.Secrets), Adopted: slices.Clone(id.Adopted)}
 	next.Workgroups, next.DomainSIDs = id.Workgroups, id.DomainSIDs // a change replaces these maps
 	maps.Copy(next.IDs, id.IDs)
 	if err := change(next); err != nil {

@@ -38,7 +38,7 @@ func newNamespace(srv *backend.Server) (ns namespace, err error) {
 		if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 			return err
 		}
-		if err := dropMounts(append([]string{exportsDir, srv.StateDir, srv.RunDir, srv.LogPath, srv.Cgroup, findProgram("smbd")}, systemPaths...)); err != nil {
+		if err := dropMounts(append([]string{exportsDir, srv.RunDir, srv.LogPath, srv.Cgroup, findProgram("smbd")}, systemPaths...)); err != nil {
 			return err
 		}
 		if err := unix.Mount("tmpfs", exportsDir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=0755"); err != nil {

@@ -45,7 +45,7 @@ func compare(before, after []backend.Share) changes {
 			switch now, found := exports[smbconf.Key(old.Name)]; {
 			case !found:
 				c.removed = append(c.removed, old.Name)
-			case now.Path != old.Path || now.Handle != old.Handle || losesAdministrator(&before[i], now.share):
+			case now.Path != old.Path || now.Handle != old.Handle || losesAdministrator(&before[i], now.share), needsReconnect(&before[i], now.share):
 				c.replaced = append(c.replaced, old.Name)
 			case !reflect.DeepEqual(&now.share.Spec, &before[i].Spec):
 				c.edited = append(c.edited, old.Name)
@@ -53,6 +53,12 @@ func compare(before, after []backend.Share) changes {
 		}
 	}
 	return c
+}
+
+// needsReconnect reports a change of the settings that smbd reads only when a client connects.
+func needsReconnect(before, after *backend.Share) bool {
+	old, now := smbconf.Options(&before.Spec), smbconf.Options(&after.Spec)
+	return old.ForceUser != now.ForceUser || modules(&old) != modules(&now)
 }
 
 func losesAdministrator(before, after *backend.Share) bool {

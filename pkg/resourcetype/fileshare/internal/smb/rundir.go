@@ -50,6 +50,8 @@ type runState struct {
 	Groups map[string][]string `json:"groups,omitempty"`
 	// Retired are the times at which shares were removed, by name.
 	Retired map[string]time.Time `json:"retired,omitempty"`
+	// GroupSIDs are those that have been mapped.
+	GroupSIDs map[string]string `json:"groupSIDs,omitempty"`
 	// Member is nil for a standalone server.
 	Member *member `json:"member,omitempty"`
 }
@@ -89,10 +91,14 @@ func createRunDir(srv *backend.Server, id *identity) error {
 	if err := os.MkdirAll(srv.RunDir, 0o700); err != nil {
 		return fmt.Errorf("creating the SMB server's run directory: %w", err)
 	}
+	// After a restart in place, the cache would keep the previous mapping of SIDs to ids.
+	if err := os.RemoveAll(filepath.Join(srv.RunDir, "gencache.tdb")); err != nil {
+		return err
+	}
 	for _, name := range durableDatabases {
 		link := filepath.Join(srv.RunDir, name)
 		_ = os.Remove(link) // if that fails, so does Symlink
-		if err := os.Symlink(filepath.Join(srv.StateDir, name), link); err != nil {
+		if err := os.Symlink(filepath.Join(srv.HeldStateDir, name), link); err != nil {
 			return fmt.Errorf("linking Samba's database to the group's disk: %w", err)
 		}
 	}

@@ -32,6 +32,7 @@ func testServer(t *testing.T) *backend.Server {
 func storeUsers(t *testing.T, srv *backend.Server, secret string, users map[string]string, usersErr error) (stored *identity, err error) {
 	t.Helper()
 	spec := &v1alpha1.FileShare{SMB: &v1alpha1.SMBOptions{UsersSecretRef: &v1alpha1.LocalSecretReference{Name: secret}}}
+	must(t, createIdentity(srv, ""))
 	err = withIdentity(t.Context(), srv, func(id *identity) error { return prepareAccounts(srv, id, spec, users, usersErr) })
 	must(t, withIdentity(t.Context(), srv, func(id *identity) error { stored = id; return nil }))
 	return stored, err
@@ -99,10 +100,16 @@ func TestNewerSecretCannotTakeOverAnAccount(t *testing.T) {
 }
 
 func TestUnreadableIdentityIsNotReplaced(t *testing.T) {
-	for _, content := range []string{"", "{", "{}", `{"format":2,"sid":"S-1-5-21-1-2-3"}`} {
+	for _, content := range []string{
+		"", "{", "{}", `{"format":2,"sid":"S-1-5-21-1-2-3"}`,
+		`{"sid":"S-1-5-21-1-2-3","domainSIDs":{"a":"S-1-1\ncomment = x"}}`,
+		`{"sid":"S-1-5-21-1-2-3","secrets":[{"hashes":{"without-uid":"AB"}}]}`,
+		`{"sid":"S-1-5-21-1-2-3","adopted":[{"name":"a:b","id":1}]}`,
+	} {
 		srv := testServer(t)
 		path := filepath.Join(srv.StateDir, identityFile)
 		must(t, os.WriteFile(path, []byte(content), 0o600))
+		must(t, createIdentity(srv, ""))
 		if err := withIdentity(t.Context(), srv, func(*identity) error { return nil }); err == nil || !hasContent(path, []byte(content)) {
 			t.Errorf("%q: %v", content, err)
 		}
