@@ -46,6 +46,8 @@ var agentCapabilities = []struct {
 	{"CAP_SYS_NICE", unix.CAP_SYS_NICE},         // the priority of the agent and the guardian
 	{"CAP_IPC_LOCK", unix.CAP_IPC_LOCK},         // their locked memory
 	{"CAP_SYS_RESOURCE", unix.CAP_SYS_RESOURCE}, // their OOM scores, and growing ext4
+
+	{"CAP_DAC_READ_SEARCH", unix.CAP_DAC_READ_SEARCH}, // open_by_handle_at(2), for NFS shares
 }
 
 // clusterNode is the part of a plan that lets the container be a node of another cluster (rule O38).

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
 )
 
 // source is a directory that a container will see, held open, so that it can be told from another one that has come to its place.
@@ -21,7 +23,7 @@ type source struct {
 	dir *os.File
 }
 
-// sources finds the directories of an instance's mounts. They are made if they are not there, and no symbolic link is followed below the
+// sources finds the directories of an instance's mounts. They are created at their first use, and no symbolic link is followed below the
 // disk's mount point, nor anywhere in a host path. The caller closes them.
 func sources(inst *resourcetype.Instance, p *v1alpha1.Container) (all []source, err error) {
 	defer func() {
@@ -33,15 +35,19 @@ func sources(inst *resourcetype.Instance, p *v1alpha1.Container) (all []source, 
 	// What lies in another mount comes after it.
 	slices.SortFunc(mounts, func(a, b v1alpha1.ContainerMount) int { return strings.Compare(a.Path, b.Path) })
 	for _, m := range mounts {
-		root, err := rootOf(inst, m)
+		root, err := openRootOf(inst, m)
 		if err != nil {
 			return all, err
 		}
-		dir, err := within(root, m.SubPath, m.HostPath == "")
+		dir, _, err := root.Use(m.SubPath, 0o755)
+		_ = root.Dir.Close()
+		if datadir.IsLost(err) {
+			err = resourcetype.Confine(err) // the next host has the same disk, or would start empty below its own hostPath
+		}
 		if err != nil {
 			return all, fmt.Errorf("mount %s of %s: %w", m.Path, inst.Resource, err)
 		}
-		all = append(all, source{dir: dir, bind: bind{source: filepath.Join(root, m.SubPath), target: m.Path, readOnly: m.ReadOnly}})
+		all = append(all, source{dir: dir, bind: bind{source: dir.Name(), target: m.Path, readOnly: m.ReadOnly}})
 	}
 	return all, nil
 }
@@ -75,37 +81,59 @@ func rootOf(inst *resourcetype.Instance, m v1alpha1.ContainerMount) (string, err
 	return root, nil
 }
 
-// within opens a directory below root, step by step, and makes what is missing. rootMayLink lets root itself lie behind links.
-func within(root, sub string, rootMayLink bool) (*os.File, error) {
-	resolve := uint64(unix.RESOLVE_NO_MAGICLINKS)
-	if !rootMayLink {
-		resolve |= unix.RESOLVE_NO_SYMLINKS
-	}
-	how := unix.OpenHow{Flags: unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: resolve}
-	at, err := unix.Openat2(unix.AT_FDCWD, root, &how)
+func openRootOf(inst *resourcetype.Instance, m v1alpha1.ContainerMount) (datadir.Root, error) {
+	path, err := rootOf(inst, m)
 	if err != nil {
-		return nil, linkError(root, err)
+		return datadir.Root{}, err
 	}
-	how.Resolve = unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS | unix.RESOLVE_NO_MAGICLINKS
-	path := root
-	for name := range strings.SplitSeq(sub, "/") {
-		if name == "" {
-			continue
-		}
-		path = filepath.Join(path, name)
-		next, err := unix.Openat2(at, name, &how)
-		if errors.Is(err, unix.ENOENT) {
-			if err = unix.Mkdirat(at, name, 0o755); err == nil || errors.Is(err, unix.EEXIST) {
-				next, err = unix.Openat2(at, name, &how)
-			}
-		}
-		_ = unix.Close(at)
-		if err != nil {
-			return nil, linkError(path, err)
-		}
-		at = next
+	dir, err := openDirectory(path, m.HostPath == "")
+	if err != nil {
+		return datadir.Root{}, fmt.Errorf("mount %s of %s: %w", m.Path, inst.Resource, err)
 	}
-	return os.NewFile(uintptr(at), path), nil
+	return datadir.Root{Dir: dir, CrossMounts: true}, nil
+}
+
+// openDirectory opens an existing directory. mayLink lets it lie behind symbolic links.
+func openDirectory(path string, mayLink bool) (*os.File, error) {
+	how := unix.OpenHow{Flags: unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_NO_MAGICLINKS}
+	if !mayLink {
+		how.Resolve |= unix.RESOLVE_NO_SYMLINKS
+	}
+	fd, err := unix.Openat2(unix.AT_FDCWD, path, &how)
+	if err != nil {
+		return nil, linkError(path, err)
+	}
+	return os.NewFile(uintptr(fd), path), nil
+}
+
+// Maintain records the sub-paths of a running container, which an older agent may have started, and reports those that are missing.
+func (t *Type) Maintain(_ context.Context, inst *resourcetype.Instance) error {
+	p, err := params(inst.Spec)
+	if err != nil {
+		return err
+	}
+	var problems []error
+	for _, m := range p.Mounts {
+		if m.SubPath != "" {
+			problems = append(problems, recordSubPath(inst, m))
+		}
+	}
+	return errors.Join(problems...)
+}
+
+func recordSubPath(inst *resourcetype.Instance, m v1alpha1.ContainerMount) error {
+	root, err := openRootOf(inst, m)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = root.Dir.Close() }()
+	if err := root.Record(m.SubPath); err != nil {
+		return err
+	}
+	if _, err := root.Exists(m.SubPath); err != nil {
+		return fmt.Errorf("the container's next start will fail: %w", err)
+	}
+	return nil
 }
 
 func linkError(path string, err error) error {

@@ -154,7 +154,7 @@ func (s *start) run(ctx context.Context) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, engineTime)
 	defer cancel()
-	made, err := s.t.engine.Prepare(limited, &s.plan)
+	made, err := s.create(limited)
 	if err != nil && (errors.Is(err, errNoImage) || s.t.silent()) {
 		err = resourcetype.Unmet(model.PreconditionImage, err)
 	}

@@ -6,11 +6,13 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
 )
 
 func TestBadInput(t *testing.T) {
@@ -96,27 +98,44 @@ func TestBadInput(t *testing.T) {
 	})
 }
 
-// TestReplacedMount: a directory that is replaced between the look at it and the start is not given to the container.
+// TestReplacedMount: a link that replaces a directory during the start redirects neither the container nor the runtime, which
+// creates the mount point of a nested mount.
 func TestReplacedMount(t *testing.T) {
-	r := newRig(t)
-	if err := errors.Join(os.Mkdir(r.disk+"/x", 0o755), os.Mkdir(r.disk+"/secret", 0o755)); err != nil {
-		t.Fatal(err)
-	}
+	r, outside := newRig(t), t.TempDir()
 	inst := r.instance("swap", func(p *v1alpha1.Container) {
-		p.Mounts = []v1alpha1.ContainerMount{{Disk: "shop-disk", SubPath: "x", Path: "/data"}}
-		script("touch /data/was-here; busybox sleep 1000")(p)
+		p.Mounts = []v1alpha1.ContainerMount{{Disk: "shop-disk", SubPath: "x", Path: "/data"}, {Disk: "shop-disk", SubPath: "y", Path: "/data/nested"}}
 	})
-	// The last look at the lease before the container is made comes after the directories were found.
-	inst.MayAct = func() error {
-		_ = os.Remove(r.disk + "/x")
-		return os.Symlink("secret", r.disk+"/x")
+	// The first lease check comes after the directories were opened, and before the container is created.
+	inst.MayAct = sync.OnceValue(func() error {
+		return errors.Join(os.Rename(r.disk+"/x", r.disk+"/moved"), os.Symlink(outside, r.disk+"/x"))
+	})
+	typ := New(r.Socket)
+	if err := errors.Join(typ.Online(t.Context(), inst), typ.Terminate(t.Context(), inst)); err != nil {
+		t.Error(err)
 	}
-	err := New(r.Socket).Online(t.Context(), inst)
-	if err == nil || !strings.Contains(err.Error(), "it was replaced while the container was starting") {
+	if entries, _ := os.ReadDir(outside); len(entries) > 0 {
+		t.Errorf("the runtime created %v behind the link", entries)
+	}
+	if _, err := os.Stat(r.disk + "/moved/nested"); err != nil {
+		t.Errorf("the container did not get its own directory: %v", err)
+	}
+}
+
+// TestLostSubPath begins with a container that an older agent has started, and that therefore has no record.
+func TestLostSubPath(t *testing.T) {
+	r, ctx := newRig(t), t.Context()
+	typ, inst := New(r.Socket), r.instance("lost", nil)
+	err := errors.Join(typ.Online(ctx, inst), os.RemoveAll(r.disk+"/.quorate-paths"), os.Rename(r.disk+"/a", r.disk+"/old"), typ.Adopt(ctx, inst))
+	if err != nil {
+		t.Error(err)
+	}
+	if err := typ.Maintain(ctx, inst); !datadir.IsLost(err) {
+		t.Errorf("Maintain() = %v", err)
+	}
+	if err := typ.Online(ctx, inst); !datadir.IsLost(err) || !resourcetype.IsConfined(err) {
 		t.Errorf("Online() = %v", err)
 	}
-	if _, err := os.Stat(r.disk + "/secret/was-here"); err == nil {
-		t.Error("the container ran with another directory")
+	if err := errors.Join(os.Rename(r.disk+"/old", r.disk+"/a"), typ.Online(ctx, inst), typ.Terminate(ctx, inst)); err != nil {
+		t.Errorf("with the directory restored: %v", err)
 	}
-	r.nothingLeft(inst)
 }

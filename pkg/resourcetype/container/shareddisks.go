@@ -45,7 +45,7 @@ func (s *start) planClusterNode(ctx context.Context) error {
 // shareDirectory mounts a directory for loopback files. Their reservations are advisory there. What keeps a successor off a file is the
 // lock that the loop device holds until its last write is done, and agents rely on that lock only on local file systems.
 func (s *start) shareDirectory(path string) error {
-	dir, err := within(path, "", false)
+	dir, err := openDirectory(path, false)
 	if err != nil {
 		return resourcetype.Unmet(model.PreconditionStorage, err)
 	}

@@ -160,7 +160,7 @@ func (t *Type) end(ctx context.Context, inst *resourcetype.Instance, r record, c
 			return fmt.Errorf("process %d of %s has not exited: %w", r.PID, inst.Resource, err)
 		}
 	}
-	if err := unplug(r.Link); err != nil {
+	if err := errors.Join(unplug(r.Link), unpin(r.ID)); err != nil {
 		return err
 	}
 	leave(ctx, inst, r, tidy)
@@ -200,6 +200,7 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if !r.Started {
 		return errors.New("the container was not started")
 	}
+	_ = t.Maintain(ctx, inst) // if the checks below fail, the restart needs the records
 	if in, err := cg.Has(r.PID); err != nil || !in {
 		return errors.Join(err, fmt.Errorf("process %d is not in the cgroup %s", r.PID, cg.Path()))
 	}
@@ -269,9 +270,10 @@ func (t *Type) stopAnnouncing(inst *resourcetype.Instance) {
 
 // interface guards.
 var (
-	_ resourcetype.Type    = (*Type)(nil)
-	_ resourcetype.Watcher = (*Type)(nil)
-	_ resourcetype.Checker = (*Type)(nil)
-	_ resourcetype.Exposer = (*Type)(nil)
-	_ resourcetype.Imager  = (*Type)(nil)
+	_ resourcetype.Type       = (*Type)(nil)
+	_ resourcetype.Watcher    = (*Type)(nil)
+	_ resourcetype.Checker    = (*Type)(nil)
+	_ resourcetype.Exposer    = (*Type)(nil)
+	_ resourcetype.Maintainer = (*Type)(nil)
+	_ resourcetype.Imager     = (*Type)(nil)
 )
