@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -101,7 +102,28 @@ func (samba) Start(ctx context.Context, srv *backend.Server) error {
 	if err := run.Member.start(ctx, srv); err != nil {
 		return err
 	}
-	if err := spawnServer(srv, append(environment(srv), run.Member.environment(srv.RunDir)...)); err != nil {
+	env := append(environment(srv), run.Member.environment(srv.RunDir)...)
+	if run.Member != nil && run.Member.IDs.Backend != "" {
+		return startWithoutWinbind(ctx, srv, env)
+	}
+	return startServer(ctx, srv, env)
+}
+
+// startWithoutWinbind hides winbindd from smbd until smbd answers. With an id mapping for a named domain, winbindd maps no id until
+// it has asked a domain controller for that domain's SID, and smbd maps the guest's ids before it listens.
+func startWithoutWinbind(ctx context.Context, srv *backend.Server, env []string) error {
+	link := filepath.Join(srv.RunDir, "w") // the path of a socket must be short
+	if err := os.RemoveAll(link); err != nil {
+		return err
+	}
+	if err := startServer(ctx, srv, append(env, "SELFTEST_WINBINDD_SOCKET_DIR="+filepath.Join(link, "winbindd"))); err != nil {
+		return err
+	}
+	return os.Symlink(".", link)
+}
+
+func startServer(ctx context.Context, srv *backend.Server, env []string) error {
+	if err := spawnServer(srv, env); err != nil {
 		return fmt.Errorf("starting smbd: %w", err)
 	}
 	return await(ctx, func() error { return probeAll(ctx, srv.Addresses) })

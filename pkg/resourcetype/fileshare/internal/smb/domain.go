@@ -93,7 +93,7 @@ func (m *member) settings(dir string) []setting {
 		{"realm", m.Realm},
 		{"workgroup", m.Workgroup},
 		{"winbindd socket directory", filepath.Join(dir, "winbindd")},
-		// With idmap_rid, smbd would not start until a domain controller answers.
+		// Unlike a mapping for a named domain, this one works without a domain controller.
 		{"idmap config * : backend", "autorid"},
 		{"idmap config * : range", "1000000000-1999999999"},
 		{"idmap config * : rangesize", "1000000"},
