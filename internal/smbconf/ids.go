@@ -10,8 +10,10 @@ import (
 )
 
 const (
-	// FirstID and LastID bound the ids that a server allocates itself.
-	FirstID, LastID = 70000, 99999
+	// FirstID is the lowest id that a server allocates itself.
+	FirstID = 70000
+	// LastID is the highest.
+	LastID = 99999
 
 	nobodyUID = 65534
 )
