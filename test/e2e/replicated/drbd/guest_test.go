@@ -22,6 +22,7 @@ import (
 // bootScript runs the agent as a service manager would. The guest's root file system is new at each boot, and its disks are kept.
 // The guardian starts first, because the agent would start one after another while the first is still loading.
 // Without timer slack, the Go runtime's shortest sleeps end before the emulated CPU can switch tasks, and the agent starves the kernel.
+// On a busy machine its nice value of -20 does the same, so it gets a cgroup with an ordinary CPU weight.
 const bootScript = `hostname %[1]s
 mkdir -p /var/lib/quorate /dev/disk/by-partlabel
 mount /dev/vdc /var/lib/quorate
@@ -33,6 +34,9 @@ mkdir -p /run/quorate
 ./quorate-agent guardian --run-dir /run/quorate --cgroup-root /sys/fs/cgroup/quorate &
 until [ -s /run/quorate/guardian.pid ]; do sleep 1; done
 ./helper shell 10.77.2.%[3]d:7000 &
+echo +cpu >/sys/fs/cgroup/cgroup.subtree_control
+mkdir /sys/fs/cgroup/agent
+echo $$ >/sys/fs/cgroup/agent/cgroup.procs
 while :; do
   ./quorate-agent run --node %[1]s --cluster demo --kubeconfig kubeconfig --cgroup-root /sys/fs/cgroup/quorate &
   echo $! >/run/agent.pid
