@@ -43,10 +43,15 @@ const (
 )
 
 // judge decides whether source may overwrite target. Both stamps must be from the same offset.
-func judge(target, source evidence) verdict {
+//
+// A primary that is stopped by force while frozen starts a generation in which it acknowledges nothing. That fork is dropped only if
+// the record says so too (mayRewind), and the source has gone on from the same generation and stamp.
+func judge(target, source evidence, mayRewind bool) verdict {
+	relation := target.Generations.RelationTo(source.Generations)
+	replaceable := relation == drbd.Behind || relation == drbd.Forked && mayRewind
 	lost := func(a, b evidence) bool { return predates(a.Stamp, b.Stamp) || !a.Formatted && b.Formatted }
 	switch {
-	case target.Generations.RelationTo(source.Generations) != drbd.Behind, lost(source, target):
+	case !replaceable, lost(source, target):
 		return keep
 	case lost(target, source):
 		return copyAll
@@ -54,10 +59,13 @@ func judge(target, source evidence) verdict {
 	return copyChanges
 }
 
-// supersedes reports whether own may be promoted in preference to peer. DRBD remembers few generations, so an old snapshot looks
+// supersedes reports whether own may be promoted in preference to an in-sync peer. DRBD remembers few generations, so an old snapshot looks
 // unrelated, and only the stamps show which copy is the old one.
 func supersedes(own, peer evidence) bool {
-	return judge(peer, own) != keep || own.Formatted && predates(peer.Stamp, own.Stamp)
+	if own.Generations.Bitmap == 0 { // as after the promotion
+		own.Generations.Bitmap = own.Generations.Current
+	}
+	return judge(peer, own, true) != keep || own.Formatted && predates(peer.Stamp, own.Stamp)
 }
 
 // examine reads the evidence of the attached device, and the content of its start.
@@ -78,12 +86,12 @@ func (d *disk) examine(ctx context.Context, stampOffset int64) (e evidence, head
 func (d *disk) judgeReplica(ctx context.Context, c localCopy, primary offer) (v verdict, err error) {
 	// Older agents offer only generations, and the blocks of an inconsistent copy mean nothing.
 	if primary.Copy == nil || c.Disk == drbd.Inconsistent {
-		return judge(evidence{Generations: c.Generations}, evidence{Generations: primary.Generations}), nil
+		return judge(evidence{Generations: c.Generations}, evidence{Generations: primary.Generations}, d.goal.MayRewind), nil
 	}
 	if c.Stamp, err = d.readStamp(ctx, primary.Copy.Stamp.Offset); err != nil {
 		return keep, err
 	}
-	return judge(c.evidence, *primary.Copy), nil
+	return judge(c.evidence, *primary.Copy, d.goal.MayRewind), nil
 }
 
 // yieldToPeer refuses the promotion if the in-sync peer may have data that this copy lacks. Connected copies were compared when

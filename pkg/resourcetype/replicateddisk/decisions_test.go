@@ -59,6 +59,11 @@ func TestOnlyOlderCopiesAreOverwritten(t *testing.T) {
 	at := func(current, bitmap, count uint64) evidence {
 		return evidence{Generations: drbd.Generations{Current: current, Bitmap: bitmap}, Stamp: stamp.Stamp{Count: count}, Formatted: true}
 	}
+	resynchronised := at(20, 0, 0)
+	resynchronised.Generations.History[1] = 10
+	if judge(at(30, 10, 8), at(20, 10, 8), false) != keep {
+		t.Error("a fork is dropped after a forced promotion")
+	}
 	zeroed := func(e evidence) evidence {
 		e.Formatted = false
 		return e
@@ -77,13 +82,15 @@ func TestOnlyOlderCopiesAreOverwritten(t *testing.T) {
 		"replica from a very old snapshot": {at(10, 0, 2), at(50, 0, 8), keep, true},
 		"primary from a snapshot":          {at(10, 0, 8), at(10, 0, 6), keep, false},
 		"the same, after its promotion":    {at(10, 0, 8), at(20, 10, 6), keep, false},
-		"primary of an older generation":   {at(20, 10, 0), at(10, 0, 0), keep, false},
+		"primary of an older generation":   {resynchronised, at(10, 0, 0), keep, false},
 		"primary from a very old snapshot": {at(50, 0, 8), at(10, 0, 2), keep, false},
 		"primary with a zeroed start":      {at(10, 0, 8), zeroed(at(10, 0, 8)), keep, false},
 		"both are damaged":                 {at(10, 0, 6), zeroed(at(10, 0, 8)), keep, false},
-		"both have written alone":          {at(30, 10, 8), at(20, 10, 8), keep, false},
+		"a primary was stopped by force":   {at(30, 10, 9), at(20, 10, 8), copyChanges, true},
+		"the same, before the promotion":   {at(30, 10, 9), at(10, 0, 8), keep, true},
+		"its successor is from a snapshot": {at(30, 10, 9), at(20, 10, 6), keep, false},
 	} {
-		if got := judge(tc.replica, tc.primary); got != tc.want {
+		if got := judge(tc.replica, tc.primary, true); got != tc.want {
 			t.Errorf("%s: got verdict %d, want %d", name, got, tc.want)
 		}
 		if got := supersedes(tc.primary, tc.replica); got != tc.promoted {

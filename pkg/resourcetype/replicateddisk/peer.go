@@ -83,7 +83,7 @@ func (d *disk) configure(ctx context.Context, s drbd.Status, secret string) erro
 }
 
 // connect makes a configured device seek its peer.
-func (d *disk) connect(ctx context.Context) error {
+func (d *disk) connect(ctx context.Context, discard bool) error {
 	link, err := d.device.Link()
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (d *disk) connect(ctx context.Context) error {
 	if err := listener.Close(); err != nil {
 		return err
 	}
-	return d.device.Connect(ctx)
+	return d.device.Connect(ctx, discard)
 }
 
 func (d *disk) maxRate() int32 { return cmp.Or(d.spec.MaxSyncMiBPerSecond, defaultSyncMiBPerSecond) }

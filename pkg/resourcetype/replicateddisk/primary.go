@@ -212,5 +212,5 @@ func (d *disk) maintainLink(ctx context.Context, s drbd.Status, peer resourcetyp
 	if err := d.configure(ctx, s, ""); err != nil || !s.StandAlone() {
 		return err
 	}
-	return d.connect(ctx)
+	return d.connect(ctx, false)
 }

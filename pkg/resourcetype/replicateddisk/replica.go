@@ -196,11 +196,12 @@ func (d *disk) join(ctx context.Context, c localCopy) error {
 			return err
 		}
 	}
+	relation := c.Generations.RelationTo(primary.Generations)
 	switch verdict, err := d.judgeReplica(ctx, c, primary); {
 	case err != nil:
 		return err
 	case verdict == keep:
-		return d.keepOrDiscard(ctx, d.diverged(c.Generations, c.Generations.RelationTo(primary.Generations)))
+		return d.keepOrDiscard(ctx, d.diverged(c.Generations, relation))
 	case verdict == copyAll:
 		d.inst.Log.Info("The backing device has lost data that the primary has; copying all of it", "device", d.spec.Device)
 		return d.startOver(ctx)
@@ -211,5 +212,5 @@ func (d *disk) join(ctx context.Context, c localCopy) error {
 	if err := d.configure(ctx, c.Status, primary.Secret); err != nil {
 		return err
 	}
-	return d.connect(ctx)
+	return d.connect(ctx, relation == drbd.Forked)
 }

@@ -99,8 +99,13 @@ func (d Device) Attach(ctx context.Context) error {
 // ApplyDiskOptions applies a changed configuration to an attached device.
 func (d Device) ApplyDiskOptions(ctx context.Context) error { return d.adm(ctx, "disk-options") }
 
-// Connect makes the device seek its peer.
-func (d Device) Connect(ctx context.Context) error { return d.adm(ctx, "connect") }
+// Connect makes the device seek its peer. With discard, a split brain is resolved in the peer's favour.
+func (d Device) Connect(ctx context.Context, discard bool) error {
+	if discard {
+		return d.adm(ctx, "connect", "--discard-my-data")
+	}
+	return d.adm(ctx, "connect")
+}
 
 // Size returns the bytes of data. It also works on a replica, whose device cannot be opened.
 func (d Device) Size() (int64, error) {

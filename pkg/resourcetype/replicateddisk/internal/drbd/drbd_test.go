@@ -61,7 +61,7 @@ func TestRelation(t *testing.T) {
 		"4:0:0:0":     Behind,
 		"41:0:30:4":   Behind, // a primary that crashed
 		"30:0:4:0":    Behind,
-		"61:40:30:4":  Diverged,
+		"61:40:30:4":  Forked,
 		"60:30:4:0":   Diverged,
 		"60:50:40:30": Diverged, // ahead of the primary
 		"70:4:0:0":    Unrelated,

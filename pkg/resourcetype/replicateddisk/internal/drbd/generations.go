@@ -51,7 +51,9 @@ const (
 	Unrelated Relation = iota
 	// Behind is in one of the primary's generations.
 	Behind
-	// Diverged has written alone.
+	// Forked has written alone since the same generation as the primary, so the two bitmaps cover all differences.
+	Forked
+	// Diverged has written alone, and only a full copy removes the differences.
 	Diverged
 )
 
@@ -60,6 +62,8 @@ func (g Generations) RelationTo(primary Generations) Relation {
 	switch {
 	case g.Fresh(), primary.has(g.Current):
 		return Behind
+	case g.Bitmap > justCreated && g.Bitmap == primary.Bitmap:
+		return Forked
 	case primary.has(g.Bitmap), primary.has(g.History[0]), primary.has(g.History[1]):
 		return Diverged
 	}
