@@ -51,9 +51,16 @@ type Goal struct {
 	Create bool
 	// Forced is true in Promote if an operator has accepted that the instance may lack writes.
 	Forced bool
-	// MayRewind is true if the writes that this instance has and the primary lacks were never acknowledged, and so may be dropped.
-	// Otherwise an instance that has diverged must keep its data and report v1alpha1.InstanceReasonDiverged.
+	// MayRewind is true if the record says that the primary has every acknowledged write. The primary's data may have been damaged
+	// since, so a type drops writes only if the data confirms that. Otherwise an instance that has diverged must keep its data and
+	// report v1alpha1.InstanceReasonDiverged.
 	MayRewind bool
+	// PrepareRestore is the value of v1alpha1.PrepareRestoreAnnotation after this node's name, or "".
+	PrepareRestore string
+	// ApplyRestore is true in a forced Promote that must replace the data with the prepared restore.
+	ApplyRestore bool
+	// Restored is true if an operator has restored the primary from a backup since this instance was last in sync.
+	Restored bool
 	// Discard is a DataID that an operator has told this node to discard. Data with another DataID must be kept.
 	Discard string
 	// Frozen is maintenance: Reconcile only observes the instance and applies Peer.Required.
@@ -106,6 +113,10 @@ type InstanceState struct {
 	SyncPercent int32
 	// Replicas are the peers that a promoted instance replicates to, by node name.
 	Replicas map[string]ReplicaState
+	// LagBytes, Archive and Restore go into the instance's status. They should change rarely.
+	LagBytes int64
+	Archive  *v1alpha1.ArchiveStatus
+	Restore  *v1alpha1.RestoreStatus
 	// Again is how soon Reconcile is due; 0 selects one second.
 	Again time.Duration
 }

@@ -39,6 +39,7 @@ func (w *worker) target(g roles.Goal) *target {
 		},
 		goal: resourcetype.Goal{
 			Primary: g.Primary, Promoted: g.Promoted, Create: g.Create, Forced: g.Forced, MayRewind: g.MayRewind, Discard: d.Discard,
+			PrepareRestore: d.Restore, ApplyRestore: g.ApplyRestore, Restored: g.Restored,
 			Frozen: d.Config.Frozen, StateDir: filepath.Join(w.stateDir(), "type"), Call: w.callPeer,
 			Wake: func() { w.tell(func() { w.machine.Wake() }) },
 		},

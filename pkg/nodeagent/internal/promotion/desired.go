@@ -29,6 +29,8 @@ type desired struct {
 	Config   roles.Config          `json:"config"`
 	// Discard is the data that an operator lets this node discard.
 	Discard string `json:"discard,omitempty"`
+	// Restore is the restore that an operator wants this node to prepare.
+	Restore string `json:"restore,omitempty"`
 }
 
 // inventory is what the API cache says about the promotable resources.
@@ -112,6 +114,9 @@ func desiredOf(w *apicache.Reader, r *v1alpha1.Resource, g *v1alpha1.ResourceGro
 	// Replicas outlast the primary's stop, so that they stay in sync.
 	d.Config.Run = slices.Contains(d.Config.Peers, self) && (wanted(g, r) || r.Status.State == v1alpha1.ResourceOnline || r.Status.State == v1alpha1.ResourceOfflinePending)
 	d.Config.Force, d.Discard = requestsOf(r.Annotations, self)
+	if request, mine := strings.CutPrefix(r.Annotations[v1alpha1.PrepareRestoreAnnotation], self+"/"); mine {
+		d.Restore = request
+	}
 	return d, nil
 }
 

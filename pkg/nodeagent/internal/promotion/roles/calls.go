@@ -33,6 +33,7 @@ type Goal struct {
 	Primary                             string
 	Required                            []string
 	Promoted, Create, Forced, MayRewind bool
+	ApplyRestore, Restored              bool
 }
 
 func (g *Goal) equal(o *Goal) bool {
@@ -91,10 +92,11 @@ func (m *Machine) Progress(message string) {
 // Goal returns what the instance should be now.
 func (m *Machine) Goal() Goal {
 	r := m.record()
-	g := Goal{Promoted: m.phase >= promoting, MayRewind: r.mayRewind(m.self)}
+	g := Goal{Promoted: m.phase >= promoting, MayRewind: r.mayRewind(m.self), Restored: r.restoredWithout(m.self)}
 	switch {
 	case g.Promoted && m.own != nil:
 		g.Required, g.Create, g.Forced = m.required(), m.creating(), m.request.forced
+		g.ApplyRestore = m.request.restores
 	case m.maybePromoted && enforced(ruleUnwind):
 		// The instance may be writable, so nothing may release the writes that wait for a replica.
 		g.Required = without(m.config.Peers, m.self)

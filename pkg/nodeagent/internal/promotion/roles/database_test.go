@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -15,6 +16,7 @@ type database struct {
 	// lineage identifies the creation that the data descends from; 0 for an empty host. log holds the ids of its writes.
 	lineage int
 	log     []int
+	evidence
 
 	running, writable, diverged bool
 	follows                     *host
@@ -31,7 +33,7 @@ type database struct {
 	refusal              *resourcetype.RefusedError
 }
 
-func (d *database) kill() { d.running, d.writable, d.follows = false, false, nil }
+func (d *database) kill() { d.running, d.writable, d.follows, d.intact = false, false, nil, false }
 
 func (d *database) require(nodes []string) {
 	barrier := map[string]int{}
@@ -48,6 +50,7 @@ func (d *database) require(nodes []string) {
 // history is what the clients have seen.
 type history struct {
 	writes, promotions, lineages int
+	damages, unverified          int
 	// acknowledged is the log up to the last acknowledged write. ever also has the writes that an operator has given up.
 	acknowledged []int
 	ever         map[int]bool
@@ -121,6 +124,7 @@ func (w *world) follow(h, primary *host, mayRewind bool) {
 	if d.lineage == 0 {
 		d.lineage, d.log, d.running = primary.db.lineage, slices.Clone(primary.db.log), true
 	}
+	mayRewind = mayRewind && w.mayDiscard(d, &primary.db)
 	if d.diverged = d.lineage != primary.db.lineage || !mayRewind && !hasPrefix(primary.db.log, d.log); d.diverged {
 		return
 	}
@@ -130,7 +134,7 @@ func (w *world) follow(h, primary *host, mayRewind bool) {
 		}
 		d.log = slices.Clone(d.log[:len(d.log)-1])
 	}
-	d.follows = primary
+	d.follows, d.branches = primary, primary.db.branches
 }
 
 func (w *world) promote(h *host, goal *Goal) error {
@@ -142,12 +146,19 @@ func (w *world) promote(h *host, goal *Goal) error {
 		return errors.New("the promotion failed")
 	}
 	absent := w.where(func(o *host) bool { return slices.Contains(goal.Required, o.name) && !o.up })
-	if len(absent) > 0 && w.nodes == 2 && w.guarantee == resourcetype.GuaranteeSynchronous { // like a mirrored disk
+	if len(absent) > 0 && w.nodes == 2 && !w.compares && w.guarantee == resourcetype.GuaranteeSynchronous { // like a mirrored disk
 		return &resourcetype.UnreachableError{Nodes: []string{absent[0].name}}
 	}
 	if d.lineage == 0 {
 		w.lineages++
 		d.lineage, d.closed = w.lineages, true
+	}
+	if w.compares && !d.writable {
+		verified, err := w.compare(h, goal)
+		if err != nil {
+			return err
+		}
+		w.branch(d, verified)
 	}
 	if !hasPrefix(d.log, w.acknowledged) && w.member(h) {
 		w.violate("S11: %s is promoted with %d writes, and lacks some of the %d that were acknowledged", h.name, len(d.log), len(w.acknowledged))
@@ -167,7 +178,7 @@ func (w *world) demote(h *host, goal *Goal) error {
 	d.writable = false
 	for _, o := range w.where(func(o *host) bool { return slices.Contains(goal.Required, o.name) }) {
 		if o.db.follows == h && w.linked(h, o) && d.running && hasPrefix(d.log, o.db.log) {
-			o.db.log = slices.Clone(d.log)
+			o.db.log, o.db.branches = slices.Clone(d.log), d.branches
 		} else if w.guarantee == resourcetype.GuaranteeNone {
 			return errors.New("a replica is unreachable")
 		}
@@ -179,7 +190,7 @@ func (w *world) observe(h *host) resourcetype.InstanceState {
 	d := &h.db
 	s := resourcetype.InstanceState{Role: v1alpha1.RoleStopped, Empty: d.lineage == 0, Guarantee: w.guarantee, Again: 10 * tick}
 	if d.running {
-		s.Role, s.Ready, s.Forcible, s.Elected = v1alpha1.RoleReplica, !d.discouraged, d.discouraged, d.elected
+		s.Role, s.Ready, s.Forcible, s.Elected = v1alpha1.RoleReplica, !d.discouraged && !d.refused, d.discouraged || d.refused, d.elected
 	}
 	if !d.writable {
 		return s
@@ -205,7 +216,11 @@ func (w *world) replicate(h *host) {
 		return
 	}
 	d.log = append(d.log, primary.db.log[len(d.log):min(len(primary.db.log), len(d.log)+1+w.random.IntN(4))]...)
+	d.branches = primary.db.branches
 	primary.db.confirmed[h.name] = len(d.log)
+	if len(d.log) == len(primary.db.log) {
+		w.noteCaughtUp(h)
+	}
 }
 
 // serve lets a client write to any writable database, and acknowledges what the required replicas have stored.
@@ -237,6 +252,9 @@ func (w *world) serve(h *host) {
 	for _, id := range d.log[d.answered:stored] {
 		w.ever[id], w.lastAck = true, id
 	}
+	if w.compares && w.random.IntN(30) == 0 {
+		d.noted = lineage.At(d.branches, uint64(stored)).Tip()
+	}
 	if d.answered = stored; stored > len(w.acknowledged) {
 		w.acknowledged = d.log[:stored:stored]
 	}
@@ -250,9 +268,11 @@ func (w *world) noteConsent(h *host, data []byte) {
 		return
 	}
 	delete(w.consent, force)
-	if force.Version == "none" && force == w.force {
-		w.force = Force{} // the command removes its annotation. Any other is left behind here, which must do no harm.
-	}
+	w.giveUp(h)
+}
+
+// giveUp stops expecting the writes that a host lacks from the primary.
+func (w *world) giveUp(h *host) {
 	for !hasPrefix(h.db.log, w.acknowledged) {
 		w.acknowledged = w.acknowledged[:len(w.acknowledged)-1]
 	}

@@ -92,3 +92,69 @@ func TestNewDataHasNoClientsUntilItIsRecorded(t *testing.T) {
 		t.Error(w.violation)
 	}
 }
+
+// adoptionLeftBehind leaves the request that adopted a's data in place. Later a is reinstalled, cannot reach the other agents, and
+// is given the group.
+func adoptionLeftBehind() *world {
+	w, a, b := running(3, resourcetype.GuaranteeSynchronous)
+	w.only()
+	for _, h := range w.hosts {
+		h.loseRecord()
+	}
+	w.only(w.hosts...)
+	w.settle(2 * time.Second)
+	w.requestForce(a)
+	w.settle(6 * time.Second)
+	w.only(b, w.hosts[2])
+	w.work(b)
+	a.db = database{}
+	a.loseRecord()
+	w.only(w.hosts...)
+	w.assign(a)
+	for end := w.now + 5*time.Second; w.now < end; w.step() {
+		for _, h := range w.hosts {
+			w.learn(h)
+		}
+		w.deliver(func(p packet) (bool, bool) { return p.from != a && p.To != a.id, false })
+	}
+	w.settle(5 * time.Second)
+	return w
+}
+
+func TestAdoptionAppliesOnce(t *testing.T) {
+	w := adoptionLeftBehind()
+	w.wantPrimary(t, nil)
+	w.work(w.hosts[1])
+	w.wantPrimary(t, w.hosts[1])
+}
+
+func TestReinstalledHostIsUnfit(t *testing.T) {
+	w, _, b := running(3, resourcetype.GuaranteeSynchronous)
+	w.powerOff(b)
+	b.db = database{}
+	b.loseRecord()
+	w.only(w.hosts...)
+	for end := w.now + 2*time.Second; w.now < end; w.step() {
+		w.learn(b)
+	}
+	config := b.machine.config
+	config.Existed = true
+	b.machine.Configure(config)
+	wantStatus(t, b, false, v1alpha1.InstanceReasonNotReady, "neither data nor")
+}
+
+// Whichever copy is damaged, and whichever node is tried first after a power cut, the cluster repairs it without an operator.
+func TestDamagedCopyIsRepaired(t *testing.T) {
+	for n := range 9 {
+		w := newWorld(1, shape{nodes: 3, guarantee: resourcetype.GuaranteeSynchronous, compares: true})
+		w.work(w.hosts[0])
+		w.only()
+		w.loseTail(w.hosts[n/3], 20)
+		w.only(w.hosts...)
+		w.assign(w.hosts[n%3])
+		w.heal(false)
+		if w.violation != "" || w.unverified > 0 {
+			t.Errorf("damaged %d, owner %d: %d unverified promotions; %s", n/3, n%3, w.unverified, w.violation)
+		}
+	}
+}

@@ -45,6 +45,8 @@ type Config struct {
 	Frozen bool `json:"frozen,omitempty"`
 	// Force is an operator's request to promote a node.
 	Force Force `json:"force,omitzero"`
+	// Existed is true if the Resource's status shows that the data has been created.
+	Existed bool `json:"existed,omitempty"`
 }
 
 // Force names a node, the version of the record that the operator saw there, and the operator.
@@ -83,6 +85,9 @@ type Machine struct {
 	storedDigest string
 	// trouble is the last error of reading or writing the replica.
 	trouble error
+
+	// leftover is the request in the first configuration, until it is withdrawn; nil before that configuration.
+	leftover *Force
 
 	phase phase
 	// maybePromoted is false only while the instance is known not to be writable.
@@ -129,6 +134,7 @@ func (m *Machine) Configure(c Config) {
 	if m.phase <= claiming && !slices.Equal(c.Peers, m.config.Peers) {
 		m.calls.refresh() // an election among other peers does not count
 	}
+	m.noteLeftover(&c)
 	m.config = c
 }
 
@@ -224,26 +230,6 @@ func (m *Machine) record() *Record {
 		return m.own
 	}
 	return m.stored
-}
-
-// version names the state that an operator's request refers to: the record, and whether the data that it describes is gone.
-// A node that has lost its record may fetch one that it has had before, so an unmarked copy has a name for each generation (O43).
-func (m *Machine) version() string {
-	replica := m.store.Replica()
-	version := replica.Head.Version.String()
-	if !replica.Head.Version.IsZero() && replica.Synced == (model.Member{}) && enforced(ruleFetched) {
-		version += fmt.Sprintf("-g%d", m.cluster.Self.Generation)
-	}
-	if m.stored.created() && m.state().Empty {
-		return version + "-empty"
-	}
-	return version
-}
-
-// forced reports whether an operator has asked to promote this node from the record that it has (O43).
-func (m *Machine) forced() bool {
-	f := m.config.Force
-	return f.Node == m.self && (f.Version == m.version() || !enforced(ruleOnce))
 }
 
 // state returns what the last Reconcile has found.

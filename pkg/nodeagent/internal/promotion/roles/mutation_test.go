@@ -5,15 +5,17 @@ package roles
 import "testing"
 
 func TestMutation(t *testing.T) {
-	storms := func() *world {
+	search := func(compares bool) *world {
 		for seed := range uint64(1000) {
-			if w := storm(seed, nil); w.violation != "" {
+			if w := storm(seed, compares, nil); w.violation != "" {
 				t.Logf("seed %d", seed)
 				return w
 			}
 		}
 		return &world{}
 	}
+	storms := func() *world { return search(false) }
+	damage := func() *world { return search(true) }
 	for name, c := range map[string]struct {
 		rule     rule
 		scenario func() *world
@@ -24,8 +26,10 @@ func TestMutation(t *testing.T) {
 		"keep":     {ruleKeep, func() *world { w, _, _ := overruled(); return w }},
 		"lossy":    {ruleLossy, asynchronousPrimaryDies}, "empty": {ruleEmpty, replicaLosesItsData}, "once": {ruleOnce, forceLeftBehind},
 		"evicted": {ruleWriters, evictedPrimary}, "lost": {ruleWriters, primaryLosesItsRecord},
-		"fetched": {ruleFetched, requestOutlivesTheRecord},
-		"keepers": {ruleKeepers, forcedPrimaryIsWiped}, "follow": {ruleFollow, replicaNeverStoresTheRecord}, "closed": {ruleClosed, creatorLosesItsData},
+		"compare": {ruleCompare, damage}, "intact": {ruleIntact, damage}, "witness": {ruleWitness, damage}, "proof": {ruleProof, damage},
+		"leftover": {ruleLeftover, adoptionLeftBehind},
+		"fetched":  {ruleFetched, requestOutlivesTheRecord},
+		"keepers":  {ruleKeepers, forcedPrimaryIsWiped}, "follow": {ruleFollow, replicaNeverStoresTheRecord}, "closed": {ruleClosed, creatorLosesItsData},
 	} {
 		t.Run(name, func(t *testing.T) {
 			defer func() { disabled = "" }()

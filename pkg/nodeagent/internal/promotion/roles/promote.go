@@ -26,7 +26,7 @@ type request struct {
 	waiting string
 	// claimed is true once the node has the newest record. accepted is true if only an operator's request ended the claim.
 	claimed, accepted bool
-	forced            bool
+	forced, restores  bool
 	// replaced is the record before the takeover.
 	replaced *Record
 }
@@ -135,7 +135,7 @@ func (m *Machine) claim() {
 	case r != nil && !m.forced() && (m.request.accepted || !r.allows(m.self)):
 		m.doubt = doubt{view: m.cluster.View, version: m.version(), message: m.outOfSync()}
 		m.refuse(m.doubt.message)
-	case m.usable(!r.created() || m.forced()):
+	case m.usable(m.mayCreate()):
 		m.succeed(r)
 	}
 }
@@ -151,16 +151,23 @@ func (m *Machine) succeed(r *Record) {
 	case known:
 		m.takeOver(&Record{InSync: []string{m.self}})
 	case m.forced():
-		m.request.forced = true
+		m.request.forced, m.request.restores = true, m.restoring()
 		m.takeOver(m.forcedRecord())
 	default:
 		m.refuse(unrecorded)
 	}
 }
 
+// mayCreate reports whether an empty instance may create the data. If every host has lost its record too, only the API remembers it.
+func (m *Machine) mayCreate() bool {
+	r := m.record()
+	existed := r.created() || r == nil && m.config.Existed
+	return !existed || m.forced()
+}
+
 // entitled reports whether the newest record, or the absence of any, lets the instance be promoted without an operator.
 func (m *Machine) entitled(r *Record) bool {
-	return r.allows(m.self) || r == nil && (m.state().Empty || m.state().Elected)
+	return r.allows(m.self) || r == nil && (m.state().Empty && !m.config.Existed || m.state().Elected)
 }
 
 // findRecord reports whether the node has the newest record, or an operator accepts the one that it has.
@@ -206,6 +213,8 @@ func (m *Machine) usable(creating bool) bool {
 	switch {
 	case !m.calls.fresh:
 		m.request.waiting = m.calls.progress
+	case m.restoring():
+		return true
 	case m.calls.err != nil:
 		m.fail(m.calls.err)
 	case s.Empty && (creating || !enforced(ruleEmpty)):
@@ -226,20 +235,20 @@ func (m *Machine) usable(creating bool) bool {
 
 // overruled reports whether an operator wants the instance promoted against its type's advice.
 func (m *Machine) overruled() bool {
-	return !m.state().Ready && m.state().Forcible && (m.forced() || m.requested() && m.request.forced)
+	return m.restoring() || !m.state().Ready && m.state().Forcible && (m.forced() || m.requested() && m.request.forced)
 }
 
 // forcedRecord starts a history that the other nodes' data may not belong to (O43).
 func (m *Machine) forcedRecord() *Record {
 	self := []string{m.self}
-	r := &Record{Created: !m.state().Empty}
+	r := &Record{Created: !m.state().Empty || m.request.restores}
 	if m.stored != nil {
 		r.Instances, r.Keepers, r.Left = m.stored.Instances, m.stored.Keepers, m.stored.Left
 		for _, node := range m.stored.InSync {
 			r = r.dropping(node, m.wall)
 		}
 	}
-	r.Releasing, r.Forced = nil, &Forced{Node: m.self, User: m.config.Force.User, Time: m.wall, Joined: self}
+	r.Releasing, r.Forced = nil, &Forced{Node: m.self, User: m.config.Force.User, Time: m.wall, Joined: self, Restored: m.request.restores}
 	return r.adding(m.self)
 }
 

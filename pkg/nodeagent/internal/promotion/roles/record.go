@@ -38,6 +38,8 @@ type Forced struct {
 	Time time.Time `json:"time"`
 	// Joined are the nodes that have been in sync since. Any other may hold acknowledged writes that the primary lacks (O43).
 	Joined []string `json:"joined"`
+	// Restored is true if the node replaced its data with a backup. The other nodes then set their data aside.
+	Restored bool `json:"restored,omitempty"`
 }
 
 // Has reports whether the node is in sync. A nil record has no nodes.
@@ -58,6 +60,11 @@ func (r *Record) allows(node string) bool {
 // mayRewind reports whether the writes that only this node has were never acknowledged (O43).
 func (r *Record) mayRewind(node string) bool {
 	return r != nil && (r.Forced == nil || slices.Contains(r.Forced.Joined, node) || !enforced(ruleKeep))
+}
+
+// restoredWithout reports whether the node has not been in sync since a restore.
+func (r *Record) restoredWithout(node string) bool {
+	return r != nil && r.Forced != nil && r.Forced.Restored && !slices.Contains(r.Forced.Joined, node)
 }
 
 // adding returns the record with one more node in sync.

@@ -18,5 +18,6 @@ const (
 	ruleTakeover     rule = "O42-takeover" // the takeover is safe before the promotion
 	ruleOnce         rule = "O43-once"     // an operator's request applies only to the record that it names
 	ruleFetched      rule = "O43-fetched"  // and not again to the same record, fetched after the loss of a later one
+	ruleLeftover     rule = "O43-leftover" // nor if it was already there when the agent started
 	ruleKeep         rule = "O43-keep"     // after a forced promotion, other instances keep their writes
 )

@@ -18,11 +18,12 @@ func (m *Machine) Status() v1alpha1.InstanceStatus {
 	s, r := m.state(), m.record()
 	out := v1alpha1.InstanceStatus{
 		Role: cmp.Or(s.Role, v1alpha1.RoleStopped), Empty: s.Empty, Score: s.Score, DataID: s.DataID, RecordVersion: m.version(), InSync: r.Has(m.self),
+		LagBytes: s.LagBytes, Archive: s.Archive, Restore: s.Restore,
 	}
 	if out.Role == v1alpha1.RoleSyncing {
 		out.SyncPercent = min(max(s.SyncPercent, 0), 100)
 	}
-	if m.phase != promoted && (r == nil || !m.cluster.Up(r.Primary) || m.doubted()) {
+	if m.phase != promoted && (r == nil || !m.cluster.Up(r.Primary) || m.doubted() || s.Forcible) {
 		out.Position = s.Position
 	}
 	if r != nil {
@@ -39,16 +40,20 @@ func (m *Machine) Status() v1alpha1.InstanceStatus {
 	if out.Reason == "" {
 		out.Reason, out.Message = m.warning()
 	}
+	if !out.Fit && m.ignoresRequest() {
+		out.Message += leftoverHint
+	}
 	return out
 }
 
 // obstacle says why the instance is not fit for promotion, or "".
 func (m *Machine) obstacle() (reason, message string) {
 	s, r, c := m.state(), m.record(), &m.calls
-	creating := s.Empty && (!r.created() || m.forced())
 	switch {
 	case m.unreadable():
 		return v1alpha1.InstanceReasonFailed, m.trouble.Error()
+	case m.restoring():
+		return "", ""
 	case c.err != nil:
 		return cmp.Or(s.Reason, v1alpha1.InstanceReasonFailed), cmp.Or(s.Message, c.err.Error())
 	case m.phase >= recording:
@@ -59,7 +64,19 @@ func (m *Machine) obstacle() (reason, message string) {
 		return v1alpha1.InstanceReasonNotReady, c.progress
 	case c.restarting && r != nil && r.Primary == m.self:
 		return "", "" // otherwise the group would leave before its restart in place
-	case !creating && !m.overruled() && (!s.Ready || s.Empty):
+	}
+	return m.dataObstacle()
+}
+
+// dataObstacle says why the instance's data does not allow its promotion, or "".
+func (m *Machine) dataObstacle() (reason, message string) {
+	s := m.state()
+	creating := s.Empty && m.mayCreate()
+	switch {
+	case creating, m.overruled():
+	case s.Empty && m.record() == nil:
+		return v1alpha1.InstanceReasonNotReady, "the resource has had data, but this node has neither data nor a replication record"
+	case s.Empty, !s.Ready:
 		return cmp.Or(s.Reason, v1alpha1.InstanceReasonNotReady), cmp.Or(s.Message, "the instance is not running with usable data")
 	}
 	return m.recordObstacle(creating)

@@ -18,16 +18,17 @@ var (
 
 // storm injects random faults into a cluster whose shape depends on the seed, heals it, and expects writes and full redundancy again.
 // One storm in three also has disasters, after which an operator may have to decide.
-func storm(seed uint64, trace func(string, ...any)) *world {
+func storm(seed uint64, compares bool, trace func(string, ...any)) *world {
 	s := shape{nodes: 2 + int(seed%3), dynamic: seed/3%2 == 0, witness: seed/6%3 != 0, guarantee: resourcetype.GuaranteeSynchronous}
 	disasters := seed/18%3 == 0
-	if seed%7 == 6 {
+	s.compares, s.damageable = compares, compares && seed%7 != 6
+	if seed%7 == 6 && !compares {
 		s.guarantee = resourcetype.GuaranteeNone
 	} else {
 		s.zombies = !disasters && seed%5 < 2
 	}
 	w := newWorld(seed, s)
-	w.trace = trace
+	w.trace, w.flaky = trace, s.damageable
 	if seed%11 != 0 {
 		w.assign(w.anyHost())
 		w.settle(2 * time.Second)
@@ -38,9 +39,13 @@ func storm(seed uint64, trace func(string, ...any)) *world {
 		if disasters {
 			w.disaster(w.random.IntN(3 * odds))
 		}
+		if s.damageable {
+			w.storageFault(w.random.IntN(odds))
+		}
 		w.progress()
 	}
-	w.heal(disasters)
+	w.flaky = false
+	w.heal(disasters || s.damageable || w.unverified > 0)
 	return w
 }
 
@@ -74,6 +79,19 @@ func (w *world) fault(n int) {
 		w.cut[[2]model.NodeID{min(h.id, other.id), max(h.id, other.id)}] = w.random.IntN(3) == 0
 	case n < 47:
 		h.db.kill()
+	}
+}
+
+func (w *world) storageFault(n int) {
+	switch h := w.anyHost(); {
+	case n < 3:
+		w.damage(h)
+	case n < 9:
+		h.takeSnapshot()
+	case n < 11 && h.db.diverged && !h.db.writable:
+		h.db = database{} // the operator's reinitialize command
+	case n < 13 && h.db.refused && !w.place():
+		w.requestForce(h)
 	}
 }
 
@@ -156,21 +174,28 @@ func (w *world) bestForOperator() *host {
 	})
 }
 
-func TestStorm(t *testing.T) {
-	promotions, acknowledged := 0, 0
+func TestStorm(t *testing.T) { runStorms(t, false) }
+
+// TestStormWithDamage runs a database that compares logs. In six storms of seven, copies lose their tails or return to snapshots.
+func TestStormWithDamage(t *testing.T) { runStorms(t, true) }
+
+func runStorms(t *testing.T, compares bool) {
+	t.Parallel()
+	promotions, acknowledged, damages := 0, 0, 0
 	var trace func(string, ...any)
 	if *traced {
 		trace = t.Logf
 	}
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
-		w := storm(seed, trace)
+		w := storm(seed, compares, trace)
+		damages += w.damages
 		if w.violation != "" {
 			t.Errorf("seed %d (%+v): %s", seed, w.shape, w.violation)
 		}
 		promotions, acknowledged = promotions+w.promotions, acknowledged+len(w.ever)
 	}
-	t.Logf("%d promotions, %d acknowledged writes", promotions, acknowledged)
-	if promotions < 5*int(*seeds) || acknowledged < 100*int(*seeds) {
+	t.Logf("%d promotions, %d acknowledged writes, %d damaged copies", promotions, acknowledged, damages)
+	if promotions < 5*int(*seeds) || acknowledged < 100*int(*seeds) || compares && damages < int(*seeds) {
 		t.Error("the storms exercise too little")
 	}
 }

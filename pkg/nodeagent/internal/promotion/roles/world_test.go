@@ -28,14 +28,15 @@ const (
 
 // host is a node with its agent, its copy of the record and its database.
 type host struct {
-	world   *world
-	id      model.NodeID
-	name    string
-	up      bool
-	evicted bool
-	cluster Cluster
-	machine *Machine
-	db      database
+	world     *world
+	id        model.NodeID
+	name      string
+	up        bool
+	evicted   bool
+	cluster   Cluster
+	machine   *Machine
+	db        database
+	snapshots []database
 
 	// stored is what a restarted agent finds, and durable what a rebooted host does.
 	stored
@@ -102,6 +103,8 @@ type shape struct {
 	guarantee        resourcetype.Guarantee
 	// zombies never fence themselves, like a frozen host without a watchdog. Only replication keeps them from acknowledging writes.
 	zombies bool
+	// compares is a database that compares logs, and damageable lets one of its copies lose writes.
+	compares, damageable bool
 }
 
 // world runs the real machines. It stands in for membership and ownership with what they guarantee: views are quorate and ordered,
@@ -125,6 +128,9 @@ type world struct {
 	force   Force
 	consent map[Force]bool
 	history
+	// damaged is the host that has lost writes, until it has caught up. While flaky, requests between databases can fail.
+	damaged   *host
+	flaky     bool
 	violation string
 	// trace receives each host's state whenever it changes.
 	trace func(format string, args ...any)
