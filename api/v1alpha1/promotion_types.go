@@ -164,15 +164,17 @@ type ArchiveStatus struct {
 }
 
 // RestorePhase is how far a restore has come.
-// +kubebuilder:validation:Enum=Preparing;Prepared;Applied;Failed
+// +kubebuilder:validation:Enum=Preparing;Prepared;Confirmed;Applied;Failed
 type RestorePhase string
 
 // Phases of a restore.
 const (
 	// RestorePreparing fetches the backup and replays the archive.
 	RestorePreparing RestorePhase = "Preparing"
-	// RestorePrepared has a complete copy, and waits for its promotion.
+	// RestorePrepared has a complete copy, and waits for the request to promote it.
 	RestorePrepared RestorePhase = "Prepared"
+	// RestoreConfirmed replaces the data at the instance's next promotion.
+	RestoreConfirmed RestorePhase = "Confirmed"
 	// RestoreApplied has replaced the instance's data.
 	RestoreApplied RestorePhase = "Applied"
 	// RestoreFailed has changed no data, and is not retried.

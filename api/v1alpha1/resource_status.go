@@ -84,6 +84,10 @@ type ResourceStatus struct {
 	// +listMapKey=node
 	// +kubebuilder:validation:MaxItems=64
 	Instances []ResourceInstance `json:"instances,omitempty"`
+	// replicasCreated is true once a promotable resource has been online. It keeps hosts that have lost everything from creating
+	// empty data in its place. Only the manager writes it.
+	// +optional
+	ReplicasCreated bool `json:"replicasCreated,omitempty"`
 	// conditions describe the resource's health.
 	// +optional
 	// +listType=map

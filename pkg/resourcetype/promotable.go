@@ -3,6 +3,7 @@ package resourcetype
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/netip"
 	"strings"
 	"time"
@@ -72,6 +73,9 @@ type Goal struct {
 	// Wake asks for an early Reconcile. Any goroutine may call it.
 	Wake func()
 }
+
+// ErrNotInView is returned by Goal.Call for a node that is down.
+var ErrNotInView = errors.New("not in this node's view")
 
 // Peer is a node that should have an instance.
 type Peer struct {

@@ -1125,6 +1125,7 @@ spec:
                               enum:
                               - Preparing
                               - Prepared
+                              - Confirmed
                               - Applied
                               - Failed
                               type: string

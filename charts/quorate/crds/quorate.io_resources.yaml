@@ -3173,6 +3173,7 @@ spec:
                           enum:
                           - Preparing
                           - Prepared
+                          - Confirmed
                           - Applied
                           - Failed
                           type: string
@@ -3355,6 +3356,11 @@ spec:
                   state.
                 maxLength: 64
                 type: string
+              replicasCreated:
+                description: |-
+                  replicasCreated is true once a promotable resource has been online. It keeps hosts that have lost everything from creating
+                  empty data in its place. Only the manager writes it.
+                type: boolean
               restarts:
                 description: restarts is the number of restarts on this owner within
                   restart.period.

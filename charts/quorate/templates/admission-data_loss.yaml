@@ -1,7 +1,7 @@
 # Generated from config/admission/data_loss.yaml by hack/chart.sh. DO NOT EDIT.
 # Two annotations of a promotable Resource can lose acknowledged writes, so each needs its own verb on that Resource:
 # quorate.io/force-promotion needs force-promotion and must name its author, and quorate.io/discard-data needs discard-data.
-# Removing either needs no verb.
+# quorate.io/prepare-restore needs force-promotion too, because it chooses the data that is promoted. Removing any of them needs no verb.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -18,7 +18,7 @@ spec:
       resources: [resources]
   matchConditions:
   - name: annotated
-    expression: "['quorate.io/force-promotion', 'quorate.io/discard-data'].exists(a, a in object.metadata.?annotations.orValue({}))"
+    expression: "['quorate.io/force-promotion', 'quorate.io/discard-data', 'quorate.io/prepare-restore'].exists(a, a in object.metadata.?annotations.orValue({}))"
   variables:
   - name: old
     expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
@@ -30,8 +30,10 @@ spec:
     expression: "variables.force != '' && variables.force != variables.old[?'quorate.io/force-promotion'].orValue('')"
   - name: discards
     expression: "variables.discard != '' && variables.discard != variables.old[?'quorate.io/discard-data'].orValue('')"
+  - name: restores
+    expression: "!(object.metadata.annotations[?'quorate.io/prepare-restore'].orValue('') in ['', variables.old[?'quorate.io/prepare-restore'].orValue('')])"
   validations:
-  - expression: "!variables.forces || authorizer.group('quorate.io').resource('resources').namespace(object.metadata.namespace).name(object.metadata.name).check('force-promotion').allowed()"
+  - expression: "!(variables.forces || variables.restores) || authorizer.group('quorate.io').resource('resources').namespace(object.metadata.namespace).name(object.metadata.name).check('force-promotion').allowed()"
     messageExpression: "'user ' + request.userInfo.username + ' needs the verb force-promotion on Resource ' + object.metadata.name + ' of quorate.io in namespace ' + object.metadata.namespace"
     reason: Forbidden
   - expression: "!variables.discards || authorizer.group('quorate.io').resource('resources').namespace(object.metadata.namespace).name(object.metadata.name).check('discard-data').allowed()"

@@ -1123,6 +1123,7 @@ spec:
                               enum:
                               - Preparing
                               - Prepared
+                              - Confirmed
                               - Applied
                               - Failed
                               type: string

@@ -113,7 +113,7 @@ func parameterLines(parameters []v1alpha1.NameValue) string {
 }
 
 func (i *instance) renderSettings() string {
-	text := "# Written by Quorate. Edit the Resource instead.\n" + defaultSettings + i.ownSettings() + fixedSettings +
+	text := "# Written by Quorate. Edit the Resource instead.\n" + defaultSettings + i.ownSettings() + fixedSettings + i.archiveSettings() +
 		pgconf.Line("port", strconv.Itoa(int(i.spec.Port))) + pgconf.Line("hot_standby", strconv.FormatBool(!i.state.NoHotStandby || i.state.LogicalSlots))
 	for _, name := range slices.Sorted(maps.Keys(i.state.Raised)) {
 		text += pgconf.Line(name, strconv.Itoa(i.state.Raised[name]))

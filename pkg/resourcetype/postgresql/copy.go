@@ -38,9 +38,9 @@ var progressLine = regexp.MustCompile(`\d+/\d+ kB \((\d{1,3})%\)`)
 // the server or its directories.
 type copyJob struct {
 	server
-	goal    resourcetype.Goal
-	src     *source
-	why     string
+	goal resourcetype.Goal
+	src  *source
+	repair
 	percent atomic.Int32
 	cancel  context.CancelFunc
 	// err is set before done is closed.
@@ -48,8 +48,8 @@ type copyJob struct {
 	done chan struct{}
 }
 
-// beginCopyJob starts to bring the data in line with src. If fork is not 0, it tries to rewind to that position first.
-func (i *instance) beginCopyJob(state resourcetype.InstanceState, src *source, why string, fork timeline.LSN) (resourcetype.InstanceState, error) {
+// beginCopyJob starts to bring the data in line with src. Unless the directory is empty or half rewound, call overwrite instead.
+func (i *instance) beginCopyJob(state resourcetype.InstanceState, src *source, r repair) (resourcetype.InstanceState, error) {
 	if i.failedCopy.from != src.upstream {
 		i.failedCopy = copyFailure{}
 	}
@@ -57,17 +57,20 @@ func (i *instance) beginCopyJob(state resourcetype.InstanceState, src *source, w
 		state.DataID = i.dataID() // discarding the old copy helps if the disk has no room for two
 		return state, i.failedCopy.err
 	}
-	i.inst.Log.Info("Synchronizing the data directory with the primary", "resource", i.inst.Resource.String(), "primary", src.upstream.Node, "reason", why)
+	i.inst.Log.Info("Synchronizing the data directory with the primary", "resource", i.inst.Resource.String(), "primary", src.upstream.Node, "reason", r.why)
 	i.session.Close()
 	i.starts = startHistory{recloned: i.starts.recloned}
 	i.written = configFiles{} // the job replaces the password file
 	ctx, cancel := context.WithCancel(context.Background())
-	job := &copyJob{server: *i.server, goal: i.goal, src: src, why: why, cancel: cancel, done: make(chan struct{})}
+	job := &copyJob{server: *i.server, goal: i.goal, src: src, repair: r, cancel: cancel, done: make(chan struct{})}
 	i.copying = job
 	go func() {
 		defer job.goal.Wake()
 		defer close(job.done)
-		job.err = job.run(ctx, fork)
+		job.err = job.run(ctx)
+		if job.err == nil {
+			i.notes.update(&job.server, forgetWrites)
+		}
 	}()
 	return job.progress(i.failedCopy.err), nil
 }
@@ -102,6 +105,7 @@ func (i *instance) copyState() (resourcetype.InstanceState, bool) {
 	pause := min(max(2*i.failedCopy.pause, shortestCopyPause), longestCopyPause)
 	i.copying, i.failedCopy = nil, copyFailure{}
 	if job.err != nil && !errors.Is(job.err, context.Canceled) {
+		i.starts.recloned = false
 		i.failedCopy = copyFailure{from: job.src.upstream, err: job.err, at: time.Now(), pause: pause}
 		i.inst.Log.Error(job.err, "Failed to copy the primary's data; retrying", "resource", i.inst.Resource.String())
 	}
@@ -122,7 +126,7 @@ func (i *instance) cancelCopy(ctx context.Context) error {
 	}
 }
 
-func (j *copyJob) run(ctx context.Context, fork timeline.LSN) error {
+func (j *copyJob) run(ctx context.Context) error {
 	who, err := serverAccount()
 	if err != nil {
 		return err
@@ -130,20 +134,23 @@ func (j *copyJob) run(ctx context.Context, fork timeline.LSN) error {
 	if err := errors.Join(cgroupOf(j.inst, toolsCgroup).Kill(ctx), j.makeRunDir()); err != nil {
 		return err
 	}
-	if fork != 0 {
+	if j.tryRewind {
 		if _, err := askPrimary(ctx, &j.server, j.goal, requestCheckpoint); err != nil {
 			return err
 		}
-		j.replayPast(ctx, fork)
+		j.replayPast(ctx, j.fork)
 	}
 	if err := j.shutDown(ctx); err != nil {
 		return err
+	}
+	if err := j.keepDiscarded(j.fork); err != nil {
+		return fmt.Errorf("keeping the WAL that the primary lacks: %w", err)
 	}
 	// Only now, because the server must not use this password with the data that it has.
 	if err := j.writeRunFile(passwordFile, passwordLine(j.src.upstream), who.uid); err != nil {
 		return err
 	}
-	if fork != 0 {
+	if j.tryRewind {
 		err := j.rewind(ctx)
 		if err == nil || ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())

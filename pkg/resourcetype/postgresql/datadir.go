@@ -20,10 +20,11 @@ import (
 
 // Names in the data directory.
 const (
-	walDir        = "pg_wal"
-	standbySignal = "standby.signal"
-	promoteSignal = "promote"
-	autoConf      = "postgresql.auto.conf"
+	walDir         = "pg_wal"
+	standbySignal  = "standby.signal"
+	recoverySignal = "recovery.signal"
+	promoteSignal  = "promote"
+	autoConf       = "postgresql.auto.conf"
 )
 
 // Names in the work directory, which is beside the data directory and belongs to root.
@@ -42,7 +43,7 @@ const (
 // maxDataFile bounds what the agent reads from the data directory. A history file grows by about 100 bytes with each promotion.
 const maxDataFile = 768 << 10
 
-// lockedAutoConf replaces postgresql.auto.conf. The file is read-only, which makes ALTER SYSTEM fail.
+// lockedAutoConf replaces postgresql.auto.conf.
 const lockedAutoConf = "# ALTER SYSTEM is disabled. Set postgreSQL.parameters in the Quorate Resource instead.\n"
 
 // dataKind is what the data directory holds.
@@ -54,6 +55,8 @@ const (
 	dataOther
 	// dataUnclaimed is a database that Quorate has neither created nor adopted.
 	dataUnclaimed
+	// dataRecovering is a backup that someone else has prepared for recovery.
+	dataRecovering
 	// dataDamaged is left by an interrupted rewind.
 	dataDamaged
 	// dataRewound becomes dataUsable when its server reaches a consistent state.
@@ -189,6 +192,8 @@ func (s *server) identify() (dataKind, error) {
 	switch {
 	case id == "" || strings.TrimSpace(string(version)) != strconv.Itoa(int(s.spec.Version)):
 		return dataOther, nil
+	case exists(filepath.Join(s.spec.DataDirectory, recoverySignal)):
+		return dataRecovering, nil
 	case !exists(s.workPath(claimPrefix + id)):
 		return dataUnclaimed, nil
 	case exists(s.workPath(rewoundMark)):
@@ -323,7 +328,7 @@ func (s *server) prepareStart() error {
 	if err := s.checkUnused(); err != nil {
 		return err
 	}
-	for _, name := range []string{pidFile, promoteSignal, "recovery.signal"} {
+	for _, name := range []string{pidFile, promoteSignal} {
 		if err := removeIfPresent(filepath.Join(dir, name)); err != nil {
 			return err
 		}
@@ -337,10 +342,18 @@ func (s *server) prepareStart() error {
 }
 
 // lockAutoConf disables ALTER SYSTEM, whose settings would override Quorate's. It keeps a copy of any that it finds.
+//
+// ALTER SYSTEM fails if it cannot write its temporary file. pg_basebackup, pg_rewind and pgBackRest all skip that file, so the guard
+// does not travel into backups.
 func (s *server) lockAutoConf() error {
 	dir := s.spec.DataDirectory
+	if info, err := os.Lstat(filepath.Join(dir, autoConf+".tmp")); err != nil || info.Mode() != 0o400 {
+		if err := writeFileIn(dir, autoConf+".tmp", "", 0o400); err != nil {
+			return err
+		}
+	}
 	found, _ := s.readData(autoConf)
-	if info, err := os.Lstat(filepath.Join(dir, autoConf)); err == nil && info.Mode() == 0o400 && string(found) == lockedAutoConf {
+	if info, err := os.Lstat(filepath.Join(dir, autoConf)); err == nil && info.Mode()&0o200 != 0 && string(found) == lockedAutoConf {
 		return nil
 	}
 	if strings.Contains(string(found), "=") {
@@ -348,5 +361,5 @@ func (s *server) lockAutoConf() error {
 			return err
 		}
 	}
-	return writeFileIn(dir, autoConf, lockedAutoConf, 0o400)
+	return writeFileIn(dir, autoConf, lockedAutoConf, 0o600)
 }

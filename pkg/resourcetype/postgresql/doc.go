@@ -7,6 +7,7 @@
 //   - A standby can log in only with the password of the current promotion, and uses it only after it has compared its history with the
 //     primary's. It therefore never confirms WAL of another history.
 //   - Each standby streams through its own replication slot. A slot admits one connection, so a standby that reconnects cannot count twice.
+//   - Promote compares the WAL of the in-sync instances (compare.go). A rewind or a new copy needs proof from that comparison (rejoin.go).
 //   - A copy is built beside the data directory and renamed. A rewind is bracketed by durable marks.
 //
 // The packages below internal hold the pure decisions, and the client for the server's socket.

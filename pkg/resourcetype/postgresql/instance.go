@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/internal/pgconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/replicas"
@@ -54,6 +55,10 @@ type runState struct {
 	Names    replicas.Names `json:"names,omitzero"`
 	// Password is the replication password of this promotion. It is set once standbys may connect.
 	Password string `json:"password,omitempty"`
+	// CaughtUpAt is where a primary's WAL ended after this server had started. A standby that has come that far lacks nothing that
+	// it had confirmed before its start.
+	CaughtUpAt lineage.Point `json:"caughtUpAt,omitzero"`
+	Proof      proof         `json:"proof,omitzero"`
 }
 
 // upstream is one promotion of a peer.
@@ -99,6 +104,13 @@ type memory struct {
 	// copying is a running clone or rewind.
 	copying    *copyJob
 	failedCopy copyFailure
+	// notes is the only field that Serve uses.
+	notes notebook
+	// missingWrites explains a refused promotion.
+	missingWrites string
+	archive       archiveMemory
+	restoring     *restoreJob
+	guarded       bool
 }
 
 func parseSpec(raw json.RawMessage) (*v1alpha1.PostgreSQL, error) {
@@ -133,6 +145,10 @@ func (t *Type) newInstance(inst *resourcetype.Instance, goal resourcetype.Goal) 
 	if err != nil {
 		return nil, err
 	}
+	return &instance{server: s, memory: t.memoryOf(inst), goal: goal}, nil
+}
+
+func (t *Type) memoryOf(inst *resourcetype.Instance) *memory {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	m := t.memories[inst.Resource.UID]
@@ -140,7 +156,7 @@ func (t *Type) newInstance(inst *resourcetype.Instance, goal resourcetype.Goal) 
 		m = &memory{}
 		t.memories[inst.Resource.UID] = m
 	}
-	return &instance{server: s, memory: m, goal: goal}, nil
+	return m
 }
 
 // runPath is a path in the directory of the server's configuration and socket. That is beside the agent's run directory, which only root

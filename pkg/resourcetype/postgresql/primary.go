@@ -55,6 +55,8 @@ type primaryMemory struct {
 	// changedAt is when Names last changed; sampledAt and slotsAt are the last successful sample and check of the slots.
 	changedAt, sampledAt, slotsAt time.Time
 	accounts                      accountsJob
+	// notedAt is when noteAcknowledged last succeeded.
+	notedAt time.Time
 	// checkpointing is true once checkpointPromotion has been started.
 	checkpointing bool
 }
@@ -109,6 +111,8 @@ func (i *instance) reconcilePrimary(ctx context.Context) (resourcetype.InstanceS
 	if err == nil {
 		i.maintainPrimary(ctx, &state, rejected)
 	}
+	i.keepArchive(ctx, &state)
+	i.guardData()
 	return state, nil
 }
 
@@ -154,6 +158,7 @@ func (i *instance) sampleStandbys(ctx context.Context) error {
 		}
 	}
 	i.primary.sampledAt = time.Now()
+	i.noteAcknowledged(sample)
 	i.primary.tracker.Observe(i.primary.sampledAt, sample, i.state.Names.Required, i.primary.enforced)
 	return nil
 }
@@ -208,7 +213,8 @@ func (i *instance) keepSlots(ctx context.Context, peers []resourcetype.Peer) err
 	}
 	wanted := "ARRAY[" + strings.Join(names, ",") + "]::name[]"
 	_, err := i.sql().Query(ctx, `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
-WHERE starts_with(slot_name, '`+slotPrefix+`') AND slot_type = 'physical' AND NOT active AND (wal_status = 'lost' OR slot_name <> ALL (`+wanted+`));
+WHERE starts_with(slot_name, '`+slotPrefix+`') AND slot_type = 'physical' AND slot_name <> '`+archiveSlot+`'
+	AND NOT active AND (wal_status = 'lost' OR slot_name <> ALL (`+wanted+`));
 SELECT pg_create_physical_replication_slot(n, true) FROM unnest(`+wanted+`) n WHERE n NOT IN (SELECT slot_name FROM pg_replication_slots)`)
 	if err != nil {
 		return fmt.Errorf("updating the replication slots: %w", err)

@@ -120,6 +120,10 @@ func (i *instance) start(ctx context.Context, hotStandby bool) error {
 		}
 		i.state.Raised = raisedLimits(i.state.Parameters, control)
 	}
+	i.notes.reached.Store(0)
+	i.guarded = false
+	i.noteUnmanagedRun()
+	i.handOverArchive()
 	if err := i.prepareStart(); err != nil {
 		return fmt.Errorf("preparing %s: %w", i.spec.DataDirectory, err)
 	}
@@ -198,6 +202,7 @@ func (s *server) checkUnused() error {
 func (i *instance) stop(ctx context.Context) error {
 	i.session.Close()
 	i.starts.noteStop()
+	i.archive.backlog.stop()
 	return errors.Join(i.shutDown(ctx), i.revealUnlogged())
 }
 

@@ -41,9 +41,14 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 		if err := i.prepareData(ctx); err != nil {
 			return err
 		}
+		proof, err := i.compareCopies(ctx)
+		if err != nil {
+			return err
+		}
 		if err := i.prepareServer(ctx); err != nil {
 			return err
 		}
+		i.state.Proof = proof
 		i.state.Promoted, i.state.Upstream = true, upstream{}
 		i.primary = primaryMemory{commitsWait: true, sampledAt: time.Now()} // see notPromoted
 	}
@@ -64,6 +69,9 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 
 // prepareData creates or adopts the database if the goal allows that, and refuses data that must not be promoted.
 func (i *instance) prepareData(ctx context.Context) error {
+	if i.goal.ApplyRestore {
+		return i.applyRestore(ctx)
+	}
 	dir := i.spec.DataDirectory
 	kind, err := i.inspect()
 	switch {
@@ -170,7 +178,7 @@ func (i *instance) admitStandbys(ctx context.Context) error {
 	if i.state.Password != "" {
 		return nil
 	}
-	if err := errors.Join(removeIfPresent(filepath.Join(i.spec.DataDirectory, promoteSignal)), markPromotion(i.spec.DataDirectory)); err != nil {
+	if err := errors.Join(removeIfPresent(filepath.Join(i.spec.DataDirectory, promoteSignal)), i.markTimeline()); err != nil {
 		return err
 	}
 	if err := i.finishUnlogged(ctx); err != nil {
@@ -222,7 +230,7 @@ func (t *Type) StopInstance(ctx context.Context, inst *resourcetype.Instance, go
 	if err != nil {
 		return errors.Join(t.Terminate(ctx, inst), cgroupOf(inst, toolsCgroup).Kill(ctx))
 	}
-	if err := errors.Join(i.cancelCopy(ctx), i.stop(ctx), cgroupOf(inst, toolsCgroup).Kill(ctx)); err != nil {
+	if err := errors.Join(i.cancelCopy(ctx), i.cancelRestore(ctx), i.stop(ctx), cgroupOf(inst, toolsCgroup).Kill(ctx)); err != nil {
 		return err
 	}
 	t.mu.Lock()

@@ -27,6 +27,8 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 		i.finishShutdown(ctx)
 		state, err = i.reconcile(ctx)
 		i.explain(&state)
+		i.reportMissingWrites(&state)
+		state.Restore = i.keepRestore()
 	}
 	state.Guarantee = resourcetype.GuaranteeSynchronous
 	return state, err
@@ -92,6 +94,13 @@ func (i *instance) reconcileUnusable(ctx context.Context, kind dataKind) (resour
 		return state, err
 	}
 	switch {
+	case i.goal.Restored && kind != dataNone:
+		if src, _ := i.findSource(ctx, &state); src != nil {
+			return i.followRestore(ctx, state, src)
+		}
+		return state, nil
+	case kind == dataRecovering:
+		return i.refuse(state, v1alpha1.InstanceReasonForeignData, i.describeData(kind)), nil
 	case kind == dataOther:
 		return i.refuse(state, v1alpha1.InstanceReasonForeignData, i.describeData(kind)+"; check postgreSQL.version and dataDirectory first"), nil
 	case kind == dataUnclaimed && i.goal.Primary != "" && i.goal.Primary != i.inst.NodeName:
@@ -101,6 +110,11 @@ func (i *instance) reconcileUnusable(ctx context.Context, kind dataKind) (resour
 		state.DataID = i.dataID()
 		return state, nil
 	}
+	return i.copyFromPrimary(ctx, state, kind)
+}
+
+// copyFromPrimary fills an empty directory, or replaces what an interrupted rewind has left.
+func (i *instance) copyFromPrimary(ctx context.Context, state resourcetype.InstanceState, kind dataKind) (resourcetype.InstanceState, error) {
 	src, err := i.findSource(ctx, &state)
 	if src == nil {
 		if kind == dataDamaged {
@@ -110,7 +124,7 @@ func (i *instance) reconcileUnusable(ctx context.Context, kind dataKind) (resour
 		}
 		return state, nil
 	}
-	return i.beginCopyJob(state, src, i.describeData(kind), 0)
+	return i.beginCopyJob(state, src, repair{why: i.describeData(kind)})
 }
 
 // findSource asks the goal's primary for its description. If that is not promoted yet, the request has waited and is due again at once.
@@ -133,6 +147,8 @@ func (s *server) describeData(kind dataKind) string {
 		return fmt.Sprintf("%s is not empty, and is not a database of PostgreSQL %d", dir, s.spec.Version)
 	case dataUnclaimed:
 		return dir + " holds a database that Quorate has not created or adopted"
+	case dataRecovering:
+		return dir + " has a recovery.signal, so someone has begun a restore by hand; use kubectl quorate restore-database instead"
 	case dataDamaged:
 		return "a rewind of " + dir + " was interrupted, so it needs a new copy from a primary"
 	default:

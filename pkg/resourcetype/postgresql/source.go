@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 )
@@ -68,7 +69,7 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 		return nil, t.grantRestart(ctx, inst, goal, from)
 	}
 	if string(request) != requestDescribe && string(request) != requestCheckpoint {
-		return nil, fmt.Errorf("unknown request %.32q", request)
+		return t.serveWAL(ctx, inst, request)
 	}
 	s, err := newServer(inst)
 	if err != nil {
@@ -173,13 +174,15 @@ func readHistory(dir string) (timeline.History, error) {
 	return timeline.Parse(newest, string(raw))
 }
 
-// markPromotion makes the history of a newly promoted server unique.
-func markPromotion(dir string) error {
+// markPromotion makes the history of a newly promoted server unique, and returns the start of its timeline.
+func markPromotion(dir, suffix string) (lineage.Point, error) {
 	history, err := readHistory(dir)
-	if err != nil || history.Mark() != "" {
-		return err
+	start := lineage.Point{Branch: history.Mark(), Offset: uint64(history.Start())}
+	if err != nil || start.Branch != "" {
+		return start, err
 	}
-	return writeFileIn(dir, filepath.Join(walDir, timeline.FileName(history.Timeline)), history.Text+timeline.MarkLine(rand.Text()), 0o600)
+	start.Branch = rand.Text() + suffix
+	return start, writeFileIn(dir, filepath.Join(walDir, timeline.FileName(history.Timeline)), history.Text+timeline.MarkLine(start.Branch), 0o600)
 }
 
 // restoreAncestors writes the history files that pg_basebackup leaves out. The copy needs them to serve older standbys one day.

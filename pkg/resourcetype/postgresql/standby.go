@@ -35,12 +35,17 @@ const standbyQuery = `SELECT pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()
 type standbyMemory struct {
 	// connectedAt is when the standby last streamed or was given a primary.
 	connectedAt time.Time
-	// diverged is the promotion that the data was found to have diverged from.
-	diverged     upstream
-	slotsDropped bool
-	limitsAt     time.Time
-	accessAt     time.Time
-	replay       replayWatch
+	// diverged is the promotion that the data was found to have diverged from, and repair is what it needs.
+	diverged upstream
+	repair   repair
+	// tracked is the promotion that trackPrimary last heard, and trackAt is when to ask again.
+	tracked                    upstream
+	trackAt, lagAt, verifiedAt time.Time
+	lag                        int64
+	slotsDropped               bool
+	limitsAt                   time.Time
+	replay                     replayWatch
+	accessAt                   time.Time
 }
 
 // standbyStatus is what a standby says about itself. The zero value is one that does not accept connections.
@@ -71,16 +76,14 @@ func (i *instance) observe(ctx context.Context, kind dataKind) (resourcetype.Ins
 		return state, standbyStatus{}
 	}
 	state.Role = v1alpha1.RoleReplica
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
-	row, err := i.sql().Row(ctx, 4, standbyQuery)
-	if err != nil {
+	status := i.queryStandby(ctx)
+	if !status.consistent {
 		if kind == dataRewound {
 			state.Role = v1alpha1.RoleSyncing
 		}
 		return state, standbyStatus{}
 	}
-	status := standbyStatus{consistent: true, received: lsn(row[0]), replayed: lsn(row[1]), paused: row[2] == "t", streaming: row[3] == "t"}
+	state.LagBytes = i.standby.lag
 	i.starts.noteHealthy(time.Now())
 	state.Ready = kind == dataUsable || kind == dataRewound && i.clearMarks(rewoundMark) == nil
 	if i.goal.Primary == "" || !status.streaming {
@@ -90,6 +93,18 @@ func (i *instance) observe(ctx context.Context, kind dataKind) (resourcetype.Ins
 		}
 	}
 	return state, status
+}
+
+func (i *instance) queryStandby(ctx context.Context) standbyStatus {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	row, err := i.sql().Row(ctx, 4, standbyQuery)
+	if err != nil {
+		return standbyStatus{}
+	}
+	status := standbyStatus{consistent: true, received: lsn(row[0]), replayed: lsn(row[1]), paused: row[2] == "t", streaming: row[3] == "t"}
+	i.notes.reached.Store(uint64(status.replayed))
+	return status
 }
 
 // reconcileStandby keeps the server running, and streaming from the goal's primary.
@@ -108,9 +123,11 @@ func (i *instance) reconcileStandby(ctx context.Context, kind dataKind) (resourc
 	if rejected != nil {
 		state.Reason, state.Message = reasonNotApplied, rejected.Error()
 	}
+	i.trackPrimary(ctx, status)
 	// A standby keeps streaming while its node has no view: the primary may be waiting for it.
 	if status.streaming && i.state.Upstream.Node != "" && (i.goal.Primary == "" || i.goal.Primary == i.state.Upstream.Node) {
 		i.standby.connectedAt = time.Now()
+		i.guardData()
 		return state, i.maintainStandby(ctx, status)
 	}
 	src, err := i.findSource(ctx, &state)
@@ -169,15 +186,17 @@ func (i *instance) noteExit(err error) (reverted bool) {
 // startFailed replaces data that the server cannot recover, if the primary has everything that was acknowledged.
 func (i *instance) startFailed(ctx context.Context, err error) (resourcetype.InstanceState, error) {
 	state := resourcetype.InstanceState{Role: v1alpha1.RoleStopped, DataID: i.dataID()}
-	if i.starts.failures < failuresBeforeClone || i.starts.recloned || !i.goal.MayRewind || !strings.Contains(outlog.Last(i.inst), "startup process") {
+	damaged := i.starts.failures >= failuresBeforeClone && !i.starts.recloned && strings.Contains(outlog.Last(i.inst), "startup process")
+	if !damaged {
 		return state, err
 	}
 	src, _ := i.findSource(ctx, &state)
-	if id, _ := systemID(i.spec.DataDirectory); src == nil || id != src.SystemID {
+	if src == nil {
 		return state, err
 	}
-	i.starts.recloned = true
-	return i.beginCopyJob(state, src, "the server cannot recover its data", 0)
+	state, err = i.overwrite(ctx, state, src, i.blindRepair(src, "the server cannot recover its data"))
+	i.starts.recloned = i.copying != nil
+	return state, err
 }
 
 // maintainStandby drops the slots of an earlier promotion, which would keep WAL, and restarts the server if its parameters need that.
@@ -231,60 +250,4 @@ func (i *instance) detach(ctx context.Context) error {
 	}
 	_ = receiver.Signal(unix.SIGTERM) // fails only if it has exited
 	return receiver.Wait(ctx)
-}
-
-// join makes a standby that does not stream from src do so: directly, after a rewind or from a new copy.
-func (i *instance) join(ctx context.Context, state resourcetype.InstanceState, status standbyStatus, src *source) (resourcetype.InstanceState, error) {
-	if src.upstream == i.state.Upstream {
-		return i.awaitStream(state, status, src)
-	}
-	if err := i.detach(ctx); err != nil {
-		return state, err
-	}
-	id, errID := systemID(i.spec.DataDirectory)
-	own, errHistory := readHistory(i.spec.DataDirectory)
-	if err := errors.Join(errID, errHistory); err != nil {
-		return state, err
-	}
-	if id != src.SystemID {
-		state.Ready = false
-		return i.refuse(state, v1alpha1.InstanceReasonForeignData, i.spec.DataDirectory+" holds another database than the primary's"), nil
-	}
-	relation, fork := timeline.Compare(own, src.history)
-	if relation != timeline.Same && exists(i.workPath(rewoundMark)) {
-		return i.beginCopyJob(state, src, "the primary changed before the rewind was complete", 0)
-	}
-	diverged := relation != timeline.Same
-	if relation == timeline.Ancestor && i.standby.diverged != src.upstream {
-		var err error
-		if diverged, err = i.hasWALAfter(ctx, own.Timeline, fork); err != nil {
-			return state, err
-		}
-	}
-	switch {
-	case diverged && (!i.goal.MayRewind || relation == timeline.Descendant):
-		i.standby.diverged = src.upstream
-		return i.refuse(state, v1alpha1.InstanceReasonDiverged, fmt.Sprintf(
-			"this copy has WAL on timeline %d that the primary %s lacks, and clients may have seen those writes", own.Timeline, src.upstream.Node)), nil
-	case diverged:
-		i.standby.diverged = src.upstream
-		return i.beginCopyJob(state, src, "it has unacknowledged WAL that the primary lacks", fork)
-	case own.Timeline < src.OldestTimeline:
-		return i.beginCopyJob(state, src, "the primary lacks the history that it needs", 0)
-	}
-	return state, i.follow(src.upstream)
-}
-
-// awaitStream handles a standby that has the right primary, but no connection.
-func (i *instance) awaitStream(state resourcetype.InstanceState, status standbyStatus, src *source) (resourcetype.InstanceState, error) {
-	switch {
-	case status.received != 0 && max(status.received, status.replayed) < src.OldestWAL:
-		return i.beginCopyJob(state, src, "the primary no longer has the WAL that it needs", 0)
-	case !status.consistent && exists(i.workPath(rewoundMark)) && i.standby.replay.stalled(i.server):
-		return i.beginCopyJob(state, src, "the rewound data does not become consistent", 0)
-	case status.received != 0 && time.Since(i.standby.connectedAt) > connectTime:
-		state.Reason, state.DataID = reasonNotStreaming, i.dataID()
-		state.Message = fmt.Sprintf("the standby cannot stream from %s (%s port %d); see %s", src.upstream.Node, src.upstream.Host, src.upstream.Port, outlog.Path(i.inst))
-	}
-	return state, nil
 }

@@ -72,7 +72,10 @@ func (s *server) spawn(cg *cgroup.Cgroup, output *os.File, name string, args ...
 		return nil, err
 	}
 	defer dir.Close()
-	path := s.programPath(name)
+	path := name
+	if !filepath.IsAbs(name) {
+		path = s.programPath(name)
+	}
 	cmd := &exec.Cmd{
 		Path: path, Args: append([]string{path}, args...), Dir: "/", Stdout: output, Stderr: output,
 		Env:         append(s.inst.Environment(), "PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", "HOME="+who.user.HomeDir),

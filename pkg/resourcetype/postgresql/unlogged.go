@@ -103,8 +103,13 @@ func (s *server) restoreUnlogged(ctx context.Context) error {
 	if replayed || saved.DataID != s.dataID() {
 		return errors.New("the data has changed since its clean shutdown")
 	}
-	if more, err := s.hasWALAfter(ctx, uint32(control.number("Latest checkpoint's TimeLineID")), checkpoint+1); err != nil || more {
-		return errors.Join(errors.New("the WAL may continue after the clean shutdown"), err)
+	w, err := s.openWAL()
+	if err != nil {
+		return err
+	}
+	defer w.close()
+	if w.end(0).End != w.scan(checkpoint, checkpoint+1).End {
+		return errors.New("the WAL continues after the clean shutdown")
 	}
 	if err := forks.Restore(dir, s.workPath(unloggedStore), saved.Links); err != nil {
 		return err

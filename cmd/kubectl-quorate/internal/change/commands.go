@@ -14,7 +14,7 @@ func Commands(env *cli.Env) []*cobra.Command {
 		moveCommand(env), drainCommand(env), resumeCommand(env), pauseCommand(env),
 		desiredCommand(env, replica.VerbOnline, v1alpha1.DesiredOnline, "Bring a group or resource online"),
 		desiredCommand(env, replica.VerbOffline, v1alpha1.DesiredOffline, "Take a group or resource offline"),
-		maintenanceCommand(env), failCommand(env), promoteCommand(env), reinitializeCommand(env),
+		maintenanceCommand(env), failCommand(env), promoteCommand(env), reinitializeCommand(env), restoreDatabaseCommand(env),
 	}
 }
 

@@ -41,11 +41,7 @@ It requires the verb force-promotion on the Resource. An Event records your user
   kubectl quorate promote orders-db --node node-b -n demo --accept-data-loss`,
 	}
 	return instanceCommand(env, c, func(s *runner, o *snapshot.Objects, res *v1alpha1.Resource, node string) (*operation.Plan, error) {
-		user := "unknown"
-		if s.Live() {
-			user = env.UserName(c.Context())
-		}
-		return operation.Promote(o, res, node, user, s.Now())
+		return operation.Promote(o, res, node, s.userName(c), s.Now())
 	})
 }
 
@@ -83,6 +79,18 @@ func instanceCommand(env *cli.Env, c *cobra.Command, plan func(*runner, *snapsho
 		return plan(s, o, res, n.Name)
 	})
 	c.Flags().StringVar(&node, "node", "", "node of the instance")
+	return s.completeInstances(c)
+}
+
+func (s *runner) userName(c *cobra.Command) string {
+	if !s.Live() {
+		return "unknown"
+	}
+	return s.Env.UserName(c.Context())
+}
+
+// completeInstances completes the resource's name and the flag --node.
+func (s *runner) completeInstances(c *cobra.Command) *cobra.Command {
 	_ = c.RegisterFlagCompletionFunc("node", func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return s.Complete(c, load.NodeNames)
 	})

@@ -72,7 +72,7 @@ func (t *target) checkPromotion() error {
 		return fmt.Errorf("the primary of %s runs on %s, and %s lacks its writes: wait until %[3]s has caught up, then run kubectl quorate move",
 			t.name(), primary.Node, node)
 	case !slices.ContainsFunc(t.set, func(i v1alpha1.ResourceInstance) bool { return !i.Empty }):
-		return fmt.Errorf("no node has data of %s: restore its data on a node, or delete the resource and create it again to start empty", t.name())
+		return fmt.Errorf("no node has data of %s: restore its data (for PostgreSQL, with kubectl quorate restore-database), or delete the resource and create it again to start empty", t.name())
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
+	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
 const (
@@ -161,7 +162,7 @@ func (w *worker) callPeer(ctx context.Context, node string, request []byte) ([]b
 	}()
 	for heard := s.cfg.Now(); s.cfg.Now()-heard < unansweredAfter; {
 		if !w.sendRequest(node, &envelope{Request: id, Data: request}) {
-			return nil, fmt.Errorf("%s is not in this node's view", node)
+			return nil, fmt.Errorf("%s is %w", node, resourcetype.ErrNotInView)
 		}
 		response, alive := awaitReply(ctx, replies)
 		switch {

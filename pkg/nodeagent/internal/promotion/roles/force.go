@@ -59,3 +59,12 @@ func (m *Machine) restoring() bool {
 	r := m.state().Restore
 	return r != nil && r.Phase == v1alpha1.RestorePrepared && m.asked(restore.Version(m.version(), r.ID))
 }
+
+// restoreStatus tells the operator's command when it may bring the group here.
+func (m *Machine) restoreStatus() *v1alpha1.RestoreStatus {
+	r := m.state().Restore
+	if r == nil || r.Phase != v1alpha1.RestorePrepared || !m.restoring() {
+		return r
+	}
+	return &v1alpha1.RestoreStatus{ID: r.ID, Phase: v1alpha1.RestoreConfirmed, Message: r.Message}
+}

@@ -18,7 +18,7 @@ func (m *Machine) Status() v1alpha1.InstanceStatus {
 	s, r := m.state(), m.record()
 	out := v1alpha1.InstanceStatus{
 		Role: cmp.Or(s.Role, v1alpha1.RoleStopped), Empty: s.Empty, Score: s.Score, DataID: s.DataID, RecordVersion: m.version(), InSync: r.Has(m.self),
-		LagBytes: s.LagBytes, Archive: s.Archive, Restore: s.Restore,
+		LagBytes: s.LagBytes, Archive: s.Archive, Restore: m.restoreStatus(),
 	}
 	if out.Role == v1alpha1.RoleSyncing {
 		out.SyncPercent = min(max(s.SyncPercent, 0), 100)

@@ -90,7 +90,7 @@ func (w *world) storageFault(n int) {
 		h.takeSnapshot()
 	case n < 11 && h.db.diverged && !h.db.writable:
 		h.db = database{} // the operator's reinitialize command
-	case n < 13 && h.db.refused && !w.place():
+	case n < 13 && h.db.refused && !w.place() && len(w.where(func(o *host) bool { return o.db.writable })) == 0:
 		w.requestForce(h)
 	}
 }

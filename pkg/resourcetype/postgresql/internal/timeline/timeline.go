@@ -141,7 +141,7 @@ const (
 	Descendant
 )
 
-// Compare returns the relation of own to primary. For Ancestor and Forked, it also returns where their common WAL ends.
+// Compare returns the relation of own to primary. Except for Same, it also returns where their common WAL ends.
 func Compare(own, primary History) (Relation, LSN) {
 	common := 0
 	for i := range min(len(own.Promotions), len(primary.Promotions)) {
@@ -156,11 +156,11 @@ func Compare(own, primary History) (Relation, LSN) {
 	case len(ours) == 0:
 		return Ancestor, theirs[0].At
 	case len(theirs) == 0:
-		return Descendant, 0
+		return Descendant, ours[0].At
 	}
 	for _, p := range ours {
 		if slices.ContainsFunc(theirs, func(q Promotion) bool { return q.To == p.To }) {
-			return Ambiguous, 0
+			return Ambiguous, min(ours[0].At, theirs[0].At)
 		}
 	}
 	return Forked, min(ours[0].At, theirs[0].At)

@@ -33,12 +33,12 @@ func TestCompare(t *testing.T) {
 		{"same promotion", third, third, Same, 0},
 		{"parent", base, third, Ancestor, 200},
 		{"grandparent", first, third, Ancestor, 100},
-		{"child", third, base, Descendant, 0},
+		{"child", third, base, Descendant, 200},
 		{"sibling", third, promoted(t, base, 4, 250, "C"), Forked, 200},
-		{"same number", third, promoted(t, base, 3, 250, "C"), Ambiguous, 0},
-		{"same number and position", third, promoted(t, base, 3, 200, "C"), Ambiguous, 0},
-		{"same number further up", third, promoted(t, promoted(t, base, 3, 200, "C"), 4, 300, "D"), Ambiguous, 0},
-		{"two unfinished promotions look alike", unmarked, promoted(t, unmarked, 4, 300, "D"), Ambiguous, 0},
+		{"same number", third, promoted(t, base, 3, 250, "C"), Ambiguous, 200},
+		{"same number and position", third, promoted(t, base, 3, 200, "C"), Ambiguous, 200},
+		{"same number further up", third, promoted(t, promoted(t, base, 3, 200, "C"), 4, 300, "D"), Ambiguous, 200},
+		{"two unfinished promotions look alike", unmarked, promoted(t, unmarked, 4, 300, "D"), Ambiguous, 200},
 		{"an unfinished promotion before a shared one", promoted(t, unmarked, 4, 300, "D"), promoted(t, unmarked, 4, 300, "D"), Same, 0},
 	} {
 		if got, fork := Compare(c.own, c.primary); got != c.want || fork != c.fork {

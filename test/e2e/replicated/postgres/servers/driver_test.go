@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -75,6 +76,8 @@ type node struct {
 	wake    chan struct{}
 	// calls is held during the calls that an agent makes one at a time.
 	calls sync.Mutex
+	// down is true from a crash until the next boot or promotion.
+	down atomic.Bool
 
 	mu       sync.Mutex
 	kind     *postgresql.Type
@@ -183,7 +186,11 @@ func (n *node) call() (*postgresql.Type, *resourcetype.Instance, resourcetype.Go
 	}
 	goal.Wake = func() { n.set(func() {}) }
 	goal.Call = func(ctx context.Context, to string, request []byte) ([]byte, error) {
-		kind, inst, goal := n.cluster.nodes[slices.IndexFunc(n.cluster.nodes, func(p *node) bool { return p.name == to })].call()
+		peer := n.cluster.nodes[slices.IndexFunc(n.cluster.nodes, func(p *node) bool { return p.name == to })]
+		if peer.down.Load() {
+			return nil, resourcetype.ErrNotInView
+		}
+		kind, inst, goal := peer.call()
 		return kind.Serve(ctx, inst, goal, n.name, request)
 	}
 	return n.kind, inst, goal
@@ -245,6 +252,7 @@ func names(nodes []*node) (all []string) {
 }
 
 func (n *node) tryPromote(required ...*node) (err error) {
+	n.down.Store(false)
 	n.exclusively(func() {
 		n.set(func() { n.goal.Promoted, n.goal.Primary, n.required = true, n.name, names(required) })
 		kind, inst, goal := n.call()
@@ -324,6 +332,7 @@ func (n *node) await(what string, ok func(resourcetype.InstanceState) bool) reso
 func (n *node) crash() {
 	n.t.Helper()
 	n.exclusively(func() {
+		n.down.Store(true)
 		must(n.t, cgroup.At(n.cgroups).Kill(n.t.Context()))
 		must(n.t, os.RemoveAll(filepath.Join(n.dir, "run-postgresql")))
 		n.set(func() {
@@ -332,7 +341,10 @@ func (n *node) crash() {
 	})
 }
 
-func (n *node) boot() { n.exclusively(func() { n.off = false }) }
+func (n *node) boot() {
+	n.down.Store(false)
+	n.exclusively(func() { n.off = false })
+}
 
 func (n *node) restartAgent() { n.exclusively(func() { n.set(func() { n.kind = postgresql.New() }) }) }
 

@@ -105,7 +105,7 @@ func TestFirstWriteWaitsAndAllReceivedWALIsReplayed(t *testing.T) {
 func TestDivergedCopiesAreRewoundOnlyWithPermission(t *testing.T) {
 	a, b, c := newReplicated(t)
 	a.insert("acknowledged")
-	b.crash()
+	b.stopReceiving()
 	outcome := a.insertBlocked("doomed")
 	c.awaitRows("acknowledged doomed")
 	a.crash()
@@ -115,8 +115,9 @@ func TestDivergedCopiesAreRewoundOnlyWithPermission(t *testing.T) {
 	inodes := []uint64{a.inode(), c.inode()}
 	c.set(func() { c.goal.MayRewind = false })
 	c.follow(b)
+	c.down.Store(true)
 	b.promote(c)
-	b.boot()
+	c.boot()
 	if state := c.awaitReason(v1alpha1.InstanceReasonDiverged); state.DataID == "" {
 		t.Error("no DataID")
 	}
@@ -133,6 +134,7 @@ func TestDivergedCopiesAreRewoundOnlyWithPermission(t *testing.T) {
 	for i, n := range []*node{a, c} {
 		n.awaitRows("acknowledged new")
 		n.await("ready", isReadyReplica)
+		n.sh(`grep -q doomed "$data.quorate"/discarded/*/*`)
 		if n.inode() != inodes[i] {
 			t.Errorf("%s was cloned instead of rewound", n.name)
 		}

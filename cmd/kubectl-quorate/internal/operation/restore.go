@@ -1,0 +1,177 @@
+package operation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
+	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/internal/replication"
+	"github.com/quorate/quorate/internal/restore"
+	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/whatif"
+)
+
+// RestoreDatabase has a node restore a backup beside its data, and then forces the promotion of that copy. An empty node chooses one.
+func RestoreDatabase(o *snapshot.Objects, res *v1alpha1.Resource, node, user string, wanted restore.Request, now time.Time) (*Plan, error) {
+	t, err := targetOf(o, res, cmp.Or(node, restoreNode(o, res)))
+	if err == nil {
+		err = t.checkRestore(wanted, now)
+	}
+	if err != nil {
+		return nil, err
+	}
+	node = t.instance.Node
+	p := t.plan("restore-database", "force-promotion")
+	p.args += " --to " + wanted.Target()
+	p.failed = t.name() + " was not restored"
+	lost := "the commits after " + wanted.Target()
+	if wanted.Time.IsZero() {
+		lost = "the commits that are not in the archive when the restore begins"
+	}
+	p.Loses = []string{fmt.Sprintf("restoring %s on %s undoes %s; each host keeps its present data in %s.quorate",
+		t.name(), node, lost, snapshot.InEffect(res).Spec.PostgreSQL.DataDirectory)}
+	r := &restoration{promotion: promotion{target: t}, id: wanted.ID, user: user}
+	p.request([]request{{res, v1alpha1.PrepareRestoreAnnotation, node + "/" + wanted.String()}}, r.progress)
+	follow := p.follow
+	p.follow = func(ctx context.Context, api client.Client, a await.Waiter) error {
+		err := follow(ctx, api, a)
+		return errors.Join(err, withdraw(ctx, api, r.consents))
+	}
+	p.Note = "the database runs as it is until the backup is restored; its group then starts on " + node
+	if t.instance.Fit {
+		p.events[0].Objects.Groups = collect(Move(t.group, node, now).after).Groups
+	}
+	p.expected = func(a whatif.Action) bool { return a.Group == snapshot.Key(t.group).String() }
+	p.needs = append(p.needs, AccessTo("patch", t.group))
+	return p, nil
+}
+
+// restoreNode prefers a fit replica, which spares the primary the load, and then any node that could take the group.
+func restoreNode(o *snapshot.Objects, res *v1alpha1.Resource) string {
+	best, bestRank := "", -1
+	for _, n := range o.Nodes {
+		t, err := targetOf(o, res, n.Name)
+		if err != nil {
+			continue
+		}
+		rank := 1
+		switch {
+		case t.unavailable():
+			rank = 0
+		case t.instance.Role == v1alpha1.RolePrimary:
+			rank = 2
+		case t.instance.Fit:
+			rank = 3
+		}
+		if rank > bestRank {
+			best, bestRank = n.Name, rank
+		}
+	}
+	return best
+}
+
+func (t *target) unavailable() bool {
+	return replication.Absent(t.instance) || slices.ContainsFunc(t.objects.Nodes, func(n *v1alpha1.Node) bool {
+		return n.Name == t.instance.Node && (n.Spec.Maintenance || snapshot.NodeState(n, t.objects.View()) != model.NodeUp)
+	})
+}
+
+func (t *target) checkRestore(wanted restore.Request, now time.Time) error {
+	switch spec := snapshot.InEffect(t.res).Spec.PostgreSQL; {
+	case spec == nil:
+		return fmt.Errorf("%s is not of the type PostgreSQL", t.name())
+	case spec.Restore == nil:
+		return fmt.Errorf("%s has no accepted spec.postgreSQL.restore: add the commands that read your backups", t.name())
+	case wanted.Time.After(now):
+		return fmt.Errorf("%s is in the future: check the time zone, or use --to %s", wanted.Target(), restore.Latest)
+	case t.group.Spec.Maintenance, t.objects.Cluster != nil && t.objects.Cluster.Spec.Maintenance:
+		return fmt.Errorf("%s is in maintenance: end that first", t.name())
+	case t.unavailable():
+		return fmt.Errorf("%s is down, paused, drained or in maintenance: resume it, or choose another --node", t.instance.Node)
+	case t.res.Annotations[v1alpha1.PrepareRestoreAnnotation] != "":
+		return fmt.Errorf("another restore of %s has been requested: wait for it, or cancel it with kubectl annotate resources.quorate.io/%s -n %s %s-",
+			t.name(), t.res.Name, t.res.Namespace, v1alpha1.PrepareRestoreAnnotation)
+	}
+	return nil
+}
+
+// restoration follows a restore, and confirms it once it is prepared.
+type restoration struct {
+	promotion
+	id, user string
+	// consents are the forced promotions that have been requested. Each names one version of the record.
+	consents []request
+}
+
+func (r *restoration) progress(ctx context.Context, api client.Client) ([]await.Status, error) {
+	now, err := r.target.reread(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	node, status := now.instance.Node, now.instance.Restore
+	st := await.Status{Name: now.name(), Text: "waiting for " + node + " to begin"}
+	switch {
+	case now.res.Annotations[v1alpha1.PrepareRestoreAnnotation] == "":
+		st.Text, st.Final = "the restore was cancelled", true
+	case replication.Absent(now.instance):
+		st.Text = describeInstance(now.instance)
+	case status != nil && status.ID == r.id:
+		st.Text = printable.Line(fmt.Sprintf("%s on %s: %s", status.Phase, node, status.Message))
+		err = r.advance(ctx, api, now, &st)
+	}
+	if apierrors.IsForbidden(err) {
+		st.Text, st.Final, err = err.Error(), true, nil
+	}
+	return []await.Status{st}, err
+}
+
+func (r *restoration) advance(ctx context.Context, api client.Client, now *target, st *await.Status) error {
+	node, group := now.instance.Node, now.group
+	switch now.instance.Restore.Phase {
+	case v1alpha1.RestorePreparing:
+	case v1alpha1.RestoreFailed:
+		st.Text, st.Final = st.Text+". No data was changed", true
+	case v1alpha1.RestorePrepared:
+		consent := request{now.res, v1alpha1.ForcePromotionAnnotation, node + "/" + restore.Version(now.instance.RecordVersion, r.id) + "/" + r.user}
+		if now.res.Annotations[consent.annotation] != consent.value {
+			r.consents = append(r.consents, consent)
+			return api.Patch(ctx, consent.annotated(), patchOf(now.res))
+		}
+	case v1alpha1.RestoreConfirmed:
+		if now.instance.Role == v1alpha1.RolePrimary {
+			return r.restart(ctx, api, now)
+		}
+		return r.nudge(ctx, api, group, node)
+	case v1alpha1.RestoreApplied:
+		st.Text += "; " + autonomy.Where(group)
+		st.Done = now.instance.Role == v1alpha1.RolePrimary && group.Status.Owner == node && group.Status.State == v1alpha1.GroupOnline
+		st.Final, st.Tentative = group.Status.State == v1alpha1.GroupFailed, true
+	}
+	return nil
+}
+
+// restart has the primary promoted again in place, once.
+func (r *restoration) restart(ctx context.Context, api client.Client, now *target) error {
+	if r.nudges > 0 {
+		return nil
+	}
+	failure, _, err := Fail(now.res, "")
+	if err == nil {
+		err = failure.Apply(ctx, api)
+	}
+	if err == nil {
+		r.nudges++
+	}
+	return err
+}

@@ -1,0 +1,188 @@
+package postgresql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/lineage"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
+)
+
+const (
+	// A candidate waits this long for positions, and again for WAL: briefly if it is intact, and otherwise long enough for the
+	// instances of a cold start.
+	intactWait  = 250 * time.Millisecond
+	compareWait = 20 * time.Second
+	// outOfSyncWait bounds the wait for a node outside the in-sync set.
+	outOfSyncWait = 2 * time.Second
+	// maxCatchUp is the most WAL that a candidate copies. One that lacks more leaves the promotion to the node that has it.
+	maxCatchUp = 64 << 20
+)
+
+// proof is the result of the comparison before a promotion.
+type proof struct {
+	// End is the WAL that the server must replay. If it does, Verified goes into the mark of its timeline.
+	End      timeline.LSN `json:"end,omitempty"`
+	Verified bool         `json:"verified,omitempty"`
+}
+
+// compareCopies gives this instance the most advanced WAL of the in-sync instances that answer, or refuses the promotion (O45).
+func (i *instance) compareCopies(ctx context.Context) (proof, error) {
+	if i.goal.Forced || i.goal.Create {
+		return proof{Verified: !i.goal.Forced}, nil
+	}
+	w, err := i.openWAL()
+	if err != nil {
+		return proof{}, i.refusePromotion(nil, "this copy's WAL is unreadable: "+err.Error())
+	}
+	defer w.close()
+	own := i.ownCopy(ctx, w)
+	wait := compareWait
+	if own.Intact {
+		wait = intactWait
+	}
+	peers := i.askPositions(ctx, &i.goal, wait)
+	fetching, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	own.Position = i.catchUp(fetching, w, own, peers)
+	if err := ctx.Err(); err != nil {
+		return proof{}, err
+	}
+	verdict := lineage.Judge(own, peers)
+	end := timeline.LSN(own.End)
+	switch {
+	case len(verdict.Better) > 0:
+		return proof{}, i.refusePromotion(verdict.Better, fmt.Sprintf("this copy's WAL ends at %s, and lacks writes that are on %s", end, strings.Join(verdict.Better, ", ")))
+	case verdict.Refused:
+		return proof{}, i.refusePromotion(nil, fmt.Sprintf("this copy's WAL ends at %s, but it had acknowledged writes up to %s", end, timeline.LSN(own.Acknowledged.Offset)))
+	case !verdict.Verified:
+		i.inst.Log.Info("No other in-sync instance confirms this copy; instances that return with more WAL will keep it", "end", end.String())
+	}
+	// The new timeline begins with a copy of the last segment, and the standbys receive all of that, including any damage.
+	if err := i.repairWAL(fetching, &i.goal, w, w.segmentStart(end), end); err != nil {
+		i.inst.Log.Error(err, "Failed to repair WAL that the server has already replayed; take a new base backup")
+	}
+	return proof{End: end, Verified: verdict.Verified}, nil
+}
+
+func (i *instance) ownCopy(ctx context.Context, w *walFiles) lineage.Copy {
+	status := i.queryStandby(ctx)
+	extent := w.end(status.replayed)
+	own := lineage.Copy{Position: w.history.Position(extent.End), Acknowledged: i.notes.read(i.server).Acknowledged}
+	caughtUp := i.state.CaughtUpAt != lineage.Point{} && own.Has(i.state.CaughtUpAt)
+	own.Intact = status.consistent && caughtUp && status.received <= extent.Partial
+	return own
+}
+
+// askPositions returns the positions of the copies of this database whose nodes answer in time.
+func (s *server) askPositions(ctx context.Context, goal *resourcetype.Goal, wait time.Duration) []lineage.Peer {
+	var peers []lineage.Peer
+	id, _ := systemID(s.spec.DataDirectory)
+	for n, answer := range s.askAll(ctx, goal, wait) {
+		if peer := goal.Peers[n]; answer.SystemID == id {
+			peers = append(peers, lineage.Peer{Node: peer.Name, InSync: peer.Required, Position: answer.Position})
+		}
+	}
+	return peers
+}
+
+// askAll returns an answer for each of the goal's peers, which is empty if there was none. It keeps asking the required ones, whose
+// agents may be starting.
+func (s *server) askAll(ctx context.Context, goal *resourcetype.Goal, wait time.Duration) []walAnswer {
+	answers := make([]walAnswer, len(goal.Peers))
+	var asking sync.WaitGroup
+	for n, peer := range goal.Peers {
+		if !peer.Up || peer.Name == s.inst.NodeName {
+			continue
+		}
+		limit := wait
+		if !peer.Required {
+			limit = min(wait, outOfSyncWait)
+		}
+		asking.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, limit)
+			defer cancel()
+			_ = await(ctx, func() (bool, error) {
+				var err error
+				answers[n], err = askWAL(ctx, goal, peer.Name, walRequest{Operation: walPosition})
+				return !peer.Required || !worthRepeating(err), nil
+			})
+		})
+	}
+	asking.Wait()
+	return answers
+}
+
+// worthRepeating is false for an answer, and for the refusal of an older agent, which arrives as text.
+func worthRepeating(err error) bool {
+	return err != nil && !errors.Is(err, resourcetype.ErrNotInView) && !strings.Contains(err.Error(), "unknown request")
+}
+
+// catchUp copies the WAL by which a peer is ahead on this copy's timeline, and returns the new position. Standbys often differ by the
+// last unacknowledged commits, and copying those is faster than moving the group.
+func (i *instance) catchUp(ctx context.Context, w *walFiles, own lineage.Copy, peers []lineage.Peer) lineage.Position {
+	ahead := lineage.Ahead(own, peers)
+	if ahead == nil || ahead.End-own.End > maxCatchUp || w.history.Mark() != own.Tip().Branch {
+		return own.Position
+	}
+	from := timeline.LSN(own.End)
+	if err := i.fetchWAL(ctx, &i.goal, w, ahead.Node, from, timeline.LSN(ahead.End)); err != nil {
+		i.inst.Log.Error(err, "Failed to copy WAL from a more advanced instance", "node", ahead.Node)
+		others := slices.DeleteFunc(slices.Clone(peers), func(p lineage.Peer) bool { return p.Node == ahead.Node })
+		return i.catchUp(ctx, w, own, others)
+	}
+	return w.history.Position(w.end(from).End)
+}
+
+// refusePromotion makes the instance unfit until it has caught up with a primary.
+func (i *instance) refusePromotion(better []string, why string) error {
+	i.missingWrites = why + ". It may be damaged or come from a snapshot, and is repaired once a complete copy is promoted. " +
+		"kubectl quorate promote would give up the missing writes"
+	return &resourcetype.RefusedError{Better: better, Err: errors.New(i.missingWrites)}
+}
+
+// reportMissingWrites adds the last refusal to the state of an instance that could otherwise be promoted.
+func (i *instance) reportMissingWrites(state *resourcetype.InstanceState) {
+	if i.missingWrites == "" || !state.Ready {
+		return
+	}
+	state.Ready, state.Forcible = false, true
+	if state.Reason != v1alpha1.InstanceReasonDiverged {
+		state.Reason, state.Message = v1alpha1.InstanceReasonMissingWrites, i.missingWrites
+	}
+}
+
+// markTimeline makes the history of a newly promoted server unique, and records whether it has every acknowledged write.
+func (i *instance) markTimeline() error {
+	history, err := readHistory(i.spec.DataDirectory)
+	if err != nil {
+		return err
+	}
+	if history.Start() < i.state.Proof.End {
+		return fmt.Errorf("recovery ended at %s, before the end of the WAL at %s", history.Start(), i.state.Proof.End)
+	}
+	suffix := ""
+	if i.state.Proof.Verified {
+		suffix = timeline.VerifiedSuffix
+	}
+	start, err := markPromotion(i.spec.DataDirectory, suffix)
+	if err != nil {
+		return err
+	}
+	i.missingWrites = ""
+	i.notes.update(i.server, func(n *notes) {
+		n.Unmanaged = false
+		if !history.Position(history.Start()).Has(n.Acknowledged) { // an operator has given those writes up
+			forgetWrites(n)
+		}
+	})
+	i.notes.reached.Store(start.Offset)
+	return nil
+}

@@ -1,0 +1,173 @@
+// Package wal finds out how far PostgreSQL's write-ahead log is readable. It checks page addresses and record checksums as the server
+// does (xlogreader.c), and interprets no record but the segment switch. That framing is the same in versions 13 to 18.
+//
+// pg_waldump could do this for one timeline, but it reports the end only in an error message, and fails on a damaged file that it
+// does not need.
+package wal
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
+)
+
+// LSN is a position in the log.
+type LSN = timeline.LSN
+
+const (
+	// PageSize is XLOG_BLCKSZ, which no distribution changes.
+	PageSize = 8192
+
+	shortHeader  = 24
+	longHeader   = 40 // of a segment's first page
+	recordHeader = 24
+
+	// Flags of a page: it continues a record, or replaces the rest of a record that a crash has cut off.
+	continuesRecord = 0x1
+	abandonsRecord  = 0x8
+	switchRecord    = 0x40
+)
+
+var (
+	order      = binary.NativeEndian
+	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+)
+
+// Log reads the pages of one history.
+type Log struct {
+	SegmentSize LSN
+	// Page returns the page that begins at a position, or nil. The result is valid until the next call.
+	Page func(at LSN) []byte
+}
+
+// SegmentSize returns the size that the first page of a segment states, or 0 if it is no such page.
+func SegmentSize(page []byte) LSN {
+	if len(page) < longHeader || order.Uint32(page[36:]) != PageSize {
+		return 0
+	}
+	size := LSN(order.Uint32(page[32:]))
+	if size < 1<<20 || size&(size-1) != 0 {
+		return 0
+	}
+	return size
+}
+
+// Extent is where the readable records end.
+type Extent struct {
+	// End follows the last complete record.
+	End LSN
+	// Partial also includes the whole pages of an incomplete record that follows.
+	Partial LSN
+}
+
+// page returns nil also for a page of a recycled segment, which still has its former address.
+func (l Log) page(at LSN) []byte {
+	page := l.Page(at)
+	if len(page) != PageSize || LSN(order.Uint64(page[8:])) != at {
+		return nil
+	}
+	return page
+}
+
+// Written reports whether the page at this position has been written.
+func (l Log) Written(at LSN) bool { return l.page(at-at%PageSize) != nil }
+
+func (l Log) headerSize(page LSN) LSN {
+	if page%l.SegmentSize == 0 {
+		return longHeader
+	}
+	return shortHeader
+}
+
+func align(at LSN) LSN { return (at + 7) &^ 7 }
+
+// Scan reads records until one is invalid or ends at limit or later. from is the end of a record or the start of a page.
+func (l Log) Scan(from, limit LSN) Extent {
+	at, ok := l.skipContinuation(from)
+	if !ok {
+		return Extent{End: from, Partial: from}
+	}
+	var previous LSN
+	for at < limit {
+		next, valid := l.record(at, &previous)
+		if !valid {
+			return Extent{End: at, Partial: next}
+		}
+		at = next
+	}
+	return Extent{End: at, Partial: at}
+}
+
+// skipContinuation passes the rest of a record that began before a page.
+func (l Log) skipContinuation(at LSN) (LSN, bool) {
+	for at%PageSize == 0 {
+		page := l.page(at)
+		if page == nil || order.Uint16(page[2:])&continuesRecord == 0 {
+			return at, page != nil
+		}
+		end := at + l.headerSize(at) + align(LSN(order.Uint32(page[16:])))
+		if end <= at+PageSize {
+			return end, true
+		}
+		at += PageSize
+	}
+	return at, true
+}
+
+// record checks the record that follows position at, and returns its end. For an invalid one it returns Extent.Partial.
+func (l Log) record(at LSN, previous *LSN) (next LSN, valid bool) {
+	pageStart := at - at%PageSize
+	start := max(align(at), pageStart+l.headerSize(pageStart))
+	page := l.page(pageStart)
+	if page == nil || start-pageStart >= PageSize {
+		return at, false
+	}
+	left := LSN(order.Uint32(page[start-pageStart:]))
+	var sum checksum
+	for next = start; ; next = pageStart + l.headerSize(pageStart) {
+		part := page[next-pageStart:][:min(left, pageStart+PageSize-next)]
+		sum.add(part)
+		next += LSN(len(part))
+		left -= LSN(len(part))
+		if left == 0 {
+			break
+		}
+		pageStart += PageSize
+		page = l.page(pageStart)
+		switch {
+		case page == nil:
+			return pageStart, false
+		case order.Uint16(page[2:])&abandonsRecord != 0:
+			return pageStart, true
+		case LSN(order.Uint32(page[16:])) != left:
+			return at, false
+		}
+	}
+	linked := *previous == 0 || LSN(order.Uint64(sum.header[8:])) == *previous
+	if !linked || !sum.matches() {
+		return at, false
+	}
+	*previous = start
+	if info, manager := sum.header[16], sum.header[17]; manager == 0 && info&0xf0 == switchRecord {
+		return (next + l.SegmentSize - 1) &^ (l.SegmentSize - 1), true
+	}
+	return align(next), true
+}
+
+// checksum collects a record that may span pages. Its CRC covers the body first, and then the header up to the CRC itself.
+type checksum struct {
+	header [recordHeader]byte
+	filled int
+	body   uint32
+}
+
+func (c *checksum) add(part []byte) {
+	n := copy(c.header[c.filled:], part)
+	c.filled += n
+	c.body = crc32.Update(c.body, castagnoli, part[n:])
+}
+
+func (c *checksum) matches() bool {
+	return c.filled == recordHeader && crc32.Update(c.body, castagnoli, c.header[:20]) == order.Uint32(c.header[20:])
+}

@@ -1,0 +1,96 @@
+package postgresql
+
+import (
+	"errors"
+	"io/fs"
+	"sync"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/lineage"
+	"github.com/quorate/quorate/internal/reservedfile"
+)
+
+const (
+	notesFile   = "notes.json"
+	notesFormat = 1
+)
+
+// notes are what the agent knows about the data beyond its files. They are in the work directory, so no backup includes them.
+type notes struct {
+	// Acknowledged is lineage.Copy.Acknowledged. A standby forgets it once it has caught up.
+	Acknowledged lineage.Point `json:"acknowledged,omitzero"`
+	// Unmanaged is true if someone else has run a writable server on the data, whose commits waited for no standby.
+	Unmanaged bool `json:"unmanaged,omitempty"`
+	// Archived is a point before which all complete segments and all history files are in the archive.
+	Archived lineage.Point `json:"archived,omitzero"`
+	// Restore is the id of the last restore that this node has applied.
+	Restore string `json:"restore,omitempty"`
+}
+
+// forgetWrites is for data that has been replaced, or is known to be part of the primary's history.
+func forgetWrites(n *notes) { n.Acknowledged, n.Unmanaged = lineage.Point{}, false }
+
+// notebook holds the notes for all goroutines. It saves them in the background, because a slow disk must not delay a failover. Notes
+// that a power cut has set back only prove less, and have more segments archived again.
+type notebook struct {
+	mu              sync.Mutex
+	loaded, saving  bool
+	current, stored notes
+	// reached is how far the running server has replayed or flushed its WAL, or 0. It is not saved.
+	reached atomic.Uint64
+}
+
+func (b *notebook) read(s *server) notes {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.loaded {
+		return b.current
+	}
+	raw, err := reservedfile.Read(s.workPath(notesFile))
+	if err == nil {
+		err = fileformat.Unmarshal(raw, notesFormat, &b.stored)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.inst.Log.Error(err, "Failed to read the notes about the data; relying on the other instances", "file", s.workPath(notesFile))
+	}
+	b.current, b.loaded = b.stored, true
+	return b.current
+}
+
+func (b *notebook) update(s *server, change func(*notes)) {
+	b.read(s)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	change(&b.current)
+	if b.current != b.stored && !b.saving {
+		b.saving = true
+		go b.save(s)
+	}
+}
+
+// save writes until the file is current. After a failure, the next update tries again.
+func (b *notebook) save(s *server) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for b.current != b.stored {
+		next := b.current
+		b.mu.Unlock()
+		err := s.writeNotes(&next)
+		b.mu.Lock()
+		if err != nil {
+			s.inst.Log.V(1).Info("Failed to save the notes about the data; retrying", "error", err)
+			break
+		}
+		b.stored = next
+	}
+	b.saving = false
+}
+
+func (s *server) writeNotes(n *notes) error {
+	raw, err := fileformat.Marshal(notesFormat, n)
+	if err := errors.Join(err, s.checkPath()); err != nil {
+		return err
+	}
+	return reservedfile.WriteSync(s.workPath(notesFile), raw)
+}

@@ -1,0 +1,107 @@
+package postgresql
+
+import (
+	"context"
+	"math/bits"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/lineage"
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/replicas"
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wal"
+)
+
+const (
+	// noteInterval is how often a primary notes its progress, and how often a standby asks for that of the archive.
+	noteInterval = time.Second
+	// figureInterval is how often the lag and the archive's backlog may change in the status.
+	figureInterval = 10 * time.Second
+	smallestLag    = 1 << 20
+)
+
+// roughly rounds down to a power of two, so that a figure rarely causes a write to the API server.
+func roughly(n uint64) uint64 { return 1 << bits.Len64(n) >> 1 }
+
+// noteAcknowledged notes how far the primary and all required standbys have stored the WAL. Every successor must have that much.
+func (i *instance) noteAcknowledged(sample replicas.Sample) {
+	if time.Since(i.primary.notedAt) < noteInterval {
+		return
+	}
+	history, err := readHistory(i.spec.DataDirectory)
+	if err != nil {
+		return
+	}
+	stored := sample.Flush
+	for _, node := range i.state.Names.Required {
+		var confirmed timeline.LSN
+		for _, sender := range sample.Senders {
+			if sender.Node == node {
+				confirmed = sender.Flush
+			}
+		}
+		stored = min(stored, confirmed)
+	}
+	// WAL is also flushed and sent by whole pages, which can end inside a record. No copy can replay that part.
+	if stored%wal.PageSize == 0 || stored <= history.Start() {
+		return
+	}
+	i.primary.notedAt = time.Now()
+	i.notes.reached.Store(uint64(stored))
+	i.notes.update(i.server, func(n *notes) { n.Acknowledged = history.Position(stored).Tip() })
+}
+
+// noteUnmanagedRun looks, before a start, at who started the server last. PostgreSQL keeps its command line in the data directory.
+func (i *instance) noteUnmanagedRun() {
+	options, err := i.readData("postmaster.opts")
+	foreign := err == nil && len(options) > 0 && !strings.Contains(string(options), `"cluster_name=`+i.inst.Resource.String()+`"`)
+	if foreign && !i.inRecovery() {
+		i.notes.update(i.server, func(n *notes) { n.Unmanaged = true })
+	}
+}
+
+// trackPrimary asks the standby's primary how far its WAL and its archive go.
+func (i *instance) trackPrimary(ctx context.Context, status standbyStatus) {
+	caughtUp := i.state.CaughtUpAt != lineage.Point{} && uint64(status.replayed) >= i.state.CaughtUpAt.Offset
+	if caughtUp && status.streaming && i.standby.tracked == i.state.Upstream {
+		i.missingWrites = ""
+		i.notes.update(i.server, forgetWrites)
+	}
+	following := i.goal.Primary != "" && i.goal.Primary == i.state.Upstream.Node
+	changed := i.standby.tracked != i.state.Upstream
+	if !following || !changed && time.Now().Before(i.standby.trackAt) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	answer, err := askWAL(ctx, &i.goal, i.goal.Primary, walRequest{Operation: walPosition})
+	if err != nil || !answer.Primary {
+		return
+	}
+	if changed && !caughtUp {
+		i.state.CaughtUpAt = answer.Position.Tip()
+		_ = i.configure() // the next Reconcile reports a failure
+	}
+	i.standby.tracked, i.standby.trackAt = i.state.Upstream, time.Now().Add(i.trackInterval())
+	if status.consistent {
+		i.noteLag(timeline.LSN(answer.Position.End), status.replayed)
+		i.followArchive(ctx, answer.Archived)
+	}
+}
+
+func (i *instance) trackInterval() time.Duration {
+	if i.archives() {
+		return noteInterval
+	}
+	return figureInterval
+}
+
+func (i *instance) noteLag(primary, replayed timeline.LSN) {
+	if time.Since(i.standby.lagAt) < figureInterval {
+		return
+	}
+	i.standby.lag, i.standby.lagAt = 0, time.Now()
+	if primary >= replayed+smallestLag {
+		i.standby.lag = int64(roughly(uint64(primary - replayed)))
+	}
+}
