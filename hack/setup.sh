@@ -38,6 +38,7 @@ tests=(
   "dnsmasq-base:/usr/sbin/dnsmasq"
   "systemd:/lib/systemd/systemd" # for simulated hosts; this package does not make it the machine's first process
   "rsync:/usr/bin/rsync"
+  "pgbackrest:/usr/bin/pgbackrest"
   "postgresql:/usr/lib/postgresql/*/bin/postgres"
 )
 guest=(

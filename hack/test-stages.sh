@@ -151,6 +151,10 @@ stage_workloads() { each_below ./test/e2e/workloads; }
 # replicated:PART runs the packages below test/e2e/replicated/PART.
 stage_replicated() { each_below "./test/e2e/replicated/$1"; }
 
+stage_postgres_lab() { go_test ./test/e2e/replicated/postgres -skip '^TestDataSafety$'; }
+
+stage_data_safety_directed() { go_test ./test/e2e/replicated/postgres/servers -run '^Test(Damage|Archive|Restore|Diverged|PromotionUses)'; }
+
 stage_ui() { each_below ./test/e2e/ui; }
 
 stage_resilience() {

@@ -48,6 +48,7 @@ func TestSamplesAreAccepted(t *testing.T) {
 		"pg paf":     {"samples/postgresql-paf.yaml", "demo"},
 		"redis":      {"samples/redis-ocf.yaml", "demo"},
 		"pg box":     {"samples/postgresql-container.yaml", "demo"},
+		"pg backup":  {"samples/postgresql-backup.yaml", "demo"},
 		"pg copies":  {"samples/postgresql-replicated.yaml", "demo"},
 	}
 	named := map[string]bool{"samples/README.md": true}

@@ -9,7 +9,7 @@ const WALSpot = "SELECT file_name || ' ' || file_offset FROM pg_walfile_name_off
 const (
 	// TakeSnapshot and RevertToSnapshot include the work directory, as a snapshot of the file system would.
 	TakeSnapshot     = `rm -rf "$data.snapshot"; mkdir "$data.snapshot"; cp -a "$data" "$data.quorate" "$data.snapshot"`
-	RevertToSnapshot = `rm -rf "$data" "$data.quorate"; cp -a "$data.snapshot"/* "$(dirname "$data")"`
+	RevertToSnapshot = `mv "$data" "$data.snapshot/.data"; mv "$data.quorate" "$data.snapshot/.work"; mv "$data.snapshot"/* "$(dirname "$data")"`
 )
 
 // ZeroWAL returns a script that zeroes the sector after a WALSpot.

@@ -2,7 +2,9 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 
@@ -35,6 +37,16 @@ func (d *Daemon) localDisk(h *hostState) *host.LocalDisk {
 		File:        filepath.Join(d.layout.Host(h.name), "local", array.DiskName(1)),
 		Directories: []string{stateDir, "/var/lib/postgresql", "/srv"},
 	}
+}
+
+// addBackupShare gives the hosts with local disks one common directory, which stands for a backup server's NFS export.
+func (d *Daemon) addBackupShare(h *hostState, spec *host.Spec) error {
+	if h.local == nil {
+		return nil
+	}
+	dir := d.layout.Host("backup-share")
+	spec.Binds = append(spec.Binds, host.Bind{Source: dir, Target: "/mnt/backup"})
+	return errors.Join(os.MkdirAll(dir, 0o755), os.Chmod(dir, os.ModeSticky|0o777))
 }
 
 // ports returns a host's ports to disks, by the directory in which each is mounted.

@@ -73,6 +73,9 @@ func (d *Daemon) spec(h *hostState, bootID string) (host.Spec, error) {
 	spec.Binds = append(spec.Binds, host.Bind{Source: button, Target: resetButton})
 	// The mount is there already; making its directory would only ask the array.
 	spec.Binds = append(spec.Binds, host.Bind{Source: filepath.Join(own, "array"), Target: arrayDir})
+	if err := d.addBackupShare(h, &spec); err != nil {
+		return spec, err
+	}
 	d.addSystemd(h, &spec, button)
 	switch {
 	case d.options.Kubelet:

@@ -1,0 +1,171 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/need"
+	pg "github.com/quorate/quorate/test/internal/replicatedpg"
+	"github.com/quorate/quorate/test/observe"
+)
+
+// signalServer signals the postmaster and its children.
+func signalServer(signal string) string {
+	return fmt.Sprintf(`pid=$(head -n 1 /run/quorate-postgresql/*/socket/.s.*.lock); kill -%s $pid $(pgrep -P $pid) || true`+"\n", signal)
+}
+
+// mishap is damage to one copy, and the event that follows it.
+type mishap struct{ damage, victim, event string }
+
+func mishaps() []mishap {
+	all := []mishap{{"none", "primary", "power cut"}, {"none", "standby", "move"}}
+	for _, damage := range []string{"zeroed WAL", "truncated WAL", "old snapshot"} {
+		for _, victim := range []string{"primary", "standby"} {
+			for _, event := range []string{"power cut", "power cut of all hosts", "move"} {
+				all = append(all, mishap{damage, victim, event})
+			}
+		}
+	}
+	return all
+}
+
+// TestDataSafety damages one copy at a time while clients write, and expects no loss and no need for an operator. It then destroys all
+// copies, and restores a backup from before the first fault to a time after the last.
+func TestDataSafety(t *testing.T) {
+	need.Test(t, need.Programs("pgbackrest"))
+	all := mishaps()
+	seed, count := setting(t, "QUORATE_FAULT_SEED", 1), setting(t, "QUORATE_FAULTS", len(all))
+	random := rand.New(rand.NewPCG(uint64(seed), 1))
+	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	s := begin(t)
+	s.startBackups()
+	for n := range count {
+		m, began := all[n%len(all)], time.Now()
+		t.Logf("%s fault %d of %d, seed %d: %+v (primary %s)", began.Format(time.TimeOnly), n+1, count, seed, m, s.primary)
+		s.suffer(m, random)
+		s.writes("")
+		report := s.verify()
+		t.Logf("  all rejoined after %s; %s", time.Since(began).Round(time.Second), report)
+	}
+
+	s.clients.Stop()
+	// The lock waits for inserts that are still committing.
+	s.sql(s.primary, "BEGIN; LOCK entries; REVOKE INSERT ON entries FROM bookings; COMMIT")
+	want, err := pg.Rows(s.ctx, s.Lab, pg.VirtualIP)
+	s.must(err)
+	target := s.sql(s.primary, "SELECT now()")
+	s.sql(s.primary, "DELETE FROM entries WHERE n % 2 = 0")
+	s.destroyAllCopies()
+	t.Log(s.quorate("restore-database", pg.Resource, "--to", target, "--accept-data-loss", "--timeout=5m"))
+	s.wantRows(want)
+
+	// The same on the running primary, along the timeline that the first restore has abandoned.
+	s.sql(s.primary, "TRUNCATE entries")
+	t.Log(s.quorate("restore-database", pg.Resource, "--to", target, "--node", s.primary, "--accept-data-loss", "--timeout=5m"))
+	s.wantRows(want)
+}
+
+func (s *scene) awaitShell(host, script string) {
+	s.t.Helper()
+	s.must(observe.Wait(s.ctx, 2*pg.Recovery, script, func(ctx context.Context) (bool, string, error) {
+		time.Sleep(time.Second)
+		out, err := s.Lab.Exec(ctx, host, "sh", "-ec", script)
+		return err == nil, out, nil
+	}))
+}
+
+func (s *scene) moveTo(host string) {
+	s.t.Helper()
+	s.quorate("move", pg.Group, host)
+	s.settle()
+}
+
+// startBackups applies the sample, and waits for its first backup.
+func (s *scene) startBackups() {
+	_, err := s.Kubectl(s.ctx, "apply", "-f", filepath.Join(s.Samples, "postgresql-backup.yaml"))
+	s.must(err)
+	for _, host := range s.standbys {
+		s.must(observe.Wait(s.ctx, pg.Recovery, host+" restarts", func(ctx context.Context) (bool, string, error) {
+			mode, err := s.SQL(ctx, host, "SHOW archive_mode")
+			return mode == "on", mode, err
+		}))
+	}
+	s.settle()
+	s.moveTo(s.standbys[0])
+	s.awaitShell(s.primary, "test -f /mnt/backup/bookings.last-backup")
+}
+
+func (s *scene) suffer(m mishap, random *rand.Rand) {
+	victim := s.standbys[random.IntN(len(s.standbys))]
+	if m.damage == "old snapshot" {
+		s.shell(victim, signalServer("STOP")+pg.TakeSnapshot+"\n"+signalServer("CONT")+`sync -f "$data"`)
+		s.settle()
+	}
+	if m.victim == "primary" {
+		s.moveTo(victim)
+	}
+	s.sql(s.primary, "CHECKPOINT")
+	spot := s.sql(s.primary, pg.WALSpot)
+	for range 2 + random.IntN(8) {
+		s.writes("")
+	}
+	damage := map[string]string{"zeroed WAL": pg.ZeroWAL(spot), "truncated WAL": pg.TruncateWAL(spot), "old snapshot": pg.RevertToSnapshot}[m.damage]
+	damage = signalServer("STOP") + damage + "\n" + `sync -f "$data"` + "\n"
+	if m.event == "move" { // the server restarts on its damaged data, and the group is sent there
+		s.shell(victim, damage+signalServer("KILL"))
+		out, _ := s.Kubectl(s.ctx, "quorate", "move", pg.Group, victim, "--timeout=10s") // a refusal is as good as a move
+		s.t.Log("  " + strings.Join(strings.Fields(out), " "))
+		return
+	}
+	s.shell(victim, damage)
+	hosts := slices.Compact([]string{victim, s.primary})
+	if m.event == "power cut of all hosts" {
+		hosts = append([]string{victim}, others(victim)...)
+	}
+	s.powerCut(hosts...)
+	s.powerOn(hosts...)
+}
+
+// destroyAllCopies waits for the archive, deletes every host's data, and expects that no host creates an empty database.
+func (s *scene) destroyAllCopies() {
+	last := s.sql(s.primary, "SELECT pg_walfile_name(pg_switch_wal() - 1)")
+	s.awaitShell(s.primary, "ls /mnt/backup/archive/bookings/*/*/"+last+"-*")
+	s.instance(s.primary, "archiving", func(i v1alpha1.InstanceStatus) bool {
+		return i.Archive != nil && *i.Archive == v1alpha1.ArchiveStatus{}
+	})
+	s.quorate("offline", pg.Group)
+	for _, host := range pg.Hosts {
+		s.awaitShell(host, "! pgrep -x postgres")
+		s.shell(host, `rm -rf "$data" "$data".*; sync -f /srv`)
+	}
+	s.powerCut(pg.Hosts...)
+	s.powerOn(pg.Hosts...)
+	_, err := s.Kubectl(s.ctx, "patch", "resourcegroups.quorate.io", pg.Group, "--type=merge", "-p", `{"spec": {"desiredState": "Online"}}`)
+	s.must(err)
+	for _, host := range pg.Hosts {
+		s.instance(host, "empty and unfit", func(i v1alpha1.InstanceStatus) bool { return i.Empty && !i.Fit })
+	}
+	s.statusSays("Unhealthy")
+}
+
+func (s *scene) wantRows(want []int64) {
+	s.t.Helper()
+	var err error
+	s.primary, s.standbys, err = s.Settle(s.ctx)
+	s.must(err)
+	for _, address := range []string{pg.VirtualIP, pg.Address(s.standbys[0]), pg.Address(s.standbys[1])} {
+		got, err := pg.Rows(s.ctx, s.Lab, address)
+		s.must(err)
+		if !slices.Equal(got, want) {
+			s.t.Fatalf("%s has %d rows, which are not the %d of the target time", address, len(got), len(want))
+		}
+	}
+	s.t.Logf("all hosts have the %d rows of the target time", len(want))
+}
