@@ -96,7 +96,8 @@ func (i *instance) overwrite(ctx context.Context, state resourcetype.InstanceSta
 	}
 	if err := i.checkDisposable(src, r.fork); err != nil {
 		return i.refuse(state, v1alpha1.InstanceReasonDiverged, fmt.Sprintf(
-			"this copy has WAL that the primary %s lacks, and clients may have seen those writes: %v", src.upstream.Node, err)), nil
+			"this copy has WAL that the primary %s lacks, and clients may have seen those writes: %v. "+
+				"Promoting it instead would lose the primary's writes since then", src.upstream.Node, err)), nil
 	}
 	return i.beginCopyJob(state, src, r)
 }
