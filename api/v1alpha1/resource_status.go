@@ -61,7 +61,8 @@ type ResourceStatus struct {
 	// onlineSince is when the resource last came online.
 	// +optional
 	OnlineSince *metav1.MicroTime `json:"onlineSince,omitempty"`
-	// provisioned is true once a LoopbackDisk has been online. From then on, its file is never created or formatted again.
+	// provisioned is true once a LoopbackDisk or a promotable resource has been online. From then on, missing data is never
+	// replaced with a new, empty disk or database.
 	// +optional
 	Provisioned bool `json:"provisioned,omitempty"`
 	// foreignReservation is an operator's latest request to remove the reservation keys of another cluster or program from the
@@ -84,10 +85,6 @@ type ResourceStatus struct {
 	// +listMapKey=node
 	// +kubebuilder:validation:MaxItems=64
 	Instances []ResourceInstance `json:"instances,omitempty"`
-	// replicasCreated is true once a promotable resource has been online. It keeps hosts that have lost everything from creating
-	// empty data in its place. Only the manager writes it.
-	// +optional
-	ReplicasCreated bool `json:"replicasCreated,omitempty"`
 	// conditions describe the resource's health.
 	// +optional
 	// +listType=map

@@ -32,15 +32,14 @@ func (r *Reconciler) copyInstances(ctx context.Context, at *pass, res *v1alpha1.
 		group = at.resolution.Group(group)
 	}
 	after := []v1alpha1.ResourceInstance(replication.Cluster{Nodes: at.Nodes, View: at.view}.Instances(group, res, at.siblings(key)))
-	created := res.Status.ReplicasCreated || res.Status.State == v1alpha1.ResourceOnline
-	if equality.Semantic.DeepEqual(before, after) && created == res.Status.ReplicasCreated {
+	if equality.Semantic.DeepEqual(before, after) {
 		return res, 0, nil
 	}
 	if wait := r.instanceWrites.left(res.UID, at.now); wait > 0 && slices.EqualFunc(before, after, sameButDetails) {
 		return res, wait, nil
 	}
 	written := res.DeepCopy()
-	written.Status.Instances, written.Status.ReplicasCreated = after, created
+	written.Status.Instances = after
 	// The lock keeps a stale cache from repeating the Events.
 	if err := r.Client.Status().Patch(ctx, written, client.MergeFromWithOptions(res, client.MergeFromWithOptimisticLock{})); err != nil {
 		return res, 0, describe("writing the instances of", res, err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/pgconf"
@@ -41,8 +42,19 @@ func postgreSQLSpecs(s *scope) []Finding {
 			return aboutResource(r, postgreSQLField+"network", v1alpha1.ResourceReasonUnknownNetwork,
 				fmt.Sprintf("Cluster %s has no network %q; it has %v", s.Name, spec.Network, slices.Sorted(maps.Keys(s.networks)))), true
 		}
-		return Finding{}, false
+		return crashRestartWarning(r)
 	})
+}
+
+// crashRestartWarning does not refuse the parameter, because earlier releases accepted it.
+func crashRestartWarning(r *v1alpha1.Resource) (Finding, bool) {
+	at := slices.IndexFunc(r.Spec.PostgreSQL.Parameters, func(p v1alpha1.NameValue) bool {
+		return strings.EqualFold(p.Name, "restart_after_crash") && !strings.EqualFold(p.Value, "off")
+	})
+	f := aboutResource(r, fmt.Sprintf("%sparameters[%d]", postgreSQLField, at), v1alpha1.ReasonInvalid,
+		"restart_after_crash is always off, because Quorate compares the copies before it restarts a crashed server: remove it, and use spec.restart")
+	f.Warning = true
+	return f, at >= 0
 }
 
 // postgreSQLTwice refuses a server whose directory or port another one uses on one of its hosts. Each runs on all of its possible

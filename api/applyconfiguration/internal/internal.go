@@ -3370,9 +3370,6 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: reason
       type:
         scalar: string
-    - name: replicasCreated
-      type:
-        scalar: boolean
     - name: restarts
       type:
         scalar: numeric

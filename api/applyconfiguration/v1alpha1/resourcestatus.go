@@ -36,7 +36,8 @@ type ResourceStatusApplyConfiguration struct {
 	LastTransitionTime *v1.MicroTime `json:"lastTransitionTime,omitempty"`
 	// onlineSince is when the resource last came online.
 	OnlineSince *v1.MicroTime `json:"onlineSince,omitempty"`
-	// provisioned is true once a LoopbackDisk has been online. From then on, its file is never created or formatted again.
+	// provisioned is true once a LoopbackDisk or a promotable resource has been online. From then on, missing data is never
+	// replaced with a new, empty disk or database.
 	Provisioned *bool `json:"provisioned,omitempty"`
 	// foreignReservation is an operator's latest request to remove the reservation keys of another cluster or program from the
 	// disk.
@@ -48,9 +49,6 @@ type ResourceStatusApplyConfiguration struct {
 	Members []ResourceMemberApplyConfiguration `json:"members,omitempty"`
 	// instances is the state of a promotable resource on each node, as the nodes report it. Only the manager writes it.
 	Instances []ResourceInstanceApplyConfiguration `json:"instances,omitempty"`
-	// replicasCreated is true once a promotable resource has been online. It keeps hosts that have lost everything from creating
-	// empty data in its place. Only the manager writes it.
-	ReplicasCreated *bool `json:"replicasCreated,omitempty"`
 	// conditions describe the resource's health.
 	Conditions []metav1.ConditionApplyConfiguration `json:"conditions,omitempty"`
 	// accepted is the last spec that passed validation. It stays in effect while a later edit is refused. Only the manager writes it.
@@ -193,14 +191,6 @@ func (b *ResourceStatusApplyConfiguration) WithInstances(values ...*ResourceInst
 		}
 		b.Instances = append(b.Instances, *values[i])
 	}
-	return b
-}
-
-// WithReplicasCreated sets the ReplicasCreated field in the declarative configuration to the given value
-// and returns the receiver, so that objects can be built by chaining "With" function invocations.
-// If called multiple times, the ReplicasCreated field is set to the value of the last call.
-func (b *ResourceStatusApplyConfiguration) WithReplicasCreated(value bool) *ResourceStatusApplyConfiguration {
-	b.ReplicasCreated = &value
 	return b
 }
 

@@ -3348,19 +3348,15 @@ spec:
                 pattern: ^[0-9A-Za-z][-0-9A-Za-z]*$
                 type: string
               provisioned:
-                description: provisioned is true once a LoopbackDisk has been online.
-                  From then on, its file is never created or formatted again.
+                description: |-
+                  provisioned is true once a LoopbackDisk or a promotable resource has been online. From then on, missing data is never
+                  replaced with a new, empty disk or database.
                 type: boolean
               reason:
                 description: reason is a CamelCase identifier for the cause of the
                   state.
                 maxLength: 64
                 type: string
-              replicasCreated:
-                description: |-
-                  replicasCreated is true once a promotable resource has been online. It keeps hosts that have lost everything from creating
-                  empty data in its place. Only the manager writes it.
-                type: boolean
               restarts:
                 description: restarts is the number of restarts on this owner within
                   restart.period.

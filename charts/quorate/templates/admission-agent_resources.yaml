@@ -81,8 +81,6 @@ spec:
     message: an agent may not write status.accepted of a Resource
   - expression: "variables.newStatus[?'instances'] == variables.oldStatus[?'instances']"
     message: an agent may not write status.instances of a Resource
-  - expression: "variables.newStatus[?'replicasCreated'] == variables.oldStatus[?'replicasCreated']"
-    message: an agent may not write status.replicasCreated of a Resource
   - expression: "variables.newStatus[?'originalUID'] == variables.oldStatus[?'originalUID']"
     message: an agent may not write status.originalUID of a Resource
   - expression: >-

@@ -36,7 +36,11 @@ max_slot_wal_keep_size = 4GB
 `
 
 // fixedSettings come after them.
-const fixedSettings = `wal_log_hints = on
+//
+// After a backend has crashed, the server exits instead of recovering by itself. That recovery would stop at damaged WAL, and write
+// new WAL in its place on the same timeline, without a comparison with the other copies.
+const fixedSettings = `restart_after_crash = off
+wal_log_hints = on
 wal_receiver_status_interval = 1s
 wal_receiver_timeout = 5s
 wal_retrieve_retry_interval = 100ms

@@ -102,7 +102,7 @@ func desiredOf(w *apicache.Reader, r *v1alpha1.Resource, g *v1alpha1.ResourceGro
 		Resource: resourcetype.Identity{UID: r.Identity(), Namespace: r.Namespace, Name: r.Name},
 		Group:    resourcetype.Identity{UID: g.Identity(), Namespace: g.Namespace, Name: g.Name},
 		Type:     string(r.Spec.Type), Spec: spec, Timing: snapshot.Timing(r, cluster).WithDefaults(),
-		Config: roles.Config{Frozen: g.Spec.Maintenance || cluster.Spec.Maintenance, Existed: r.Status.ReplicasCreated},
+		Config: roles.Config{Frozen: g.Spec.Maintenance || cluster.Spec.Maintenance, Existed: r.Status.Provisioned},
 	}
 	for _, n := range nodes {
 		if n.Spec.ClusterName == cluster.Name && snapshot.HasInstance(g, resources, n) {

@@ -31,6 +31,8 @@ type database struct {
 	// elected, discouraged and refusal are the opinions of a type that holds its own election.
 	elected, discouraged bool
 	refusal              *resourcetype.RefusedError
+
+	restore *v1alpha1.RestoreStatus
 }
 
 func (d *database) kill() { d.running, d.writable, d.follows, d.intact = false, false, nil, false }
@@ -188,7 +190,7 @@ func (w *world) demote(h *host, goal *Goal) error {
 
 func (w *world) observe(h *host) resourcetype.InstanceState {
 	d := &h.db
-	s := resourcetype.InstanceState{Role: v1alpha1.RoleStopped, Empty: d.lineage == 0, Guarantee: w.guarantee, Again: 10 * tick}
+	s := resourcetype.InstanceState{Role: v1alpha1.RoleStopped, Empty: d.lineage == 0, Guarantee: w.guarantee, Again: 10 * tick, Restore: d.restore}
 	if d.running {
 		s.Role, s.Ready, s.Forcible, s.Elected = v1alpha1.RoleReplica, !d.discouraged && !d.refused, d.discouraged || d.refused, d.elected
 	}

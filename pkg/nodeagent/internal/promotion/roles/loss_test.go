@@ -158,3 +158,21 @@ func TestDamagedCopyIsRepaired(t *testing.T) {
 		}
 	}
 }
+
+// A prepared restore changes nothing until a request names it.
+func TestRestoreNeedsItsOwnRequest(t *testing.T) {
+	w, a, b := running(2, resourcetype.GuaranteeSynchronous)
+	b.db.restore = &v1alpha1.RestoreStatus{ID: "X", Phase: v1alpha1.RestorePrepared}
+	for _, c := range []struct {
+		suffix   string
+		restores bool
+	}{{"", false}, {"-restore-Y", false}, {"-restore-X", true}} {
+		w.work(a)
+		w.force = Force{Node: b.name, Version: b.machine.Status().RecordVersion + c.suffix}
+		w.work(b)
+		w.wantPrimary(t, b)
+		if forced := b.machine.record().Forced; (forced != nil && forced.Restored) != c.restores {
+			t.Errorf("suffix %q: %+v", c.suffix, forced)
+		}
+	}
+}

@@ -210,3 +210,15 @@ func (n *node) stopReceiving() {
 	n.follow(n)
 	n.awaitValue("SELECT count(*) FROM pg_stat_wal_receiver", "0")
 }
+
+// PostgreSQL's own restart would recover up to the damage, and go on as the primary.
+func TestDamageBeforeABackendCrashLosesNothing(t *testing.T) {
+	a, b, c := newReplicated(t)
+	a.sh(pg.ZeroWAL(a.commitRows()))
+	a.sh("kill -KILL " + a.exec("SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'"))
+	a.await("the server's exit", func(s resourcetype.InstanceState) bool { return s.Role == v1alpha1.RoleStopped })
+	a.wantRefusal(b, c)
+	b.promote(a, c)
+	b.admit(a, c)
+	each(func(n *node) { n.awaitValue(countQuery, "1000") }, a, b, c)
+}
