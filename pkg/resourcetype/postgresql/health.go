@@ -39,7 +39,7 @@ func (s *server) probe(ctx context.Context, sql string) error {
 	return nil
 }
 
-// awaitCommit gives a primary that recovers from a crashed backend, or shuts down, healthTimeout to commit or exit.
+// awaitCommit gives a primary that refuses connections healthTimeout to commit or exit.
 func (s *server) awaitCommit(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
@@ -50,7 +50,7 @@ func (s *server) awaitCommit(ctx context.Context) error {
 			return false, err
 		}
 		if last = s.probe(ctx, emptyCommit); last != nil && !wire.Busy(last) {
-			failures++ // one is tolerated, because a crashed backend ends all other sessions too
+			failures++ // one is tolerated, because an administrator may have ended the session
 		}
 		return last == nil || failures > 1, nil
 	})

@@ -124,6 +124,7 @@ func (i *instance) start(ctx context.Context, hotStandby bool) error {
 	i.guarded = false
 	i.noteUnmanagedRun()
 	i.handOverArchive()
+	i.padSegments()
 	if err := i.prepareStart(); err != nil {
 		return fmt.Errorf("preparing %s: %w", i.spec.DataDirectory, err)
 	}

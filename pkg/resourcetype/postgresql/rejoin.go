@@ -134,6 +134,9 @@ func (i *instance) checkDisposable(src *source, fork timeline.LSN) error {
 // awaitStream handles a standby that has the right primary, but no connection. Its WAL is part of the primary's history.
 func (i *instance) awaitStream(ctx context.Context, state resourcetype.InstanceState, status standbyStatus, src *source) (resourcetype.InstanceState, error) {
 	overdue := time.Since(i.standby.connectedAt) > connectTime
+	if overdue {
+		i.padSegments()
+	}
 	switch {
 	case status.received != 0 && max(status.received, status.replayed) < src.OldestWAL, overdue && i.primaryLacksWAL(ctx, status, src):
 		return i.overwrite(ctx, state, src, repair{why: "the primary no longer has the WAL that it needs"})

@@ -192,3 +192,23 @@ func (w *walFiles) write(data []byte, at timeline.LSN) error {
 	}
 	return f.Sync()
 }
+
+// padSegments gives truncated segments their size again. The server reads whole pages, so it could never stream into a short file.
+func (s *server) padSegments() {
+	w := s.openUsableWAL()
+	if w == nil {
+		return
+	}
+	defer w.close()
+	for _, name := range w.segments() {
+		info, err := w.root.Lstat(name)
+		if err != nil || !info.Mode().IsRegular() || info.Size() >= int64(w.segmentSize) {
+			continue
+		}
+		f, err := w.root.OpenFile(name, os.O_WRONLY|unix.O_NONBLOCK, 0)
+		if err == nil {
+			err = errors.Join(f.Truncate(int64(w.segmentSize)), f.Close())
+		}
+		s.inst.Log.Error(err, "Found a truncated WAL segment; padding it with zeros", "segment", name, "size", info.Size())
+	}
+}

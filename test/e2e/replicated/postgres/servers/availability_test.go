@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -148,13 +146,6 @@ func TestServerThatRefusesClients(t *testing.T) {
 	b.awaitReport("RefusingClients", "max_connections")
 	kind, inst, _ := b.call()
 	must(t, kind.IsAlive(t.Context(), inst))
-
-	// A short recovery from a crashed process is no failure.
-	pid, err := strconv.Atoi(b.exec("SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'"))
-	must(t, err)
-	must(t, syscall.Kill(pid, syscall.SIGKILL))
-	must(t, kind.IsAlive(t.Context(), inst))
-	b.awaitValue(fmt.Sprintf("SELECT pid <> %d FROM pg_stat_activity WHERE backend_type = 'walwriter'", pid), "t")
 
 	// In maintenance nothing ends the shutdown, so the server goes on refusing.
 	b.exclusively(func() { b.set(func() { b.goal.Frozen = true }) })

@@ -222,3 +222,14 @@ func TestDamageBeforeABackendCrashLosesNothing(t *testing.T) {
 	b.admit(a, c)
 	each(func(n *node) { n.awaitValue(countQuery, "1000") }, a, b, c)
 }
+
+func TestDamageToAStandbyHealsUnderTheSamePrimary(t *testing.T) {
+	a, b, c := newReplicated(t)
+	spot := a.commitRows()
+	b.crash()
+	each(func(n *node) { n.sh(pg.TruncateWAL(spot)) }, b, c)
+	b.boot()
+	b.follow(a)
+	a.insert("late")
+	each(func(n *node) { n.awaitValue(countQuery, "1001") }, b, c)
+}
