@@ -90,11 +90,17 @@ func (l Log) Scan(from, limit LSN) Extent {
 	}
 	var previous LSN
 	for at < limit {
-		next, valid := l.record(at, &previous)
-		if !valid {
-			return Extent{End: at, Partial: next}
+		r := l.read(at)
+		switch {
+		case r.abandoned:
+		case !r.valid:
+			return Extent{End: at, Partial: r.end}
+		case !l.follows(r, at, previous):
+			return Extent{End: at, Partial: at}
+		default:
+			previous = r.start
 		}
-		at = next
+		at = r.end
 	}
 	return Extent{End: at, Partial: at}
 }
@@ -115,17 +121,39 @@ func (l Log) skipContinuation(at LSN) (LSN, bool) {
 	return at, true
 }
 
-// record checks the record that follows position at, and returns its end. For an invalid one it returns Extent.Partial.
-func (l Log) record(at LSN, previous *LSN) (next LSN, valid bool) {
+// record is the place of a record. For an invalid one, end is Extent.Partial.
+type record struct {
+	start, end, previous LSN
+	valid, abandoned     bool
+}
+
+// follows reports whether a record belongs after position at. previous is the start of the record before it, or 0 if that is unknown.
+//
+// A standby writes parts of pages into recycled files, so the rest of its last page can hold old records with valid checksums. Those
+// point back by more than a segment, which a current record does only after a longer one.
+func (l Log) follows(r record, at, previous LSN) bool {
+	switch {
+	case previous != 0:
+		return r.previous == previous
+	case at%PageSize == 0, r.previous < at && at-r.previous < l.SegmentSize:
+		return true
+	}
+	before := l.read(r.previous)
+	return before.valid && before.end == at
+}
+
+// read checks the record that follows position at.
+func (l Log) read(at LSN) record {
 	pageStart := at - at%PageSize
 	start := max(align(at), pageStart+l.headerSize(pageStart))
 	page := l.page(pageStart)
 	if page == nil || start-pageStart >= PageSize {
-		return at, false
+		return record{end: at}
 	}
 	left := LSN(order.Uint32(page[start-pageStart:]))
 	var sum checksum
-	for next = start; ; next = pageStart + l.headerSize(pageStart) {
+	next := start
+	for ; ; next = pageStart + l.headerSize(pageStart) {
 		part := page[next-pageStart:][:min(left, pageStart+PageSize-next)]
 		sum.add(part)
 		next += LSN(len(part))
@@ -137,22 +165,20 @@ func (l Log) record(at LSN, previous *LSN) (next LSN, valid bool) {
 		page = l.page(pageStart)
 		switch {
 		case page == nil:
-			return pageStart, false
+			return record{end: pageStart}
 		case order.Uint16(page[2:])&abandonsRecord != 0:
-			return pageStart, true
+			return record{end: pageStart, abandoned: true}
 		case LSN(order.Uint32(page[16:])) != left:
-			return at, false
+			return record{end: at}
 		}
 	}
-	linked := *previous == 0 || LSN(order.Uint64(sum.header[8:])) == *previous
-	if !linked || !sum.matches() {
-		return at, false
+	if !sum.matches() {
+		return record{end: at}
 	}
-	*previous = start
 	if info, manager := sum.header[16], sum.header[17]; manager == 0 && info&0xf0 == switchRecord {
-		return (next + l.SegmentSize - 1) &^ (l.SegmentSize - 1), true
+		next = (next + l.SegmentSize - 1) &^ (l.SegmentSize - 1)
 	}
-	return align(next), true
+	return record{start: start, end: align(next), previous: LSN(order.Uint64(sum.header[8:])), valid: true}
 }
 
 // checksum collects a record that may span pages. Its CRC covers the body first, and then the header up to the CRC itself.

@@ -85,6 +85,20 @@ func TestScanReportsAnIncompleteRecord(t *testing.T) {
 	}
 }
 
+func TestScanIgnoresTheOldRecordsOfARecycledFile(t *testing.T) {
+	data, ends := build(104, 48)
+	order.PutUint64(data[8:], 3*segmentSize)
+	recycled := logOf(slices.Concat(make([]byte, 2*segmentSize), data))
+	end := ends[0] + 2*segmentSize
+	if got := recycled.Scan(end, timeline.Forever).End; got != end {
+		t.Errorf("ends at %s, want %s", got, end)
+	}
+	data, ends = build(2*segmentSize, 48)
+	if got := logOf(data).Scan(ends[0], timeline.Forever).End; got != ends[1] {
+		t.Errorf("after a long record: ends at %s, want %s", got, ends[1])
+	}
+}
+
 func FuzzScan(f *testing.F) {
 	data, _ := build(100, PageSize, 50)
 	f.Add(data, uint16(0))
