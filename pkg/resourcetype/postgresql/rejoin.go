@@ -134,11 +134,9 @@ func (i *instance) checkDisposable(src *source, fork timeline.LSN) error {
 // awaitStream handles a standby that has the right primary, but no connection. Its WAL is part of the primary's history.
 func (i *instance) awaitStream(ctx context.Context, state resourcetype.InstanceState, status standbyStatus, src *source) (resourcetype.InstanceState, error) {
 	overdue := time.Since(i.standby.connectedAt) > connectTime
-	if overdue {
-		i.padSegments()
-	}
+	stuck := overdue && !i.unblock(ctx, status, src)
 	switch {
-	case status.received != 0 && max(status.received, status.replayed) < src.OldestWAL, overdue && i.primaryLacksWAL(ctx, status, src):
+	case status.received != 0 && max(status.received, status.replayed) < src.OldestWAL, stuck:
 		return i.overwrite(ctx, state, src, repair{why: "the primary no longer has the WAL that it needs"})
 	case !status.consistent && exists(i.workPath(rewoundMark)) && i.standby.replay.stalled(i.server):
 		return i.overwrite(ctx, state, src, repair{why: "the rewound data does not become consistent"})
@@ -149,24 +147,32 @@ func (i *instance) awaitStream(ctx context.Context, state resourcetype.InstanceS
 	return state, nil
 }
 
-// primaryLacksWAL reports whether the next record that the standby needs is missing or damaged on the primary.
-func (i *instance) primaryLacksWAL(ctx context.Context, status standbyStatus, src *source) bool {
+// unblock removes the obstacles to streaming that are in the WAL files. It returns false if the WAL that the standby needs next is
+// missing or damaged on the primary.
+func (i *instance) unblock(ctx context.Context, status standbyStatus, src *source) bool {
 	if time.Since(i.standby.verifiedAt) < connectTime {
-		return false
+		return true
 	}
 	defer func() { i.standby.verifiedAt = time.Now() }()
+	i.padSegments()
 	w, err := i.openWAL()
 	if err != nil {
-		return false
+		return true
 	}
 	defer w.close()
-	end := w.end(status.replayed).End
-	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
+	end, node := w.end(status.replayed).End, src.upstream.Node
+	ctx, cancel := context.WithTimeout(ctx, compareWait)
 	defer cancel()
-	primary, err := askWAL(ctx, &i.goal, src.upstream.Node, walRequest{Operation: walPosition})
-	if err != nil || primary.Position.End <= uint64(end) {
-		return false
+	// A server that archives renames a timeline's last segment to .partial. After two promotions within one segment, its WAL
+	// sender cannot find that segment for the oldest of the three timelines.
+	if w.history.Text == src.History && end <= src.history.Start() {
+		start := w.segmentStart(end)
+		return !errors.Is(i.fetchWAL(ctx, &i.goal, w, node, start, min(start+w.segmentSize, src.history.Start())+1), errNoWAL)
 	}
-	next, err := askWAL(ctx, &i.goal, src.upstream.Node, walRequest{Operation: walVerify, From: end, To: src.history.Position(end + 1).Tip()})
-	return err == nil && next.Verified == end
+	primary, err := askWAL(ctx, &i.goal, node, walRequest{Operation: walPosition})
+	if err != nil || primary.Position.End <= uint64(end) {
+		return true
+	}
+	next, err := askWAL(ctx, &i.goal, node, walRequest{Operation: walVerify, From: end, To: src.history.Position(end + 1).Tip()})
+	return err != nil || next.Verified != end
 }

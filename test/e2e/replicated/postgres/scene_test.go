@@ -78,6 +78,8 @@ func (s *scene) dumpIfFailed() {
 	for _, host := range pg.Hosts {
 		log, err := exec.CommandContext(ctx, "tail", "-n", "40", s.Lab.LogFile(host, "agent")).Output()
 		s.t.Logf("agent log of %s (%v):\n%s", host, err, log)
+		server, err := s.Lab.Exec(ctx, host, "tail", "-n", "15", "/run/quorate/logs/demo."+pg.Resource+".log")
+		s.t.Logf("server log of %s (%v):\n%s", host, err, server)
 	}
 }
 

@@ -254,3 +254,23 @@ func TestPgBackRest(t *testing.T) {
 	c.restoreWith(tool+`--pg1-path="$PGDATA" --type=time --target="$QUORATE_RESTORE_TIME" restore`, tool+`--pg1-path="$PWD" archive-get %f %p`)
 	c.restoreTo(target, "1 2", a, b)
 }
+
+func TestArchiveLetsAStandbyMissTwoPromotionsInOneSegment(t *testing.T) {
+	a, b, c := newArchived(t, acceptsDuplicates)
+	c.crash()
+	a.require(b)
+	a.insert("1")
+	a.demote()
+	b.promote(a)
+	b.admit(a)
+	b.insert("2")
+	b.crash()
+	a.promote()
+	c.boot()
+	a.admit(c)
+	c.awaitRows("1 2")
+	c.sh("grep 'has already been removed' " + c.dir + "/run/logs/*.log") // otherwise the test shows nothing
+	if c.copies() != 1 {
+		t.Error("the standby took a full copy")
+	}
+}
