@@ -160,7 +160,12 @@ func (i *instance) unblock(ctx context.Context, status standbyStatus, src *sourc
 		return true
 	}
 	defer w.close()
-	end, node := w.end(status.replayed).End, src.upstream.Node
+	extent := w.end(status.replayed)
+	end, node := extent.End, src.upstream.Node
+	// A server never waits for WAL that it believes to have received, so streaming cannot replace that part.
+	if status.received > extent.Partial {
+		return !errors.Is(i.fetchWAL(ctx, &i.goal, w, node, end, min(status.received, end+maxCatchUp)), errNoWAL)
+	}
 	ctx, cancel := context.WithTimeout(ctx, compareWait)
 	defer cancel()
 	// A server that archives renames a timeline's last segment to .partial. After two promotions within one segment, its WAL
