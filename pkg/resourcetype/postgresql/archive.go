@@ -45,14 +45,6 @@ func (s *server) archives() bool {
 	})
 }
 
-// archiveSettings pauses archiving during a promotion, so that the history file is archived with its mark.
-func (s *server) archiveSettings() string {
-	if s.archives() && s.state.Promoted && s.state.Password == "" {
-		return "archive_command = ''\n"
-	}
-	return ""
-}
-
 // queued returns the files that wait for the archiver, in the order of their names.
 func (w *walFiles) queued() []string {
 	var names []string

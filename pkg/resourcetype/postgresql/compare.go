@@ -176,6 +176,9 @@ func (i *instance) markTimeline() error {
 	if err != nil {
 		return err
 	}
+	if i.goal.Forced {
+		i.withdrawPartialSegment()
+	}
 	i.missingWrites = ""
 	i.notes.update(i.server, func(n *notes) {
 		n.Unmanaged = false

@@ -59,6 +59,9 @@ type runState struct {
 	// it had confirmed before its start.
 	CaughtUpAt lineage.Point `json:"caughtUpAt,omitzero"`
 	Proof      proof         `json:"proof,omitzero"`
+	// ArchivePaused and SkipTimelines keep timeline numbers unique in the archive.
+	ArchivePaused bool   `json:"archivePaused,omitempty"`
+	SkipTimelines string `json:"skipTimelines,omitempty"`
 }
 
 // upstream is one promotion of a peer.
@@ -82,6 +85,8 @@ type instance struct {
 	*server
 	*memory
 	goal resourcetype.Goal
+	// skipTimelines is runState.SkipTimelines for a start in this call.
+	skipTimelines string
 	// noted is set by note.
 	noted struct{ reason, message string }
 }

@@ -43,6 +43,7 @@ type walRequest struct {
 type walAnswer struct {
 	SystemID string           `json:"systemID,omitempty"`
 	Position lineage.Position `json:"position,omitzero"`
+	Timeline uint32           `json:"timeline,omitempty"`
 	Primary  bool             `json:"primary,omitempty"`
 	Archived lineage.Point    `json:"archived,omitzero"`
 	Verified timeline.LSN     `json:"verified,omitempty"`
@@ -95,6 +96,7 @@ func (s *server) answerWAL(ctx context.Context, w *walFiles, book *notebook, req
 	case walPosition:
 		answer.SystemID, err = systemID(s.spec.DataDirectory)
 		answer.Position = w.history.Position(w.end(s.reached(book)).End)
+		answer.Timeline = w.history.Timeline
 		answer.Primary = s.state.Password != "" && s.checkPrimary() == nil
 		answer.Archived = book.read(s).Archived
 	case walVerify, walRead:

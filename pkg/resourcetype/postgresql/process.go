@@ -120,6 +120,7 @@ func (i *instance) start(ctx context.Context, hotStandby bool) error {
 		}
 		i.state.Raised = raisedLimits(i.state.Parameters, control)
 	}
+	i.state.SkipTimelines = i.skipTimelines
 	i.notes.reached.Store(0)
 	i.guarded = false
 	i.noteUnmanagedRun()

@@ -42,8 +42,15 @@ func (i *instance) noteAcknowledged(sample replicas.Sample) {
 		}
 		stored = min(stored, confirmed)
 	}
+	if stored <= history.Start() {
+		return
+	}
+	if i.state.ArchivePaused {
+		i.state.ArchivePaused = false
+		_ = i.configure() // the next Reconcile reports a failure
+	}
 	// WAL is also flushed and sent by whole pages, which can end inside a record. No copy can replay that part.
-	if stored%wal.PageSize == 0 || stored <= history.Start() {
+	if stored%wal.PageSize == 0 {
 		return
 	}
 	i.primary.notedAt = time.Now()

@@ -48,7 +48,7 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 		if err := i.prepareServer(ctx); err != nil {
 			return err
 		}
-		i.state.Proof = proof
+		i.state.Proof, i.state.ArchivePaused = proof, i.archives()
 		i.state.Promoted, i.state.Upstream = true, upstream{}
 		i.primary = primaryMemory{commitsWait: true, sampledAt: time.Now()} // see notPromoted
 	}
@@ -119,7 +119,9 @@ func (i *instance) createDatabase(ctx context.Context) error {
 // prepareServer leaves a standby running with the port and the limits of the spec. A hot standby cannot have lower limits than its last
 // primary, so lowering them takes a start that admits no queries.
 func (i *instance) prepareServer(ctx context.Context) error {
-	if i.running() && !i.stopping() && i.inRecovery() && i.state.Port == i.spec.Port && len(i.state.Raised) == 0 && !i.hasSavedUnlogged() {
+	i.skipTimelines = i.skipUsedTimelines(ctx)
+	needsStart := i.hasSavedUnlogged() || i.skipTimelines != ""
+	if i.running() && !i.stopping() && i.inRecovery() && i.state.Port == i.spec.Port && len(i.state.Raised) == 0 && !needsStart {
 		return nil
 	}
 	if err := i.stop(ctx); err != nil {

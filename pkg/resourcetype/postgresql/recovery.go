@@ -150,7 +150,16 @@ func (j *restoreJob) checkBackup() error {
 	if id == present {
 		j.history, _ = readHistory(j.live.spec.DataDirectory)
 	}
-	return j.staged.checkAdoptable()
+	if err := j.staged.checkAdoptable(); err != nil {
+		return err
+	}
+	// With these files, the new timeline gets a number that the live database has not used, even if the archive lacks some.
+	for _, p := range j.history.Promotions {
+		if err := writeFileIn(dir, filepath.Join(walDir, timeline.FileName(p.To)), j.history.FileAfter(p), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fetchArchived copies a file from the archive into the staged pg_wal, and reports whether the archive has it.
@@ -163,17 +172,14 @@ func (j *restoreJob) fetchArchived(ctx context.Context, name, as string) bool {
 // abandoned it. A timeline that someone's trial restore has archived is never chosen.
 func (j *restoreJob) chooseTimeline(ctx context.Context, first uint32) (timeline.History, error) {
 	dir := j.staged.spec.DataDirectory
-	// With these files, the new timeline gets a number that the live database has not used, even if the archive lacks some.
-	for _, p := range j.history.Promotions {
-		if err := writeFileIn(dir, filepath.Join(walDir, timeline.FileName(p.To)), j.history.FileAfter(p), 0o600); err != nil {
-			return timeline.History{}, err
-		}
-	}
 	chosen := timeline.History{Timeline: first}
 	for id := max(first, 2); ; id++ {
 		name := timeline.FileName(id)
 		known := slices.ContainsFunc(j.history.Promotions, func(p timeline.Promotion) bool { return p.To == id })
 		if !known && !j.fetchArchived(ctx, name, name) && id > first {
+			if id < j.history.Timeline {
+				continue
+			}
 			return chosen, ctx.Err()
 		}
 		text, _ := readFileIn(dir, filepath.Join(walDir, name))

@@ -95,9 +95,10 @@ func (i *instance) overwrite(ctx context.Context, state resourcetype.InstanceSta
 		return i.refuse(state, v1alpha1.InstanceReasonForeignData, i.spec.DataDirectory+" holds another database than the primary's"), nil
 	}
 	if err := i.checkDisposable(src, r.fork); err != nil {
-		return i.refuse(state, v1alpha1.InstanceReasonDiverged, fmt.Sprintf(
-			"this copy has WAL that the primary %s lacks, and clients may have seen those writes: %v. "+
-				"Promoting it instead would lose the primary's writes since then", src.upstream.Node, err)), nil
+		state.Reason, state.DataID, state.Again = v1alpha1.InstanceReasonDiverged, i.dataID(), 0
+		state.Message = fmt.Sprintf("this copy keeps writes that the primary %s lacks and clients may have seen (%v). "+
+			"kubectl quorate reinitialize loses them; kubectl quorate promote loses the primary's newer writes", src.upstream.Node, err)
+		return state, nil
 	}
 	return i.beginCopyJob(state, src, r)
 }

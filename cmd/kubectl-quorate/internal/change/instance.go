@@ -33,7 +33,8 @@ func promoteCommand(env *cli.Env) *cobra.Command {
 		Short: "Force the promotion of a replica that may lack writes",
 		Long: `Makes a replica the primary although it may lack acknowledged writes, and brings its group to that
 node. Use it when no instance is fit and you cannot wait for one, or to adopt existing data. For a
-switchover to a fit replica, use "move". The command refuses while a healthy primary runs.
+switchover to a fit replica, use "move". While a healthy primary runs, the command accepts only a
+diverged copy of PostgreSQL.
 
 It requires the verb force-promotion on the Resource. An Event records your user name.
 ` + lossHelp,

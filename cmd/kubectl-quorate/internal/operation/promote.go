@@ -68,6 +68,7 @@ func (t *target) checkPromotion() error {
 		return fmt.Errorf("%s is already the primary of %s", node, t.name())
 	case t.instance.Fit:
 		return fmt.Errorf("%s is fit for promotion, so nothing has to be forced: run kubectl quorate move %s %s -n %s", node, key.Name, node, key.Namespace)
+	case t.res.Spec.PostgreSQL != nil && t.instance.Reason == v1alpha1.InstanceReasonDiverged: // it never catches up, and may be the better copy
 	case primary != nil && t.res.Status.State != v1alpha1.ResourceFailed:
 		return fmt.Errorf("the primary of %s runs on %s, and %s lacks its writes: wait until %[3]s has caught up, then run kubectl quorate move",
 			t.name(), primary.Node, node)
@@ -110,7 +111,7 @@ func (p *promotion) progress(ctx context.Context, api client.Client) ([]await.St
 	case primary != nil && primary.Node == node:
 		st.Done = now.group.Status.Owner == node && now.group.Status.State == v1alpha1.GroupOnline
 		st.Final, st.Tentative = now.group.Status.State == v1alpha1.GroupFailed, !st.Done
-	case primary != nil && now.res.Status.State == v1alpha1.ResourceOnline:
+	case primary != nil && now.res.Status.State == v1alpha1.ResourceOnline && !p.replaces(primary):
 		st.Text, st.Final = primary.Node+" has become the primary in the meantime", true
 	case now.instance.Fit:
 		err = p.nudge(ctx, api, now.group, node)
@@ -119,6 +120,12 @@ func (p *promotion) progress(ctx context.Context, api client.Client) ([]await.St
 		st.Final, st.Tentative = true, true
 	}
 	return []await.Status{st}, err
+}
+
+// replaces reports whether the plan was to promote a diverged copy in place of this primary.
+func (p *promotion) replaces(primary *v1alpha1.ResourceInstance) bool {
+	planned := p.target.set.Primary()
+	return p.target.instance.Reason == v1alpha1.InstanceReasonDiverged && planned != nil && planned.Node == primary.Node
 }
 
 // nudge asks for a move to the node, or for a retry if the group has failed there. A group that waits for any fit node needs neither,

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -46,6 +47,12 @@ func RestoreDatabase(o *snapshot.Objects, res *v1alpha1.Resource, node, user str
 	follow := p.follow
 	p.follow = func(ctx context.Context, api client.Client, a await.Waiter) error {
 		err := follow(ctx, api, a)
+		switch {
+		case err == nil:
+			_, err = io.WriteString(a.Out, "Take a new base backup. Once you have checked the data, delete the directories before-restore-* on the hosts.\n")
+		case len(r.consents) == 0:
+			err = fmt.Errorf("%w\nThe restored copy was never confirmed, so it cannot replace the data", err)
+		}
 		return errors.Join(err, withdraw(ctx, api, r.consents))
 	}
 	p.Note = "the database runs as it is until the backup is restored; its group then starts on " + node

@@ -169,3 +169,26 @@ func (s *scene) wantRows(want []int64) {
 	}
 	s.t.Logf("all hosts have the %d rows of the target time", len(want))
 }
+
+// Two hosts return to snapshots while the third is down. An operator then chooses its copy, which has every row.
+func TestDivergedCopyIsPromoted(t *testing.T) {
+	s := begin(t)
+	good := s.primary
+	for _, host := range s.standbys {
+		s.shell(host, signalServer("STOP")+pg.TakeSnapshot+"\n"+signalServer("CONT")+`sync -f "$data"`)
+	}
+	s.settle()
+	s.clients.Stop()
+	s.quorate("offline", pg.Group)
+	for _, host := range s.standbys {
+		s.awaitShell(host, "! pgrep -x postgres")
+		s.shell(host, pg.RevertToSnapshot)
+	}
+	s.powerCut(good)
+	s.quorate("online", pg.Group)
+	s.powerOn(good)
+	s.unfit(good, v1alpha1.InstanceReasonDiverged)
+	s.statusSays("Unhealthy", "kubectl quorate promote loses")
+	t.Log(s.quorate("promote", pg.Resource, "--node", good, "--accept-data-loss"))
+	s.must(s.report().Err())
+}

@@ -274,3 +274,20 @@ func TestArchiveLetsAStandbyMissTwoPromotionsInOneSegment(t *testing.T) {
 		t.Error("the standby took a full copy")
 	}
 }
+
+// The stale node knows nothing of the timeline that the others have archived. They are down, so only the archive shows it.
+func TestArchiveGoesOnAfterAForcedPromotion(t *testing.T) {
+	a, b, c := newArchived(t, acceptsDuplicates)
+	a.baseBackup()
+	a.insert("1")
+	each((*node).crash, a, c)
+	b.promote()
+	b.awaitShell(b.repo("test -f REPO/wal/" + b.insertSegment("abandoned")))
+	b.crash()
+	c.boot()
+	c.awaitRows("1")
+	c.set(func() { c.goal.Forced = true })
+	c.promote()
+	c.insert("2")
+	c.restoreTo(time.Time{}, "1 2")
+}
