@@ -165,7 +165,7 @@ func (i *instance) unblock(ctx context.Context, status standbyStatus, src *sourc
 	end, node := extent.End, src.upstream.Node
 	// A server never waits for WAL that it believes to have received, so streaming cannot replace that part.
 	if status.received > extent.Partial {
-		return !errors.Is(i.fetchWAL(ctx, &i.goal, w, node, end, min(status.received, end+maxCatchUp)), errNoWAL)
+		return !errors.Is(i.fetchWAL(ctx, &i.goal, w, node, w.segmentStart(end), min(status.received, end+maxCatchUp)), errNoWAL)
 	}
 	ctx, cancel := context.WithTimeout(ctx, compareWait)
 	defer cancel()

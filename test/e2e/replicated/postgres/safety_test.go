@@ -178,6 +178,7 @@ func TestDivergedCopyIsPromoted(t *testing.T) {
 		s.shell(host, signalServer("STOP")+pg.TakeSnapshot+"\n"+signalServer("CONT")+`sync -f "$data"`)
 	}
 	s.settle()
+	time.Sleep(3 * time.Second) // the primary notes its acknowledged position once a second
 	s.clients.Stop()
 	s.quorate("offline", pg.Group)
 	for _, host := range s.standbys {
