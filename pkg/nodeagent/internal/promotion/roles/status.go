@@ -76,6 +76,8 @@ func (m *Machine) dataObstacle() (reason, message string) {
 	case creating, m.overruled():
 	case s.Empty && m.record() == nil:
 		return v1alpha1.InstanceReasonNotReady, "the resource has had data, but this node has neither data nor a replication record"
+	case s.Empty && s.Reason == "":
+		return v1alpha1.InstanceReasonNotReady, "this node has no data; if no other node has any, restore a backup"
 	case s.Empty, !s.Ready:
 		return cmp.Or(s.Reason, v1alpha1.InstanceReasonNotReady), cmp.Or(s.Message, "the instance is not running with usable data")
 	}
