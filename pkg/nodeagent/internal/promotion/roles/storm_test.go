@@ -45,7 +45,7 @@ func storm(seed uint64, compares bool, trace func(string, ...any)) *world {
 		w.progress()
 	}
 	w.flaky = false
-	w.heal(disasters || s.damageable || w.unverified > 0)
+	w.heal(disasters || s.damageable)
 	return w
 }
 
@@ -152,6 +152,7 @@ func (w *world) heal(operator bool) {
 	before := w.writes
 	for round := range 30 {
 		w.settle(time.Second)
+		operator = operator || w.unverified > 0 // copies keep what such a promotion lacks (O46)
 		if !w.place() && operator && round%5 == 4 {
 			w.requestForce(w.bestForOperator())
 		}
