@@ -151,6 +151,9 @@ func (w *world) promote(h *host, goal *Goal) error {
 	if len(absent) > 0 && w.nodes == 2 && !w.compares && w.guarantee == resourcetype.GuaranteeSynchronous { // like a mirrored disk
 		return &resourcetype.UnreachableError{Nodes: []string{absent[0].name}}
 	}
+	if d.lineage == 0 && !goal.Create && w.compares { // an operator has discarded the data since the takeover
+		return errors.New("there is no data")
+	}
 	if d.lineage == 0 {
 		w.lineages++
 		d.lineage, d.closed = w.lineages, true
