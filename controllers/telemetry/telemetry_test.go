@@ -33,7 +33,11 @@ func collector(t *testing.T, leads *bool) *Collector {
 		}, Status: v1alpha1.ResourceStatus{Members: []v1alpha1.ResourceMember{{Node: "a", Balancer: &v1alpha1.BalancerStatus{Shares: []v1alpha1.BalancerShare{{}}}}}}},
 		&v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: "demo", Name: "db"}, Spec: v1alpha1.ResourceSpec{
 			GroupName: "stopped", ResourceParameters: v1alpha1.ResourceParameters{PostgreSQL: &v1alpha1.PostgreSQL{}},
-		}, Status: v1alpha1.ResourceStatus{Instances: []v1alpha1.ResourceInstance{{Node: "a", InstanceStatus: v1alpha1.InstanceStatus{Role: v1alpha1.RoleSyncing}}}}},
+		}, Status: v1alpha1.ResourceStatus{Instances: []v1alpha1.ResourceInstance{
+			{Node: "a", InstanceStatus: v1alpha1.InstanceStatus{Role: v1alpha1.RoleSyncing}},
+			{Node: "b", InstanceStatus: v1alpha1.InstanceStatus{Role: v1alpha1.RoleReplica}},
+			{Node: "c", InstanceStatus: v1alpha1.InstanceStatus{Role: v1alpha1.RolePrimary, Archive: &v1alpha1.ArchiveStatus{}}},
+		}}},
 	).Build()
 	return &Collector{Log: testr.New(t), Reader: reader, Leading: func() bool { return *leads }, Tally: metrics.NewTally()}
 }
