@@ -136,8 +136,9 @@ func TestTruncatedMessageIsDropped(t *testing.T) {
 	expect(t, a, b, 1, 5*time.Second)
 	flush(t, a, b)
 	p.tamper(func(offset int, b []byte) bool { return offset+len(b) < 200_000 })
+	since := a.mesh.Links()[0].Since
 	p.cut()
-	eventually(t, "a is connected again", 10*time.Second, func() bool { return connectedTo(a, 2) })
+	eventually(t, "a is connected again", 10*time.Second, func() bool { return a.mesh.Links()[0].Since != since && connectedTo(a, 2) })
 	a.mesh.Send(2, message(2, 1<<20))
 	eventually(t, "the connection is cut in the message", 10*time.Second, func() bool { return !connectedTo(a, 2) })
 	quiet(t, b, 100*time.Millisecond)
