@@ -35,6 +35,7 @@ func requestOutlivesTheRecord() *world {
 	w.only()
 	b.db = database{}
 	w.forceAndReinstall(b)
+	b.machine.Configure(Config{Run: true, Peers: []string{"a", "b"}}) // from a cache that is older than the request
 	w.work(b)
 	return w
 }
