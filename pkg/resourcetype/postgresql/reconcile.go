@@ -100,12 +100,12 @@ func (i *instance) reconcileUnusable(ctx context.Context, kind dataKind) (resour
 		}
 		return state, nil
 	case kind == dataRecovering:
-		return i.refuse(state, v1alpha1.InstanceReasonForeignData, i.describeData(kind)), nil
+		return i.refuse(state, i.describeData(kind)), nil
 	case kind == dataOther:
-		return i.refuse(state, v1alpha1.InstanceReasonForeignData, i.describeData(kind)+"; check postgreSQL.version and dataDirectory first"), nil
+		return i.refuse(state, i.describeData(kind)+"; check postgreSQL.version and dataDirectory first"), nil
 	case kind == dataUnclaimed && i.goal.Primary != "" && i.goal.Primary != i.inst.NodeName:
 		state.Ready = false
-		return i.refuse(state, v1alpha1.InstanceReasonForeignData, i.describeData(kind)), nil
+		return i.refuse(state, i.describeData(kind)), nil
 	case kind == dataUnclaimed:
 		state.DataID = i.dataID()
 		return state, nil
@@ -157,8 +157,8 @@ func (s *server) describeData(kind dataKind) string {
 }
 
 // refuse reports data that is kept until an operator decides.
-func (i *instance) refuse(state resourcetype.InstanceState, reason, what string) resourcetype.InstanceState {
-	state.Reason, state.DataID, state.Again = reason, i.dataID(), 0
+func (i *instance) refuse(state resourcetype.InstanceState, what string) resourcetype.InstanceState {
+	state.Reason, state.DataID, state.Again = v1alpha1.InstanceReasonForeignData, i.dataID(), 0
 	state.Message = what + ". The data is kept. Save what you need, then move the directory away, or run kubectl quorate reinitialize, " +
 		"which deletes it and copies the primary's data"
 	return state

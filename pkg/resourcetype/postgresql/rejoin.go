@@ -92,7 +92,7 @@ func (i *instance) overwrite(ctx context.Context, state resourcetype.InstanceSta
 	}
 	if id, _ := systemID(i.spec.DataDirectory); id != src.SystemID {
 		state.Ready = false
-		return i.refuse(state, v1alpha1.InstanceReasonForeignData, i.spec.DataDirectory+" holds another database than the primary's"), nil
+		return i.refuse(state, i.spec.DataDirectory+" holds another database than the primary's"), nil
 	}
 	if err := i.checkDisposable(src, r.fork); err != nil {
 		state.Reason, state.DataID, state.Again = v1alpha1.InstanceReasonDiverged, i.dataID(), 0
