@@ -14,9 +14,9 @@ module="$(go list -m)"
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 
-# Some tests use internal/frozen through a helper, so indirect imports count.
+# Some tests use internal/testsupport/frozen through a helper, so indirect imports count.
 format_packages() {
-  go list -test -f "{{range .Deps}}{{if eq . \"$module/internal/frozen\"}}{{\$.ImportPath}}{{end}}{{end}}" ./... |
+  go list -test -f "{{range .Deps}}{{if eq . \"$module/internal/testsupport/frozen\"}}{{\$.ImportPath}}{{end}}{{end}}" ./... |
     sed -n "s|^$module\(.*\)\.test\$|.\1|p"
 }
 
@@ -53,7 +53,7 @@ freeze() {
   commit="$(git rev-parse --verify "$2^{commit}")"
   if grep -qwF -e "$version" -e "$commit" $releases; then fail "$releases already lists $version or its commit"; fi
   changed="$(git diff --name-only "$commit" -- api charts cmd config controllers internal pkg go.mod \
-    ':!*_test.go' ':!*/testdata/*' ':!internal/frozen')"
+    ':!*_test.go' ':!*/testdata/*' ':!internal/testsupport/frozen')"
   [ -z "$changed" ] || fail "samples must come from the released code, but these files differ from it:"$'\n'"$changed"
   # The gate fails if a test skips, which would leave a format without a sample.
   QUORATE_FREEZE="$work/samples" hack/test.sh formats

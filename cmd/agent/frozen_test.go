@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/audit/collect"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
 // describeFlags returns a line for each flag that each command accepts: the command, the flag, its shorthand, its type, its

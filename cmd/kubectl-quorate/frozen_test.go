@@ -3,8 +3,8 @@ package main
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
 	"github.com/quorate/quorate/internal/importer/report"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/audit"
 	"github.com/quorate/quorate/pkg/explain"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/frozen"
 	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
 func open(t *testing.T) *Endpoint {

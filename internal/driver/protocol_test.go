@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
 	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
 const description = "protocol 1 2\nsummary Serves a café\ncontained yes\nparameter path required Where it is\nparameter _b2 optional\nok\n"

@@ -3,7 +3,7 @@ package hostshutdown
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/smallfs"
+	"github.com/quorate/quorate/internal/testsupport/smallfs"
 )
 
 func TestRequestInFullRunDirectory(t *testing.T) {

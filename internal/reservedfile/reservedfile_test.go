@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/smallfs"
+	"github.com/quorate/quorate/internal/testsupport/smallfs"
 )
 
 func TestFullFileSystem(t *testing.T) {

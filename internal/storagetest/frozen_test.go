@@ -3,7 +3,7 @@ package storagetest
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
 func TestFrozenRequest(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/quorate/quorate/internal/smallfs"
+	"github.com/quorate/quorate/internal/testsupport/smallfs"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/runstate"
 )

@@ -9,7 +9,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/model"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/smbconf"
+	"github.com/quorate/quorate/internal/typespec/smbconf"
 )
 
 func smbOf(spec *v1alpha1.ResourceSpec) v1alpha1.SMBOptions {

@@ -8,9 +8,9 @@ import (
 	"unicode"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/nfsconf"
-	"github.com/quorate/quorate/internal/sharedisk"
-	"github.com/quorate/quorate/internal/smbconf"
+	"github.com/quorate/quorate/internal/typespec/nfsconf"
+	"github.com/quorate/quorate/internal/typespec/sharedisk"
+	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
 )

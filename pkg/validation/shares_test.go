@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/sharedisk"
+	"github.com/quorate/quorate/internal/typespec/sharedisk"
 )
 
 func shareOn(name string, protocol v1alpha1.ShareProtocol, path, shareName string, on ...string) *v1alpha1.Resource {

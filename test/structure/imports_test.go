@@ -53,6 +53,10 @@ var rules = []rule{
 		why: "imports run downwards only",
 	},
 	{
+		packages: []string{"cmd/kubectl-quorate/internal/keepalived"}, forbidden: append([]string{"./controllers", "./test"}, shells...),
+		why: "an importer only translates",
+	},
+	{
 		packages:  []string{"pkg/model"},
 		forbidden: []string{"./pkg/membership", "./pkg/quorum", "./pkg/policy", "./pkg/lifecycle"},
 		why:       "everything imports the model, it imports nothing of ours",

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )

@@ -3,7 +3,7 @@ package ocf
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
 func TestFrozenRecord(t *testing.T) {

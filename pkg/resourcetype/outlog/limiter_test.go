@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"github.com/quorate/quorate/internal/smallfs"
+	"github.com/quorate/quorate/internal/testsupport/smallfs"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"github.com/quorate/quorate/internal/smallfs"
+	"github.com/quorate/quorate/internal/testsupport/smallfs"
 )
 
 func printedPrivately(t *testing.T, runDir, text string) Private {

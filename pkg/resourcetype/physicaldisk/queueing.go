@@ -7,8 +7,8 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/mpath"
 	"github.com/quorate/quorate/pkg/blockdev"
-	"github.com/quorate/quorate/pkg/internal/mpath"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/fileformat"
-	"github.com/quorate/quorate/internal/pgconf"
 	"github.com/quorate/quorate/internal/reservedfile"
+	"github.com/quorate/quorate/internal/typespec/pgconf"
 )
 
 const (

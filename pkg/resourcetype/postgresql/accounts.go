@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/pgconf"
+	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/scram"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
 )

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/durable"
-	"github.com/quorate/quorate/internal/pgconf"
+	"github.com/quorate/quorate/internal/typespec/pgconf"
 )
 
 // Names in the data directory.

@@ -3,7 +3,7 @@ package postgresql
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
 func TestFrozenFormats(t *testing.T) {

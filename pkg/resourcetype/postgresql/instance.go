@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/lineage"
-	"github.com/quorate/quorate/internal/pgconf"
+	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/replicas"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"

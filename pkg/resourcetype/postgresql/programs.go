@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/pgconf"
+	"github.com/quorate/quorate/internal/typespec/pgconf"
 )
 
 // programs is the last program directory that had the spec's version.

@@ -7,7 +7,7 @@ import (
 	"github.com/kballard/go-shellquote"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/sharedisk"
+	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 

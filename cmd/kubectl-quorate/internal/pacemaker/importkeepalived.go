@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
-	"github.com/quorate/quorate/internal/importer/keepalived"
-	"github.com/quorate/quorate/internal/importer/keepalived/conf"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 )
 
 func importKeepalivedCommand(env *cli.Env) *cobra.Command {

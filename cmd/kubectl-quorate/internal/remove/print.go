@@ -7,7 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/quorate/quorate/internal/deletion"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/deletion"
 )
 
 func writePlan(out io.Writer, p *deletion.Plan) error {

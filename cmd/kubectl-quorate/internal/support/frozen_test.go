@@ -3,7 +3,7 @@ package support
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
 func TestFrozenOutput(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/sharedisk"
+	"github.com/quorate/quorate/internal/typespec/sharedisk"
 )
 
 // LostError reports a path that has been in use and is missing.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/nfsconf"
+	"github.com/quorate/quorate/internal/typespec/nfsconf"
 )
 
 func allowACLs(s *v1alpha1.FileShare) { s.NFS.AllowUnenforcedACLs = true }

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/fileformat"
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/crypto/md4" //nolint:staticcheck // NTLM defines the password hash as MD4
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/smbconf"
+	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 

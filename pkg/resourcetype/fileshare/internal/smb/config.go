@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/sharedisk"
-	"github.com/quorate/quorate/internal/smbconf"
+	"github.com/quorate/quorate/internal/typespec/sharedisk"
+	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/importer/keepalived/conf"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/naming"
 	"github.com/quorate/quorate/internal/importer/output"
 	"github.com/quorate/quorate/internal/importer/report"

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/quorate/quorate/internal/frozen"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
 var (
