@@ -210,6 +210,8 @@ type Instance struct {
 	// ProviderFailed is there for Offline alone: something has failed without which the resource serves nobody, and is not started again before this
 	// one has stopped. Whoever waits for clients to leave does not wait then.
 	ProviderFailed bool `json:",omitempty"`
+	// Resumed is set for the Online or Offline of a Resumer if an earlier agent began the same call.
+	Resumed bool `json:",omitempty"`
 	// Peers are there for a Pooled type alone: the UIDs of the resources of its pool that start together with this one (in Online) or
 	// stop together with it (in Offline and Terminate).
 	Peers []string `json:",omitempty"`

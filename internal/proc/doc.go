@@ -1,0 +1,2 @@
+// Package proc starts and waits for the processes of other programs.
+package proc
