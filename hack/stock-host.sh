@@ -2,22 +2,24 @@
 # Usage: hack/stock-host.sh [pacemaker]
 # Builds the Debian root file system that `quorate-lab up --systemd` boots, and links it as bin/stock-host. The first build takes about two
 # minutes; the result is kept in the tool cache. The lab adds each host's own configuration in an overlay (test/lab/internal/stockhost).
-# With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync, the OCF agents and nginx.
+# With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync and the OCF agents.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/debian-root.sh"
 
 packages=(
   systemd systemd-sysv dbus libpam-systemd iproute2 iputils-ping nftables netbase procps psmisc curl ca-certificates
-  e2fsprogs xfsprogs postgresql rsync firewalld network-manager
+  e2fsprogs xfsprogs postgresql nginx rsync firewalld network-manager
 )
 name=stock-host
-disabled=(firewalld NetworkManager NetworkManager-wait-online NetworkManager-dispatcher)
+disabled=(firewalld NetworkManager NetworkManager-wait-online NetworkManager-dispatcher nginx)
+# The files of these packages stay in /var/cache/quorate-debs, so that a test can reinstall them on a host without a mirror.
+kept=(nginx nginx-common postgresql-15 postgresql-common)
 case "${1:-}" in
   "") ;;
   pacemaker)
     name=stock-host-pacemaker
-    packages+=(pacemaker pacemaker-cli-utils corosync nginx kmod) # the OCF agent Filesystem needs kmod
-    disabled+=(pacemaker corosync nginx)
+    packages+=(pacemaker pacemaker-cli-utils corosync kmod) # the OCF agent Filesystem needs kmod
+    disabled+=(pacemaker corosync)
     ;;
   *) fail "unknown variant $1: use pacemaker, or no argument" ;;
 esac
@@ -28,6 +30,8 @@ options=(
   --essential-hook='echo "create_main_cluster = false" >"$1/etc/postgresql-common/createcluster.d/quorate.conf"'
   --customize-hook='chroot "$1" systemctl disable '"${disabled[*]}"
   --customize-hook='chroot "$1" systemctl enable systemd-networkd nftables'
+  --customize-hook='mkdir "$1/var/cache/quorate-debs"'
+  --customize-hook='cd "$1/var/cache/quorate-debs" && APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get -o APT::Sandbox::User=root download '"${kept[*]}"
   # mmdebstrap copies this machine's resolver and package sources, which a lab host must not use.
   --customize-hook=': >"$1/etc/resolv.conf"; rm -f "$1"/etc/apt/sources.list "$1"/etc/apt/sources.list.d/*'
 )
