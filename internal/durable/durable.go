@@ -1,4 +1,4 @@
-// Package durable makes changes of directories survive a power cut.
+// Package durable replaces files atomically, makes changes survive a power cut, and locks files and directories.
 package durable
 
 import (
