@@ -5,17 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"syscall"
 )
-
-// SyncDir writes a directory's entries to disk.
-func SyncDir(path string) error {
-	dir, err := os.OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY, 0)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
-}
 
 // MakeDir creates a directory that only its owner can read, with its parents.
 func MakeDir(dir string) error {

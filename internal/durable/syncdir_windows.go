@@ -1,0 +1,4 @@
+package durable
+
+// SyncDir does nothing: Windows cannot sync a directory.
+func SyncDir(string) error { return nil }
