@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Usage: hack/stock-host.sh [pacemaker]
+# Usage: hack/stock-host.sh [pacemaker|servers]
 # Builds the Debian root file system that `quorate-lab up --systemd` boots, and links it as bin/stock-host. The first build takes about two
 # minutes; the result is kept in the tool cache. The lab adds each host's own configuration in an overlay (test/lab/internal/stockhost).
 # With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync and the OCF agents.
+# With "servers" it builds bin/stock-host-servers, which also has containerd, the OCF agents, Samba and NFS-Ganesha.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/debian-root.sh"
 
@@ -21,7 +22,13 @@ case "${1:-}" in
     packages+=(pacemaker pacemaker-cli-utils corosync kmod) # the OCF agent Filesystem needs kmod
     disabled+=(pacemaker corosync)
     ;;
-  *) fail "unknown variant $1: use pacemaker, or no argument" ;;
+  servers)
+    name=stock-host-servers
+    packages+=(containerd runc busybox-static resource-agents bind9-dnsutils kmod)
+    packages+=(samba samba-vfs-modules libnss-wrapper nfs-ganesha nfs-ganesha-vfs)
+    disabled+=(smbd nmbd nfs-ganesha)
+    ;;
+  *) fail "unknown variant $1: use pacemaker, servers, or no argument" ;;
 esac
 options=(
   --mode=root --variant=minbase --include="${packages[*]}"
