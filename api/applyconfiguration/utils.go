@@ -122,6 +122,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.DNSRegistrationApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DomainIDMapping"):
 		return &apiv1alpha1.DomainIDMappingApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("DuplicateAgent"):
+		return &apiv1alpha1.DuplicateAgentApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("EnvVar"):
 		return &apiv1alpha1.EnvVarApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("EnvVarSource"):

@@ -18,4 +18,10 @@ type AgentHost struct {
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	ClockOffset *metav1.Duration `json:"clockOffset,omitempty"`
+	// certificateExpiry is when the client certificate that the agent presents to the API server expires. Absent if it uses none.
+	// +optional
+	CertificateExpiry *metav1.Time `json:"certificateExpiry,omitempty"`
+	// witnessCertificateExpiry is the same for the kubeconfig of a Lease witness.
+	// +optional
+	WitnessCertificateExpiry *metav1.Time `json:"witnessCertificateExpiry,omitempty"`
 }

@@ -221,6 +221,14 @@ type AgentViewMember struct {
 	// reachesAPI is true if the member's agent can reach the API server.
 	// +optional
 	ReachesAPI bool `json:"reachesAPI,omitempty"`
+	// apiErrorReason classifies apiError: CredentialsRejected, ServerNotTrusted, EtcdFull or NoAPI.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	APIErrorReason string `json:"apiErrorReason,omitempty"`
+	// apiError is why the member's agent cannot use the API server, as that agent told the reporter.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	APIError string `json:"apiError,omitempty"`
 }
 
 // AgentGuards reports the mechanisms that fence a host if its agent hangs or dies.

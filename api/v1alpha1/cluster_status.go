@@ -77,6 +77,13 @@ type ClusterStatus struct {
 	// groupsTotal is the number of groups in the cluster.
 	// +optional
 	GroupsTotal int32 `json:"groupsTotal,omitempty"`
+	// protectedNamespaces lists the namespaces that have a group with spec.deletionProtection. The API server refuses to delete
+	// them and this Cluster.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=4096
+	// +kubebuilder:validation:items:MaxLength=63
+	ProtectedNamespaces []string `json:"protectedNamespaces,omitempty"`
 	// access reports the state and location of the cluster's own address and name.
 	// +optional
 	Access *ClusterAccessStatus `json:"access,omitempty"`

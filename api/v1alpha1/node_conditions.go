@@ -112,4 +112,22 @@ const (
 	ProblemMeshBlocked = "MeshBlocked"
 	// ProblemJournalPending: the API server is reachable, but the decisions that the agents made are not being written to it.
 	ProblemJournalPending = "JournalPending"
+	// ProblemCertificateExpiring: a client certificate of the agent expires soon, or has expired. The node stays Ready.
+	ProblemCertificateExpiring = "CertificateExpiring"
+	// ProblemDataDiskFull: the file system of a disk resource that is online on the node is full or nearly full. The node stays Ready.
+	ProblemDataDiskFull = "DataDiskFull"
+	// ProblemStrayCopy: a resource runs, or ran, on a node where it should be stopped.
+	ProblemStrayCopy = "StrayCopy"
+	// ProblemDuplicateAgent: a second agent runs with the node's identity, as on a clone of the host.
+	ProblemDuplicateAgent = "DuplicateAgent"
+)
+
+// Reasons why an agent cannot use the API server, in AgentViewMember.APIErrorReason. Any other cause is NodeReasonNoAPI.
+const (
+	// ReasonCredentialsRejected means that the API server does not accept the agent's certificate or token.
+	ReasonCredentialsRejected = "CredentialsRejected"
+	// ReasonServerNotTrusted means that the agent does not accept the API server's certificate.
+	ReasonServerNotTrusted = "ServerNotTrusted"
+	// ReasonEtcdFull means that the API server refuses writes because etcd has exceeded its storage quota.
+	ReasonEtcdFull = "EtcdFull"
 )

@@ -176,7 +176,20 @@ type NodeQuarantine struct {
 	Token string `json:"token,omitempty"`
 }
 
-// NodeStatus is the observed state of a node. The host's agent writes the agent field, and the manager writes all others.
+// DuplicateAgent describes a second agent that runs with a node's identity, as on a clone of the host.
+type DuplicateAgent struct {
+	// addresses are IP addresses of the host that the second agent runs on.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:items:MaxLength=45
+	Addresses []string `json:"addresses,omitempty"`
+	// lastSeen is when the second agent last reported. It reports once a minute.
+	// +required
+	LastSeen metav1.Time `json:"lastSeen"`
+}
+
+// NodeStatus is the observed state of a node. Agents write the fields agent and duplicateAgent, and the manager writes all others.
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.id) || (has(self.id) && self.id == oldSelf.id)",message="id is immutable"
 type NodeStatus struct {
 	// observedGeneration is the metadata.generation that this status is based on.
@@ -228,6 +241,10 @@ type NodeStatus struct {
 	// +optional
 	// +structType=atomic
 	Agent *AgentStatus `json:"agent,omitempty"`
+	// duplicateAgent is the last report of a second agent with this node's identity. That agent writes nothing else.
+	// +optional
+	// +structType=atomic
+	DuplicateAgent *DuplicateAgent `json:"duplicateAgent,omitempty"`
 }
 
 // Node is a host in a cluster. In kubectl, use the short name qnode, because "node" refers to Kubernetes nodes.

@@ -56,3 +56,7 @@ const (
 	// GroupReasonDependencyCycle surfaces when groups depend on each other in a circle.
 	GroupReasonDependencyCycle = "DependencyCycle"
 )
+
+// ResourceConditionDeletionProtected is present on a Resource, and True, while its group has spec.deletionProtection. The API server
+// refuses to delete such a Resource. It is also the condition's reason.
+const ResourceConditionDeletionProtected = "DeletionProtected"

@@ -49,6 +49,10 @@ type ResourceGroupSpec struct {
 	// maintenance freezes the group: Quorate does not start, stop, move or restart its resources.
 	// +optional
 	Maintenance bool `json:"maintenance,omitempty"`
+	// deletionProtection makes the API server refuse to delete the group, its Resources, its namespace and its Cluster. Set it to
+	// false before you delete any of them. It has no effect on desiredState or on other changes.
+	// +optional
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// clusterName is the name of the Cluster that runs the group. It is immutable.
 	// +required
 	// +kubebuilder:validation:MinLength=1

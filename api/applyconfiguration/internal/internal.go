@@ -303,6 +303,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.AgentHost
   map:
     fields:
+    - name: certificateExpiry
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
     - name: clockOffset
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
@@ -312,6 +315,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: surveyed
       type:
         scalar: boolean
+    - name: witnessCertificateExpiry
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
 - name: com.github.quorate.quorate.api.v1alpha1.AgentImage
   map:
     fields:
@@ -732,6 +738,12 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.AgentViewMember
   map:
     fields:
+    - name: apiError
+      type:
+        scalar: string
+    - name: apiErrorReason
+      type:
+        scalar: string
     - name: generation
       type:
         scalar: numeric
@@ -1195,6 +1207,12 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: observedGeneration
       type:
         scalar: numeric
+    - name: protectedNamespaces
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
     - name: quorate
       type:
         scalar: boolean
@@ -1455,6 +1473,18 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: lastID
       type:
         scalar: numeric
+- name: com.github.quorate.quorate.api.v1alpha1.DuplicateAgent
+  map:
+    fields:
+    - name: addresses
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: lastSeen
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
 - name: com.github.quorate.quorate.api.v1alpha1.EnvVar
   map:
     fields:
@@ -2413,6 +2443,10 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: cordoned
       type:
         scalar: boolean
+    - name: duplicateAgent
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.DuplicateAgent
+        elementRelationship: atomic
     - name: fencing
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.NodeFencing
@@ -2956,6 +2990,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: clusterName
       type:
         scalar: string
+    - name: deletionProtection
+      type:
+        scalar: boolean
     - name: dependsOn
       type:
         list:

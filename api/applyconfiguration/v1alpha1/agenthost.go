@@ -19,6 +19,10 @@ type AgentHostApplyConfiguration struct {
 	// clockOffset is how far the host's clock is ahead of the API server's, in whole seconds; negative if it is behind. An
 	// offset below two seconds is reported as 0s. Absent until the agent has read the API server's time.
 	ClockOffset *v1.Duration `json:"clockOffset,omitempty"`
+	// certificateExpiry is when the client certificate that the agent presents to the API server expires. Absent if it uses none.
+	CertificateExpiry *v1.Time `json:"certificateExpiry,omitempty"`
+	// witnessCertificateExpiry is the same for the kubeconfig of a Lease witness.
+	WitnessCertificateExpiry *v1.Time `json:"witnessCertificateExpiry,omitempty"`
 }
 
 // AgentHostApplyConfiguration constructs a declarative configuration of the AgentHost type for use with
@@ -48,5 +52,21 @@ func (b *AgentHostApplyConfiguration) WithSurveyed(value bool) *AgentHostApplyCo
 // If called multiple times, the ClockOffset field is set to the value of the last call.
 func (b *AgentHostApplyConfiguration) WithClockOffset(value v1.Duration) *AgentHostApplyConfiguration {
 	b.ClockOffset = &value
+	return b
+}
+
+// WithCertificateExpiry sets the CertificateExpiry field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the CertificateExpiry field is set to the value of the last call.
+func (b *AgentHostApplyConfiguration) WithCertificateExpiry(value v1.Time) *AgentHostApplyConfiguration {
+	b.CertificateExpiry = &value
+	return b
+}
+
+// WithWitnessCertificateExpiry sets the WitnessCertificateExpiry field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the WitnessCertificateExpiry field is set to the value of the last call.
+func (b *AgentHostApplyConfiguration) WithWitnessCertificateExpiry(value v1.Time) *AgentHostApplyConfiguration {
+	b.WitnessCertificateExpiry = &value
 	return b
 }

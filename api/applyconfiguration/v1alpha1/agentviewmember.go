@@ -13,6 +13,10 @@ type AgentViewMemberApplyConfiguration struct {
 	Generation *int64 `json:"generation,omitempty"`
 	// reachesAPI is true if the member's agent can reach the API server.
 	ReachesAPI *bool `json:"reachesAPI,omitempty"`
+	// apiErrorReason classifies apiError: CredentialsRejected, ServerNotTrusted, EtcdFull or NoAPI.
+	APIErrorReason *string `json:"apiErrorReason,omitempty"`
+	// apiError is why the member's agent cannot use the API server, as that agent told the reporter.
+	APIError *string `json:"apiError,omitempty"`
 }
 
 // AgentViewMemberApplyConfiguration constructs a declarative configuration of the AgentViewMember type for use with
@@ -42,5 +46,21 @@ func (b *AgentViewMemberApplyConfiguration) WithGeneration(value int64) *AgentVi
 // If called multiple times, the ReachesAPI field is set to the value of the last call.
 func (b *AgentViewMemberApplyConfiguration) WithReachesAPI(value bool) *AgentViewMemberApplyConfiguration {
 	b.ReachesAPI = &value
+	return b
+}
+
+// WithAPIErrorReason sets the APIErrorReason field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the APIErrorReason field is set to the value of the last call.
+func (b *AgentViewMemberApplyConfiguration) WithAPIErrorReason(value string) *AgentViewMemberApplyConfiguration {
+	b.APIErrorReason = &value
+	return b
+}
+
+// WithAPIError sets the APIError field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the APIError field is set to the value of the last call.
+func (b *AgentViewMemberApplyConfiguration) WithAPIError(value string) *AgentViewMemberApplyConfiguration {
+	b.APIError = &value
 	return b
 }

@@ -41,6 +41,9 @@ type ClusterStatusApplyConfiguration struct {
 	GroupsOnline *int32 `json:"groupsOnline,omitempty"`
 	// groupsTotal is the number of groups in the cluster.
 	GroupsTotal *int32 `json:"groupsTotal,omitempty"`
+	// protectedNamespaces lists the namespaces that have a group with spec.deletionProtection. The API server refuses to delete
+	// them and this Cluster.
+	ProtectedNamespaces []string `json:"protectedNamespaces,omitempty"`
 	// access reports the state and location of the cluster's own address and name.
 	Access *ClusterAccessStatusApplyConfiguration `json:"access,omitempty"`
 	// validation is the result of the latest check of the prerequisites for failover.
@@ -177,6 +180,16 @@ func (b *ClusterStatusApplyConfiguration) WithGroupsOnline(value int32) *Cluster
 // If called multiple times, the GroupsTotal field is set to the value of the last call.
 func (b *ClusterStatusApplyConfiguration) WithGroupsTotal(value int32) *ClusterStatusApplyConfiguration {
 	b.GroupsTotal = &value
+	return b
+}
+
+// WithProtectedNamespaces adds the given value to the ProtectedNamespaces field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the ProtectedNamespaces field.
+func (b *ClusterStatusApplyConfiguration) WithProtectedNamespaces(values ...string) *ClusterStatusApplyConfiguration {
+	for i := range values {
+		b.ProtectedNamespaces = append(b.ProtectedNamespaces, values[i])
+	}
 	return b
 }
 

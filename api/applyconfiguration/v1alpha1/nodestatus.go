@@ -11,7 +11,7 @@ import (
 // NodeStatusApplyConfiguration represents a declarative configuration of the NodeStatus type for use
 // with apply.
 //
-// NodeStatus is the observed state of a node. The host's agent writes the agent field, and the manager writes all others.
+// NodeStatus is the observed state of a node. Agents write the fields agent and duplicateAgent, and the manager writes all others.
 type NodeStatusApplyConfiguration struct {
 	// observedGeneration is the metadata.generation that this status is based on.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
@@ -39,6 +39,8 @@ type NodeStatusApplyConfiguration struct {
 	Fencing *NodeFencingApplyConfiguration `json:"fencing,omitempty"`
 	// agent is the report of the host's agent. Only the agent writes it, and always as a whole.
 	Agent *AgentStatusApplyConfiguration `json:"agent,omitempty"`
+	// duplicateAgent is the last report of a second agent with this node's identity. That agent writes nothing else.
+	DuplicateAgent *DuplicateAgentApplyConfiguration `json:"duplicateAgent,omitempty"`
 }
 
 // NodeStatusApplyConfiguration constructs a declarative configuration of the NodeStatus type for use with
@@ -155,5 +157,13 @@ func (b *NodeStatusApplyConfiguration) WithFencing(value *NodeFencingApplyConfig
 // If called multiple times, the Agent field is set to the value of the last call.
 func (b *NodeStatusApplyConfiguration) WithAgent(value *AgentStatusApplyConfiguration) *NodeStatusApplyConfiguration {
 	b.Agent = value
+	return b
+}
+
+// WithDuplicateAgent sets the DuplicateAgent field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the DuplicateAgent field is set to the value of the last call.
+func (b *NodeStatusApplyConfiguration) WithDuplicateAgent(value *DuplicateAgentApplyConfiguration) *NodeStatusApplyConfiguration {
+	b.DuplicateAgent = value
 	return b
 }

@@ -15,6 +15,9 @@ type ResourceGroupSpecApplyConfiguration struct {
 	Description *string `json:"description,omitempty"`
 	// maintenance freezes the group: Quorate does not start, stop, move or restart its resources.
 	Maintenance *bool `json:"maintenance,omitempty"`
+	// deletionProtection makes the API server refuse to delete the group, its Resources, its namespace and its Cluster. Set it to
+	// false before you delete any of them. It has no effect on desiredState or on other changes.
+	DeletionProtection *bool `json:"deletionProtection,omitempty"`
 	// clusterName is the name of the Cluster that runs the group. It is immutable.
 	ClusterName *string `json:"clusterName,omitempty"`
 	// mode selects whether the group runs on one node at a time (Failover) or on every eligible possible owner (LoadBalanced).
@@ -65,6 +68,14 @@ func (b *ResourceGroupSpecApplyConfiguration) WithDescription(value string) *Res
 // If called multiple times, the Maintenance field is set to the value of the last call.
 func (b *ResourceGroupSpecApplyConfiguration) WithMaintenance(value bool) *ResourceGroupSpecApplyConfiguration {
 	b.Maintenance = &value
+	return b
+}
+
+// WithDeletionProtection sets the DeletionProtection field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the DeletionProtection field is set to the value of the last call.
+func (b *ResourceGroupSpecApplyConfiguration) WithDeletionProtection(value bool) *ResourceGroupSpecApplyConfiguration {
+	b.DeletionProtection = &value
 	return b
 }
 

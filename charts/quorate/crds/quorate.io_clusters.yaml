@@ -979,6 +979,16 @@ spec:
                   status is based on.
                 format: int64
                 type: integer
+              protectedNamespaces:
+                description: |-
+                  protectedNamespaces lists the namespaces that have a group with spec.deletionProtection. The API server refuses to delete
+                  them and this Cluster.
+                items:
+                  maxLength: 63
+                  type: string
+                maxItems: 4096
+                type: array
+                x-kubernetes-list-type: atomic
               quorate:
                 description: quorate is true while an agent reports a view with quorum.
                 type: boolean

@@ -936,6 +936,12 @@ spec:
                     description: host holds host properties that Cluster.status.validation
                       compares across nodes.
                     properties:
+                      certificateExpiry:
+                        description: certificateExpiry is when the client certificate
+                          that the agent presents to the API server expires. Absent
+                          if it uses none.
+                        format: date-time
+                        type: string
                       clockOffset:
                         description: |-
                           clockOffset is how far the host's clock is ahead of the API server's, in whole seconds; negative if it is behind. An
@@ -952,6 +958,11 @@ spec:
                           surveyed is true once the agent has checked the host against what the cluster's resources need, so problems and disks are
                           complete.
                         type: boolean
+                      witnessCertificateExpiry:
+                        description: witnessCertificateExpiry is the same for the
+                          kubeconfig of a Lease witness.
+                        format: date-time
+                        type: string
                     type: object
                   images:
                     description: |-
@@ -1541,6 +1552,16 @@ spec:
                         items:
                           description: AgentViewMember is a member of a view.
                           properties:
+                            apiError:
+                              description: apiError is why the member's agent cannot
+                                use the API server, as that agent told the reporter.
+                              maxLength: 1024
+                              type: string
+                            apiErrorReason:
+                              description: 'apiErrorReason classifies apiError: CredentialsRejected,
+                                ServerNotTrusted, EtcdFull or NoAPI.'
+                              maxLength: 64
+                              type: string
                             generation:
                               description: generation of the node as agreed in the
                                 view.
@@ -1667,6 +1688,28 @@ spec:
                 description: cordoned is true while the Cluster has drainOnCordon
                   and the host's Kubernetes node is cordoned. The node is then drained.
                 type: boolean
+              duplicateAgent:
+                description: duplicateAgent is the last report of a second agent with
+                  this node's identity. That agent writes nothing else.
+                properties:
+                  addresses:
+                    description: addresses are IP addresses of the host that the second
+                      agent runs on.
+                    items:
+                      maxLength: 45
+                      type: string
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  lastSeen:
+                    description: lastSeen is when the second agent last reported.
+                      It reports once a minute.
+                    format: date-time
+                    type: string
+                required:
+                - lastSeen
+                type: object
+                x-kubernetes-map-type: atomic
               fencing:
                 description: fencing is the latest proof that a node generation has
                   ended because the host was powered off.

@@ -136,6 +136,11 @@ spec:
                 - message: 'clusterName is immutable: delete the ResourceGroup and
                     recreate it'
                   rule: self == oldSelf
+              deletionProtection:
+                description: |-
+                  deletionProtection makes the API server refuse to delete the group, its Resources, its namespace and its Cluster. Set it to
+                  false before you delete any of them. It has no effect on desiredState or on other changes.
+                type: boolean
               dependsOn:
                 description: dependsOn are other groups of the namespace that must
                   be Online first.
