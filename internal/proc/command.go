@@ -41,6 +41,10 @@ type Command struct {
 	Cgroup *cgroup.Cgroup
 	// Credential is the user to run as; nil keeps the caller's.
 	Credential *syscall.Credential
+	// OnStart, if not nil, is called with the id of the session's leader once it exists.
+	OnStart func(pid int)
+	// SurvivesCaller lets a tool go on when this process dies. Only a Job can be found again afterwards.
+	SurvivesCaller bool
 }
 
 // Start starts a server that outlives the agent. The caller must wait for the process, for example with pidfd.Reap.
@@ -83,6 +87,9 @@ func (c *Command) start(deathSignal syscall.Signal) (*exec.Cmd, error) {
 		if err == nil {
 			// A process that has already exited needs no score.
 			_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", cmd.Process.Pid), []byte("0"), 0)
+			if c.OnStart != nil {
+				c.OnStart(cmd.Process.Pid)
+			}
 			return cmd, nil
 		}
 		if !errors.Is(err, syscall.ETXTBSY) || attempt == busyRetries {

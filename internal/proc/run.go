@@ -50,7 +50,11 @@ func Run(ctx context.Context, c Command) error {
 	// Linux sends the death signal when the starting thread ends, and Go may end any unlocked thread (go.dev/issue/27505).
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	cmd, err := c.start(syscall.SIGKILL)
+	deathSignal := syscall.SIGKILL
+	if c.SurvivesCaller {
+		deathSignal = 0
+	}
+	cmd, err := c.start(deathSignal)
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/pidfd"
 )
 
@@ -163,6 +164,7 @@ func TestToolSurvivesTheEndOfOtherThreads(t *testing.T) {
 }
 
 func TestInNamespace(t *testing.T) {
+	need.Test(t, need.Namespaces)
 	const link = "/proc/thread-self/ns/mnt"
 	var ns *os.File
 	var want string
@@ -174,8 +176,8 @@ func TestInNamespace(t *testing.T) {
 		ns, err = os.Open(link)
 		return err
 	})
-	if errors.Is(err, unix.EPERM) {
-		t.Skip("needs root")
+	if err != nil {
+		t.Fatal(err)
 	}
 	defer ns.Close()
 	var got string
