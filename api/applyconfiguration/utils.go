@@ -186,6 +186,12 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.LimitsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("LocalSecretReference"):
 		return &apiv1alpha1.LocalSecretReferenceApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("LogRequest"):
+		return &apiv1alpha1.LogRequestApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("LogRequestSpec"):
+		return &apiv1alpha1.LogRequestSpecApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("LogRequestStatus"):
+		return &apiv1alpha1.LogRequestStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("LoopbackDisk"):
 		return &apiv1alpha1.LoopbackDiskApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("LVM"):

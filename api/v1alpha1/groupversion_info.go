@@ -39,6 +39,7 @@ func addKnownTypes(scheme *runtime.Scheme) error {
 		&QuorumConfig{}, &QuorumConfigList{},
 		&ResourceGroup{}, &ResourceGroupList{},
 		&Resource{}, &ResourceList{},
+		&LogRequest{}, &LogRequestList{},
 	)
 	metav1.AddToGroupVersion(scheme, SchemeGroupVersion)
 	return nil

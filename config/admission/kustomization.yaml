@@ -4,6 +4,7 @@ resources:
 - agent_nodes.yaml
 - agent_resources.yaml
 - agent_leases.yaml
+- agent_logs.yaml
 - agent_others.yaml
 - manager.yaml
 - core_group.yaml

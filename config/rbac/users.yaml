@@ -29,6 +29,10 @@ rules:
 - apiGroups: [quorate.io]
   resources: [resourcegroups, resources]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+# kubectl quorate logs and the console read the output of resources through LogRequests.
+- apiGroups: [quorate.io]
+  resources: [logrequests]
+  verbs: [get, list, create, delete]
 - apiGroups: [quorate.io]
   resources: [clusters, nodes, quorumconfigs]
   verbs: [get, list, watch]
@@ -49,6 +53,10 @@ rules:
 - apiGroups: [quorate.io]
   resources: [clusters, nodes, quorumconfigs, resourcegroups, resources]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+# kubectl quorate logs and the console read the output of resources through LogRequests.
+- apiGroups: [quorate.io]
+  resources: [logrequests]
+  verbs: [get, list, create, delete]
 - apiGroups: [quorate.io]
   resources: [nodes]
   verbs: [confirm-off, test-storage]

@@ -98,6 +98,7 @@ var kinds = map[string]served{
 	"QuorumConfig":  {group: v1alpha1.SchemeGroupVersion, resource: "quorumconfigs"},
 	"ResourceGroup": {group: v1alpha1.SchemeGroupVersion, resource: "resourcegroups", namespaced: true},
 	"Resource":      {group: v1alpha1.SchemeGroupVersion, resource: "resources", namespaced: true},
+	"LogRequest":    {group: v1alpha1.SchemeGroupVersion, resource: "logrequests", namespaced: true},
 	"Secret":        {group: core, resource: "secrets", namespaced: true},
 	"ConfigMap":     {group: core, resource: "configmaps", namespaced: true},
 	"Lease":         {group: coordinationv1.SchemeGroupVersion, resource: "leases", namespaced: true},

@@ -41,6 +41,9 @@ var kinds = sync.OnceValues(func() (map[string]*kind, error) {
 	}
 	all := map[string]*kind{}
 	for _, f := range files {
+		if f.Name() == "quorate.io_logrequests.yaml" {
+			continue // a LogRequest is not configuration
+		}
 		k, err := load(path.Join("bases", f.Name()))
 		if err != nil {
 			return nil, fmt.Errorf("CRD %s: %w", f.Name(), err)

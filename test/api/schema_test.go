@@ -16,8 +16,8 @@ import (
 // cost of CEL finite), and each list says how it is merged.
 func TestSchemas(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(config, "crd", "bases", "*.yaml"))
-	if err != nil || len(paths) != 5 {
-		t.Fatalf("%d CRDs (%v), want 5", len(paths), err)
+	if err != nil || len(paths) != 6 {
+		t.Fatalf("%d CRDs (%v), want 6", len(paths), err)
 	}
 	for _, path := range paths {
 		text, err := os.ReadFile(path)

@@ -2079,6 +2079,53 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: name
       type:
         scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.LogRequest
+  map:
+    fields:
+    - name: apiVersion
+      type:
+        scalar: string
+    - name: kind
+      type:
+        scalar: string
+    - name: metadata
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta
+    - name: spec
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.LogRequestSpec
+    - name: status
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.LogRequestStatus
+- name: com.github.quorate.quorate.api.v1alpha1.LogRequestSpec
+  map:
+    fields:
+    - name: nodeName
+      type:
+        scalar: string
+    - name: publicKey
+      type:
+        scalar: string
+    - name: resourceName
+      type:
+        scalar: string
+    - name: tailLines
+      type:
+        scalar: numeric
+- name: com.github.quorate.quorate.api.v1alpha1.LogRequestStatus
+  map:
+    fields:
+    - name: message
+      type:
+        scalar: string
+    - name: output
+      type:
+        scalar: string
+    - name: result
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.LogResult
+- name: com.github.quorate.quorate.api.v1alpha1.LogResult
+  scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.LoopbackDisk
   map:
     fields:

@@ -20,6 +20,13 @@ rules:
 - apiGroups: [quorate.io]
   resources: [nodes/status, resources/status]
   verbs: [get, update, patch]
+# Agents answer the requests of kubectl quorate logs, and delete those that are left over.
+- apiGroups: [quorate.io]
+  resources: [logrequests]
+  verbs: [list, watch, delete]
+- apiGroups: [quorate.io]
+  resources: [logrequests/status]
+  verbs: [patch]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
