@@ -1,0 +1,152 @@
+// Package e2etest is the harness of the tests that run on a lab. A [Suite] starts and stops the lab. [Suite.Begin] gives each test a
+// healthy cluster and the live audit; when the test ends, it logs the cluster's state if the test failed, and repairs the lab.
+//
+//	var bed = &e2etest.Suite{Options: lab.Options{Name: "example"}, Sites: e2etest.Demo}
+//
+//	func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
+//
+//	func TestPowerCut(t *testing.T) {
+//		c := bed.Begin(t)
+//		c.PowerCut("node-a")
+//		c.AwaitOnline("shop", "node-b")
+//		c.Host("node-b").Eventually("mountpoint /srv/quorate/shop")
+//	}
+package e2etest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/lab"
+)
+
+// Demo lists the groups of the samples "demo" and "two-node".
+var Demo = []beside.Site{beside.Shop, beside.News}
+
+// Suite is a lab that several tests share.
+type Suite struct {
+	// Bed is set by Main and Up.
+	*beside.Bed
+	Options lab.Options
+	// Samples is the directory of manifests that the lab starts with, as for [Sample]. The default is "demo".
+	Samples string
+	// Sites are moved to their home nodes when the lab starts, and before each test.
+	Sites []beside.Site
+	// Timeout limits each test. The default is four minutes.
+	Timeout time.Duration
+	// Patience limits each wait. The default is [beside.Recovery].
+	Patience time.Duration
+}
+
+// Sample returns the path of a file or directory below config/samples. An absolute path is returned unchanged.
+func Sample(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	dir, _ := os.Getwd()
+	for ; len(dir) > 1; dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			break
+		}
+	}
+	return filepath.Join(dir, "config", "samples", name)
+}
+
+// Main starts the lab, runs the setup steps and the package's tests, and stops the lab. It returns the exit code.
+// If QUORATE_KEEP is set, the lab keeps running after a failure.
+func (s *Suite) Main(m *testing.M, setup ...func(context.Context) error) (code int) {
+	need.Package(need.Cluster)
+	defer func() { s.stop(&code) }()
+	if err := s.start(setup); err != nil {
+		fmt.Fprintln(os.Stderr, "starting the lab:", err)
+		return 1
+	}
+	return m.Run()
+}
+
+// Up starts a lab for one test and its subtests.
+func Up(t *testing.T, s Suite) *Suite {
+	t.Helper()
+	need.Test(t, need.Cluster)
+	t.Cleanup(func() {
+		code := 0
+		if t.Failed() {
+			code = 1
+		}
+		if s.stop(&code); code != 0 {
+			t.Fail()
+		}
+	})
+	beside.Must(t, s.start(nil))
+	return &s
+}
+
+func (s *Suite) start(setup []func(context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	if s.Bed, err = beside.NewBed(ctx, s.Options, Sample(cmp.Or(s.Samples, "demo"))); err != nil {
+		return err
+	}
+	if err := s.Home(ctx, s.Sites...); err != nil {
+		return err
+	}
+	for _, step := range setup {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Suite) stop(code *int) {
+	switch {
+	case s.Bed == nil:
+	case *code != 0 && os.Getenv("QUORATE_KEEP") != "":
+		beside.KeepLogs(s.Lab)
+		fmt.Fprintf(os.Stderr, "QUORATE_KEEP is set: the lab %s is left running\n", s.Name())
+	default:
+		beside.TakeDown(s.Lab, code)
+	}
+}
+
+// Begin starts a test once all nodes are Up and the suite's sites are at home. A violation that the live audit finds fails the test.
+func (s *Suite) Begin(t *testing.T) *Test {
+	t.Helper()
+	c := s.begin(t)
+	beside.Audit(t, s.Lab)
+	return c
+}
+
+// BeginUnaudited is Begin for a test that breaks an invariant on purpose, or that the audit would disturb. The reason says which.
+func (s *Suite) BeginUnaudited(t *testing.T, reason string) *Test {
+	t.Helper()
+	if reason == "" {
+		t.Fatal("a test without the live audit must give a reason")
+	}
+	t.Log("no live audit:", reason)
+	return s.begin(t)
+}
+
+func (s *Suite) begin(t *testing.T) *Test {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(s.Timeout, 4*time.Minute))
+	t.Cleanup(cancel)
+	c := &Test{T: t, Bed: s.Bed, Ctx: ctx, patience: cmp.Or(s.Patience, beside.Recovery)}
+	c.Defer(func(c *Test) {
+		if err := c.Repair(c.Ctx); err != nil {
+			c.Errorf("repairing the lab: %v", err)
+		}
+	})
+	c.OnFailure((*Test).dump)
+	if err := s.Home(ctx, s.Sites...); err != nil {
+		t.Fatalf("the lab is not healthy at the start of the test: %v", err)
+	}
+	return c
+}
