@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/explain"
 	"github.com/quorate/quorate/pkg/localapi"
@@ -213,10 +214,8 @@ func (r *request) taken(ctx context.Context) (*nodeagent.AskReply, error) {
 		case errors.Is(err, localapi.ErrNoAgent) && ctx.Err() == nil:
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, againPause) != nil {
 			return nil, &blindError{fmt.Errorf("the agent's reply was lost; the request may have been carried out: %w", err)}
-		case <-time.After(againPause):
 		}
 	}
 }
@@ -248,10 +247,8 @@ func (r *request) follow(ctx context.Context, reply *nodeagent.AskReply, tell fu
 		if last.Done || last.Failed {
 			return last
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, progressPause) != nil {
 			return last
-		case <-time.After(progressPause):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/internal/hostshutdown"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/pkg/runstate"
@@ -170,10 +171,5 @@ func installPodUnit(ctx context.Context, opts nodeagent.Options) {
 
 // sleep returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
+	return tick.Sleep(ctx, d) == nil
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // checkPause is between two looks.
@@ -71,10 +72,8 @@ func check(ctx context.Context, c client.Client, namespace string) (string, erro
 			err = fmt.Errorf("the Lease %s/%s has expired: manager %s stopped renewing it, and no other manager has taken over", namespace, leaseName, *lease.Spec.HolderIdentity)
 		}
 		missing = err
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, checkPause) != nil {
 			return "", fmt.Errorf("not ready: %w", missing)
-		case <-time.After(checkPause):
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	changes "github.com/quorate/quorate/controllers/admission"
 	"github.com/quorate/quorate/controllers/admission/certificate"
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -67,10 +68,8 @@ func (p persistent) Start(ctx context.Context) error {
 		case err := <-ended:
 			ctrl.Log.WithName("webhook").Error(err, "Failed to serve the webhook; changes are admitted without warnings", "again", p.retry.String())
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, p.retry) != nil {
 			return nil
-		case <-time.After(p.retry):
 		}
 	}
 }

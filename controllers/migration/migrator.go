@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -69,12 +70,7 @@ func (m *Migrator) Start(ctx context.Context) error {
 
 // pause returns false when ctx has ended.
 func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
+	return tick.Sleep(ctx, d) == nil
 }
 
 // Migrate writes all objects of a definition anew if some may be stored in an older version, and then takes that version off the list. It may be

@@ -8,8 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/pkg/systemd"
 )
@@ -40,8 +39,8 @@ func HasSystemd() bool {
 func InstallPodUnit(ctx context.Context, manager *systemd.Manager, runDir string) error {
 	path, want := filepath.Join(runtimeUnits, systemd.ShutdownUnit), podUnit(runDir)
 	if have, err := os.ReadFile(path); err != nil || string(have) != want {
-		if err := renameio.WriteFile(path, []byte(want), 0o644); err != nil {
-			return fmt.Errorf("writing %s: %w", path, err)
+		if err := durable.ReplaceVolatile(path, []byte(want), 0o644); err != nil {
+			return err
 		}
 		if err := manager.Reload(ctx); err != nil {
 			return err

@@ -15,6 +15,8 @@ import (
 	"github.com/go-logr/logr"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -83,10 +85,8 @@ func Run(ctx context.Context, opts Options) error {
 	for reserved := false; ; {
 		reserved = reserved || runstate.ReserveLock(opts.RunDir) == nil
 		wait := g.look(ctx)
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, wait) != nil {
 			return nil
-		case <-time.After(wait):
 		}
 	}
 }
@@ -158,13 +158,9 @@ func takeLock(runDir string) (func(), error) {
 		return nil, fmt.Errorf("opening the guardian's lock: %w", err)
 	}
 	// Running takes the lock for an instant to see whether it is free.
-	for range 20 {
-		if err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); !errors.Is(err, unix.EWOULDBLOCK) {
-			break
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
-	if err != nil {
+	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
+	defer cancel()
+	if durable.LockOpen(ctx, f) != nil {
 		return nil, errors.Join(ErrRunning, f.Close())
 	}
 	if err := writePID(f); err != nil {

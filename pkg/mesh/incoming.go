@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 )
 
@@ -55,10 +56,8 @@ func (m *Mesh) accept(ctx context.Context, l net.Listener) {
 			return
 		default:
 			m.sayOnce("accept "+l.Addr().String(), "Failed to accept a connection from another agent", err)
-			select {
-			case <-ctx.Done():
+			if tick.Sleep(ctx, redialLeast) != nil {
 				return
-			case <-time.After(redialLeast):
 			}
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -58,10 +60,7 @@ func (p *Pod) Outlive(ctx context.Context, patience time.Duration, gone func()) 
 			return
 		}
 		gone()
-		select {
-		case <-ctx.Done():
-		case <-time.After(patience):
-		}
+		_ = tick.Sleep(ctx, patience)
 	}()
 	return ctx
 }

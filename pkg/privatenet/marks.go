@@ -8,14 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/vishvananda/netlink"
-	"golang.org/x/sys/unix"
-)
 
-// lockPause is the pause between two attempts to get the lock.
-const lockPause = 2 * time.Millisecond
+	"github.com/quorate/quorate/internal/durable"
+)
 
 // marks is the directory with an empty file for each interface that forwards for these networks alone, such as ipv4:eth0. It is gone with a
 // reboot, as what it speaks of.
@@ -28,25 +25,12 @@ func locked(ctx context.Context, runDir string, f func(marks) error) error {
 	if err := os.MkdirAll(string(kept), 0o700); err != nil {
 		return fmt.Errorf("recording the forwarding settings: %w", err)
 	}
-	dir, err := os.Open(string(kept))
+	unlock, err := durable.LockDir(ctx, string(kept))
 	if err != nil {
-		return fmt.Errorf("locking the private networks: %w", err)
+		return fmt.Errorf("waiting for the lock on the private networks: %w", err)
 	}
-	defer func() { _ = dir.Close() }()
-	for {
-		err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil {
-			return f(kept)
-		}
-		if !errors.Is(err, unix.EWOULDBLOCK) && !errors.Is(err, unix.EINTR) {
-			return fmt.Errorf("locking the private networks: %w", err)
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("another process holds the lock on the private networks: %w", ctx.Err())
-		case <-time.After(lockPause):
-		}
-	}
+	defer unlock()
+	return f(kept)
 }
 
 // of lists the interfaces that are marked for a family.

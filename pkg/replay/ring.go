@@ -3,6 +3,7 @@
 package replay
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -10,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/renameio/v2"
+	"github.com/quorate/quorate/internal/durable"
 )
 
 const (
@@ -65,15 +66,11 @@ func (r *Ring) write(record *Record) error {
 		return fmt.Errorf("saving a decision record: %w", err)
 	}
 	name := prefix + record.Time.UTC().Format("20060102T150405.000000000Z") + suffix
-	file, err := renameio.NewPendingFile(filepath.Join(r.Dir, name), renameio.WithPermissions(0o600))
-	if err != nil {
+	var content bytes.Buffer
+	if err := record.Write(&content); err != nil {
 		return fmt.Errorf("saving a decision record: %w", err)
 	}
-	defer func() { _ = file.Cleanup() }() // after a replacement there is nothing to clean up
-	if err := record.Write(file); err != nil {
-		return fmt.Errorf("saving a decision record: %w", err)
-	}
-	if err := file.CloseAtomicallyReplace(); err != nil {
+	if err := durable.Replace(filepath.Join(r.Dir, name), content.Bytes(), 0o600); err != nil {
 		return fmt.Errorf("saving a decision record: %w", err)
 	}
 	names, err := List(r.Dir)

@@ -15,8 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/pkg/model"
 )
@@ -171,18 +170,10 @@ func (f *floors) content() string {
 }
 
 func (f *floors) replace(text string) error {
-	name := filepath.Dir(f.path)
-	if err := os.MkdirAll(name, 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(f.path), 0o700); err != nil {
 		return err
 	}
-	if err := renameio.WriteFile(f.path, []byte(text), 0o600, renameio.WithTempDir(name)); err != nil {
-		return err
-	}
-	dir, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return durable.Replace(f.path, []byte(text), 0o600)
 }
 
 func (f *floors) appendLines(text string) error {

@@ -8,8 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 )
 
@@ -57,15 +56,8 @@ func ReadGuardStatus(runDir string) (GuardStatus, error) {
 	return getJSON[GuardStatus](runDir, guardStatusName)
 }
 
-func putJSON(runDir, name string, v any) error {
-	raw, err := fileformat.Marshal(guardFormat, v)
-	if err != nil {
-		return fmt.Errorf("encoding %s: %w", name, err)
-	}
-	if err := renameio.WriteFile(filepath.Join(runDir, name), raw, 0o600, renameio.WithTempDir(runDir)); err != nil {
-		return fmt.Errorf("writing %s: %w", name, err)
-	}
-	return nil
+func putJSON[T any](runDir, name string, v T) error {
+	return durable.JSON[T]{Format: guardFormat, Volatile: true}.Write(filepath.Join(runDir, name), v)
 }
 
 func getJSON[T any](runDir, name string) (T, error) {

@@ -8,8 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/pkg/model"
 )
@@ -33,8 +32,7 @@ func WriteLock(runDir string, l Lock) error {
 	if err != nil {
 		return fmt.Errorf("encoding the guardian's lock: %w", err)
 	}
-	// Run directories are in memory: renameio's fsync costs nothing there.
-	err = renameio.WriteFile(filepath.Join(runDir, lockName), raw, 0o600, renameio.WithTempDir(runDir))
+	err = durable.ReplaceVolatile(filepath.Join(runDir, lockName), raw, 0o600)
 	if err != nil && writeReservedLock(runDir, raw) != nil {
 		return fmt.Errorf("writing the guardian's lock: %w", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/audit"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/test/lab"
@@ -76,10 +77,7 @@ func checkArguments(beside bool, args []string) error {
 // wait runs the command, or waits for the time; an interrupt ends both.
 func wait(ctx context.Context, length time.Duration, args []string) error {
 	if len(args) == 0 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(length):
-		}
+		_ = tick.Sleep(ctx, length)
 		return nil
 	}
 	command := exec.CommandContext(ctx, args[0], args[1:]...)

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -151,12 +153,7 @@ func (b *largeBench) settled(ctx context.Context, m *largeManager) error {
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
+	return tick.Sleep(ctx, d)
 }
 
 // profiles writes what the manager does with its CPU time in a phase to PHASE.pprof in the directory of profiles, and what it has in memory then to

@@ -16,6 +16,7 @@ import (
 	"github.com/go-logr/logr"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
@@ -182,10 +183,7 @@ func (m *member) flush() error {
 			return err
 		}
 		m.written.Add(int64(len(raw)))
-		if err := os.WriteFile(m.path+".new", raw, 0o600); err != nil {
-			return err
-		}
-		if err := os.Rename(m.path+".new", m.path); err != nil {
+		if err := durable.ReplaceVolatile(m.path, raw, 0o600); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/test/lab/crowd"
 )
 
@@ -55,10 +56,8 @@ func (s *silent) ask(ctx context.Context, people *crowd.Crowd) (answered int, er
 	}); err != nil {
 		return 0, err
 	}
-	select {
-	case <-ctx.Done():
+	if tick.Sleep(ctx, askWait) != nil {
 		return 0, ctx.Err()
-	case <-time.After(askWait):
 	}
 	var left []int
 	for i, fd := range sockets {

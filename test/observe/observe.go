@@ -20,6 +20,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/apiservers"
 )
 
@@ -76,10 +77,8 @@ func Wait(ctx context.Context, limit time.Duration, what string, done func(conte
 		case err == nil:
 			last = state
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, poll) != nil {
 			return fmt.Errorf("%s: not within %s; last seen: %s", what, limit, last)
-		case <-time.After(poll):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
@@ -91,7 +92,7 @@ func (s *share) awaitFailure(ctx context.Context) error {
 		<-running.Done()
 		end(nil)
 		if !errors.Is(context.Cause(running), errExited) {
-			if err := pause(ctx, time.Second); err != nil {
+			if err := tick.Sleep(ctx, time.Second); err != nil {
 				return err
 			}
 		}

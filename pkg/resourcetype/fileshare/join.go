@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
@@ -82,7 +83,7 @@ func (s *share) join(ctx context.Context) error {
 			return s.isAlive(ctx)
 		}
 		if err == nil {
-			err = pause(ctx, 2*poll)
+			err = tick.Sleep(ctx, poll)
 		}
 		if err != nil {
 			return err

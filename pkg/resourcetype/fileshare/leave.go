@@ -5,6 +5,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -41,7 +43,7 @@ func (s *share) offline(ctx context.Context) error {
 			return s.save(st)
 		})
 		if err == nil && waiting {
-			err = pause(ctx, 2*poll)
+			err = tick.Sleep(ctx, poll)
 		}
 		if err != nil || !waiting {
 			return err

@@ -12,20 +12,17 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
-const (
-	stateFormat = 1
-	// poll is the interval at which a share looks for the lock, and for its peers.
-	poll = 5 * time.Millisecond
-)
+// poll is the interval at which a share looks for its peers.
+const poll = 10 * time.Millisecond
+
+var stateFile = durable.JSON[state]{Format: 1, Volatile: true}
 
 // share is one resource's view of its server, for the length of one call.
 type share struct {
@@ -99,29 +96,15 @@ func (s *share) serverDir() string { return filepath.Join(s.dir, "server") }
 
 // load reads the state. It needs no lock, because the file is replaced atomically.
 func (s *share) load() (*state, error) {
-	st := &state{}
-	raw, err := os.ReadFile(s.statePath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return st, nil
+	st, err := stateFile.Read(s.statePath())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
 	}
-	if err == nil {
-		err = fileformat.Unmarshal(raw, stateFormat, st)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("reading %s: %w", s.statePath(), err)
-	}
-	return st, nil
+	return &st, nil
 }
 
 func (s *share) save(st *state) error {
-	raw, err := fileformat.Marshal(stateFormat, st)
-	if err == nil {
-		err = os.WriteFile(s.statePath()+".new", raw, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(s.statePath()+".new", s.statePath())
-	}
-	if err != nil {
+	if err := stateFile.Write(s.statePath(), *st); err != nil {
 		return fmt.Errorf("saving the state of the %s server: %w", s.spec.Protocol, err)
 	}
 	return nil
@@ -132,25 +115,11 @@ func (s *share) locked(ctx context.Context, f func(*state) error) error {
 	if err := os.MkdirAll(s.dir, 0o755); err != nil {
 		return err
 	}
-	dir, err := os.Open(s.dir)
+	unlock, err := durable.LockDir(ctx, s.dir)
 	if err != nil {
-		return err
+		return fmt.Errorf("waiting for another change of the %s server: %w", s.spec.Protocol, err)
 	}
-	defer func() { _ = dir.Close() }()
-	for {
-		err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil {
-			break
-		}
-		if errors.Is(err, unix.EWOULDBLOCK) {
-			err = pause(ctx, poll)
-		}
-		if err != nil {
-			return fmt.Errorf("waiting for another change of the %s server: %w", s.spec.Protocol, err)
-		}
-	}
-	// A child that is between fork and exec has a copy of the descriptor, so closing it would not be enough.
-	defer func() { _ = unix.Flock(int(dir.Fd()), unix.LOCK_UN) }()
+	defer unlock()
 	st, err := s.load()
 	if err != nil {
 		return err
@@ -164,15 +133,6 @@ func (s *share) settled(ctx context.Context, check func(*state) error) error {
 		return nil
 	}
 	return s.locked(ctx, check)
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 func (st *state) member(uid string) *member {

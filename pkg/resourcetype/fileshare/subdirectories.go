@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
@@ -195,7 +196,7 @@ func (s *share) followSubdirectories(ctx context.Context) {
 		case <-retry:
 		case <-changed:
 		}
-		if pause(ctx, rescanDelay) != nil {
+		if tick.Sleep(ctx, rescanDelay) != nil {
 			return
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -19,10 +20,8 @@ func (t *Type) Reannounce(ctx context.Context, inst *resourcetype.Instance) erro
 	ctx, cancel := context.WithTimeout(ctx, serveWait)
 	defer cancel()
 	for t.guard.State(ip) != addressguard.Leased {
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, time.Millisecond) != nil {
 			return fmt.Errorf("address %s has no lease: %w", ip, ctx.Err())
-		case <-time.After(time.Millisecond):
 		}
 	}
 	if !hasWire(ifi) {

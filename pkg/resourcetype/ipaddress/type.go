@@ -13,6 +13,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/tickle"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/model"
@@ -204,13 +205,11 @@ func (t *Type) waitUntilServed(ctx context.Context, ip netip.Addr) error {
 		if !waiting && local {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, time.Millisecond) != nil {
 			if waiting {
 				return fmt.Errorf("address %s has no lease: %w", ip, ctx.Err())
 			}
 			return fmt.Errorf("address %s was added, but the kernel has not activated it: %w", ip, ctx.Err())
-		case <-time.After(time.Millisecond):
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/netrepair"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/balancing"
@@ -241,10 +242,8 @@ func (t *Type) drain(ctx context.Context, inst *resourcetype.Instance, r *record
 			inst.Report("draining %d connections, for at most %s", left, b.DrainTimeout.Duration)
 			shown = time.Now()
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(drainLook):
+		if err := tick.Sleep(ctx, drainLook); err != nil {
+			return err
 		}
 	}
 }

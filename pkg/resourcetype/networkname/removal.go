@@ -13,9 +13,10 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
-	"github.com/google/renameio/v2"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/dnsupdate"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -23,8 +24,8 @@ import (
 // removalDir is the directory below the run directory with one file for each name that is still to be removed.
 const removalDir = "names"
 
-// removalFormat is the format version of those files.
-const removalFormat = 1
+// removalFile is the format of those files.
+var removalFile = durable.JSON[*record]{Format: 1, Volatile: true}
 
 func compare(a, b resourcetype.Problem) int {
 	return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Object, b.Object), cmp.Compare(a.Message, b.Message))
@@ -36,11 +37,11 @@ func (r *record) file() string {
 
 // removeLater writes down what is to be removed, so that the next agent does it if this one, or the guardian, does not come to it.
 func (t *Type) removeLater(rec *record, runDir string, log logr.Logger) {
-	raw, err := fileformat.Marshal(removalFormat, rec)
-	if err == nil && runDir != "" {
+	var err error
+	if runDir != "" {
 		dir := filepath.Join(runDir, removalDir)
 		if err = os.MkdirAll(dir, 0o700); err == nil {
-			err = renameio.WriteFile(filepath.Join(dir, rec.file()), raw, 0o600)
+			err = removalFile.Write(filepath.Join(dir, rec.file()), rec)
 		}
 	}
 	if err != nil { // a stop must not depend on a disk that is full
@@ -75,15 +76,11 @@ func (t *Type) resume() {
 }
 
 func readRemoval(path string) (*record, error) {
-	raw, err := os.ReadFile(path)
+	rec, err := removalFile.Read(path)
 	if err != nil {
-		return nil, fmt.Errorf("reading a pending DNS removal: %w", err)
+		return nil, err
 	}
-	rec := &record{}
-	if err := fileformat.Unmarshal(raw, removalFormat, rec); err != nil {
-		return nil, fmt.Errorf("reading %s: %w", path, err)
-	}
-	if rec.Mark.UID == "" || rec.Zone == "" {
+	if rec == nil || rec.Mark.UID == "" || rec.Zone == "" {
 		return nil, fmt.Errorf("reading %s: it contains no DNS name", path)
 	}
 	return rec, nil
@@ -119,10 +116,8 @@ func (t *Type) remove(rec *record) {
 func (t *Type) removing(ctx context.Context, opts *Options, rec *record) bool {
 	began, wait := time.Now(), opts.Timing.Retry
 	for pause := opts.Timing.Grace; ; pause, wait = wait, min(2*wait, opts.Timing.MaxRetry) {
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, pause) != nil {
 			return false
-		case <-time.After(pause):
 		}
 		removed, err := opts.withdraw(ctx, rec)
 		switch {

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
@@ -82,10 +83,8 @@ func (j *backlogJob) publish(err error, finished bool) {
 
 func (j *backlogJob) run(ctx context.Context) {
 	for pause := backlogDelay; ; pause = min(2*pause, longestBacklogPause) {
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, pause) != nil {
 			return
-		case <-time.After(pause):
 		}
 		err := j.attempt(ctx)
 		j.publish(err, err == nil)

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 )
 
@@ -47,14 +48,7 @@ func makeDir(path string, mode fs.FileMode, uid, gid int) error {
 
 // writeRunFile replaces a file atomically. It does not sync, because a reboot empties the directory.
 func (s *server) writeRunFile(name, content string, uid int) error {
-	temporary := s.runPath(name + ".new")
-	if err := os.WriteFile(temporary, []byte(content), 0o400); err != nil {
-		return err
-	}
-	if err := os.Chown(temporary, uid, -1); err != nil {
-		return err
-	}
-	return os.Rename(temporary, s.runPath(name))
+	return durable.ReplaceVolatileFor(uid, s.runPath(name), []byte(content), 0o400)
 }
 
 // configure saves the run state, writes the configuration that follows from it, and has a running server reload that.

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/lineage"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/replicas"
@@ -171,18 +171,12 @@ func (s *server) runPath(name string) string {
 }
 
 func (s *server) loadState() error {
-	s.state = runState{}
-	raw, err := os.ReadFile(s.runPath(stateFile))
+	var err error
+	s.state, err = durable.JSON[runState]{Format: stateFormat}.Read(s.runPath(stateFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil {
-		err = fileformat.Unmarshal(raw, stateFormat, &s.state)
-	}
-	if err != nil {
-		return fmt.Errorf("reading %s: %w", s.runPath(stateFile), err)
-	}
-	return nil
+	return err
 }
 
 func (s *server) socket() string {
@@ -214,10 +208,8 @@ func await(ctx context.Context, done func() (bool, error)) error {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(min(pollStep+time.Since(began)/50, 200*time.Millisecond)):
+		if err := tick.Sleep(ctx, min(pollStep+time.Since(began)/50, 200*time.Millisecond)); err != nil {
+			return err
 		}
 	}
 }

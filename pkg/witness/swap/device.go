@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/witness"
 )
@@ -166,10 +167,8 @@ func (d *Device) update(ctx context.Context, me reservation.Key, act func(*docum
 		if !errors.Is(err, ErrChanged) {
 			return st, err
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, pause) != nil {
 			return witness.Status{}, fmt.Errorf("%w: %s keeps changing: %w", witness.ErrUnreachable, d.Name(), context.Cause(ctx))
-		case <-time.After(pause):
 		}
 	}
 }

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // Group is a control group's directory.
@@ -168,10 +170,8 @@ func (g Group) retry(ctx context.Context, remove func() error) error {
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 5*time.Millisecond) != nil {
 			return fmt.Errorf("remove control group %s: %w", g.dir, err)
-		case <-time.After(5 * time.Millisecond):
 		}
 	}
 }

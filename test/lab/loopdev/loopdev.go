@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // Device is an attached loop device.
@@ -132,10 +134,8 @@ func DetachAll(ctx context.Context, files ...Files) error {
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 2*time.Millisecond) != nil {
 			return fmt.Errorf("loop devices are still in use: %v", loops)
-		case <-time.After(2 * time.Millisecond):
 		}
 	}
 }

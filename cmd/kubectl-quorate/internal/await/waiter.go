@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -65,10 +67,8 @@ func (a *Waiter) Wait(ctx context.Context) (missing []string, err error) {
 				return missing, err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, max(PollInterval, pollBackoff*time.Since(looked))) != nil {
 			return missing, nil
-		case <-time.After(max(PollInterval, pollBackoff*time.Since(looked))):
 		}
 	}
 }

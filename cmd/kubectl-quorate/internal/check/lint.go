@@ -1,7 +1,6 @@
 package check
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -97,7 +96,7 @@ Exit codes:
 func (o *lintOptions) run(c *cobra.Command, paths []string) error {
 	files, err := load.ReadPaths(paths, c.InOrStdin())
 	if err != nil {
-		return errors.New(strings.TrimPrefix(err.Error(), "flag -f: "))
+		return load.WithoutFlag(err)
 	}
 	for _, note := range files.Notes {
 		c.PrintErrln("note:", note)

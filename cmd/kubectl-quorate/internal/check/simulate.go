@@ -169,7 +169,7 @@ func (o *simulateOptions) parse(c *cobra.Command, objects *snapshot.Objects) ([]
 func (o *simulateOptions) readApplied(c *cobra.Command, objects *snapshot.Objects, e *whatif.Event) (*manifest.Set, load.Problems) {
 	set, found, err := load.ReadManifests(c, []string{e.File}, manifest.Options{Namespace: o.Namespace, Old: o.Existing(objects)})
 	if err != nil {
-		return nil, load.Problems{fmt.Sprintf("event %q: %s", e.Text, strings.TrimPrefix(err.Error(), "flag -f: "))}
+		return nil, load.Problems{fmt.Sprintf("event %q: %s", e.Text, load.WithoutFlag(err))}
 	}
 	var wrong load.Problems
 	for _, p := range found {

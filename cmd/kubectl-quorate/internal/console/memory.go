@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // softLimit leaves room for the program's code within a resident size of 300 MB.
@@ -22,10 +24,8 @@ func limitMemory(ctx context.Context) {
 	for {
 		metrics.Read(live)
 		debug.SetMemoryLimit(max(softLimit, int64(1.3*float64(live[0].Value.Uint64()))))
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, time.Second) != nil {
 			return
-		case <-time.After(time.Second):
 		}
 	}
 }

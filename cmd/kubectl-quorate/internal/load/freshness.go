@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -116,10 +117,8 @@ func (f *Freshness) refresh(ctx context.Context) {
 	// Each Lease has to be clear only once, so that holders that are late by turns cannot prolong the wait.
 	decided := map[string]bool{}
 	for !f.Poll(ctx, decided) {
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, leasePoll) != nil {
 			return
-		case <-time.After(leasePoll):
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -163,10 +164,7 @@ func (s *store[T]) mirror(ctx context.Context, config *rest.Config, of subject, 
 		if err != nil && required() {
 			return s.err()
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(relistDelay):
-		}
+		_ = tick.Sleep(ctx, relistDelay)
 	}
 }
 

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -26,7 +27,7 @@ func ReadPaths(paths []string, stdin io.Reader) (Files, error) {
 	f := &finder{seen: map[string]*input{}, patches: map[string]bool{}, stdin: stdin}
 	for _, path := range paths {
 		if err := f.addArgument(path); err != nil {
-			return Files{}, fmt.Errorf("flag -f: %w", err)
+			return Files{}, flagError{err}
 		}
 	}
 	// Only reading tells the size of a pipe or device, so they come first: refusing one then costs no more memory than the limit.
@@ -49,6 +50,20 @@ func ReadPaths(paths []string, stdin io.Reader) (Files, error) {
 		}
 	}
 	return f.Files, nil
+}
+
+// flagError blames the flag -f for a path that cannot be used.
+type flagError struct{ error }
+
+func (e flagError) Error() string { return "flag -f: " + e.error.Error() }
+func (e flagError) Unwrap() error { return e.error }
+
+// WithoutFlag returns an error of ReadPaths for a command that did not get the path from the flag -f.
+func WithoutFlag(err error) error {
+	if blamed, ok := errors.AsType[flagError](err); ok {
+		return blamed.error
+	}
+	return err
 }
 
 // input is a file to read.

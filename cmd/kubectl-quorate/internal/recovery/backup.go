@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/internal/backup"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/printable"
 )
 
@@ -69,7 +69,7 @@ func save(c *cobra.Command, env *cli.Env, path string) error {
 		return cli.BadInput(err)
 	}
 	env.DelayExit()
-	if err := writeAtomically(path, raw); err != nil {
+	if err := durable.Replace(path, raw, 0o600); err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
 	}
 	_, err = fmt.Fprintf(c.OutOrStdout(), "Saved %s to %s. Secrets are not included.\n", describe(file), path)
@@ -91,22 +91,6 @@ func mayReplace(path string, file *backup.File) error {
 	}
 	if old, err := readFile(path, bytes.NewReader(nil)); err != nil || old.Cluster.Status.ClusterID != file.Cluster.Status.ClusterID {
 		return fmt.Errorf("%s exists and is not a backup of this cluster: remove it, or choose another name", path)
-	}
-	return nil
-}
-
-// writeAtomically keeps the previous content of path if the write fails. Only the owner can read the file.
-func writeAtomically(path string, raw []byte) error {
-	temporary, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = temporary.Write(raw)
-	if err = errors.Join(err, temporary.Sync(), temporary.Close()); err == nil {
-		err = os.Rename(temporary.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(temporary.Name()))
 	}
 	return nil
 }

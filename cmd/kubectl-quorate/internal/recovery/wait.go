@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -33,10 +34,8 @@ func (r *rebuilder) await(ctx context.Context, patience time.Duration, pending f
 		if len(left) == 0 || time.Since(since) > patience {
 			return all, left, nil
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, pollInterval) != nil {
 			return nil, nil, context.Cause(ctx)
-		case <-time.After(pollInterval):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/plural"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 )
@@ -77,10 +78,8 @@ func (r *Reporter) Run(ctx context.Context) {
 			return
 		case o := <-r.pending:
 			for !r.write(ctx, o) {
-				select {
-				case <-ctx.Done():
+				if tick.Sleep(ctx, eventRetry) != nil {
 					return
-				case <-time.After(eventRetry):
 				}
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+	"syscall"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -187,8 +187,10 @@ func (w *worker) receive(from model.NodeID, msg protocol.Message) {
 	}
 }
 
-// cause returns the text of the innermost error.
+// cause returns the text of the system call's error if there is one, which names no file.
 func cause(err error) string {
-	text := err.Error()
-	return strings.TrimSpace(text[strings.LastIndex(text, ":")+1:])
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno.Error()
+	}
+	return err.Error()
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
 )
 
@@ -63,10 +64,8 @@ func hearKernel[T any](ctx context.Context, log logr.Logger, subscribe func(chan
 		end()
 		changed()
 		log.V(1).Info("The subscription to network changes ended; retrying", "reason", err)
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, reachInterval) != nil {
 			return
-		case <-time.After(reachInterval):
 		}
 	}
 }

@@ -124,10 +124,7 @@ func (sv *Supervisor) rest(ctx context.Context, pid int) {
 			return
 		}
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(guardianCheck):
-	}
+	_ = tick.Sleep(ctx, guardianCheck)
 }
 
 // configure tells the guardian which watchdog device the cluster names.

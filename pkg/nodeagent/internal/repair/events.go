@@ -12,6 +12,7 @@ import (
 	"github.com/go-logr/logr"
 	"golang.org/x/time/rate"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -78,10 +79,8 @@ func (e *eventRecorder) run(ctx context.Context) {
 			return
 		case <-e.wake:
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, max(eventDelay, eventInterval-time.Since(last))) != nil {
 			return
-		case <-time.After(max(eventDelay, eventInterval-time.Since(last))):
 		}
 		e.mu.Lock()
 		batch := maps.Clone(e.pending)

@@ -10,8 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/reservedfile"
 	"github.com/quorate/quorate/pkg/bounded"
@@ -105,21 +104,8 @@ func WriteDurable[T any](path string, v T) error {
 	return writeJSON(path, v, withTimeout(WriteFileSync))
 }
 
-// WriteFileSync replaces a file atomically, and syncs it and its directory. It has no timeout.
-func WriteFileSync(path string, raw []byte) error {
-	if err := renameio.WriteFile(path, raw, 0o600, renameio.WithTempDir(filepath.Dir(path))); err != nil {
-		return fmt.Errorf("writing %s: %w", path, err)
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return fmt.Errorf("writing %s: %w", path, err)
-	}
-	// Without it the new name may be lost with the power although the content is on disk.
-	if err := errors.Join(dir.Sync(), dir.Close()); err != nil {
-		return fmt.Errorf("writing %s: %w", path, err)
-	}
-	return nil
-}
+// WriteFileSync durably replaces a file that only root can read. It has no timeout.
+func WriteFileSync(path string, raw []byte) error { return durable.Replace(path, raw, 0o600) }
 
 // WriteVolatile replaces a file in the run directory atomically, without fsync: the file is useless after a host crash.
 func WriteVolatile[T any](path string, v T) error { return writeJSON(path, v, reservedfile.Write) }

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
@@ -123,7 +124,7 @@ func searchACLs(ctx context.Context, stateDir string, share *backend.Share, prog
 	}
 	raw, err := fileformat.Marshal(searchFormat, aclSearch{Found: found, Next: time.Now().Add(pauseFactor * time.Since(began))})
 	if err == nil && files > smallTree {
-		_ = writeFile(searchPath(stateDir, share), raw) // the disk may be full
+		_ = durable.Replace(searchPath(stateDir, share), raw, 0o600) // the disk may be full
 	}
 	return found, err
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
@@ -101,5 +102,5 @@ func resolve(ctx context.Context, stateDir, host string) (changed bool, err erro
 	if err := makeSubdirectory(filepath.Dir(path)); err != nil {
 		return false, err
 	}
-	return true, writeFile(path, []byte(text))
+	return true, durable.Replace(path, []byte(text), 0o600)
 }

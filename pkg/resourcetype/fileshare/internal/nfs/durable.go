@@ -13,6 +13,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
@@ -111,7 +112,7 @@ func syncTree(ctx context.Context, stateDir string, root backend.Export) error {
 	if err := (visitor{directory: setDirsync}).walk(ctx, dir, maxDepth); err != nil {
 		return fmt.Errorf("a power cut may lose new files and locks: add dirsync to the disk's mount options (chattr +D failed: %w)", err)
 	}
-	return writeFile(done, nil)
+	return durable.Replace(done, nil, 0o600)
 }
 
 // mountedDirsync reports whether the mount options make all directories of dir's file system synchronous.

@@ -24,7 +24,7 @@ func frozenFormat[T any](t *testing.T, name string, format int) {
 
 func TestFrozenFormats(t *testing.T) {
 	frozenFormat[persistent](t, "shares/nfs-server.json", persistentFormat)
-	frozenFormat[run](t, "run/share-nfs.json", runFormat)
+	frozenFormat[run](t, "run/share-nfs.json", runFile.Format)
 	// The key is stored on the disk: another one would make every file handle stale.
 	if key := exportKey(backend.Export{Name: "docs", Path: "/srv/docs", Handle: "0c"}); key != "473c8af5522b266f90b0e21e" {
 		t.Errorf("the key of an export is %s", key)

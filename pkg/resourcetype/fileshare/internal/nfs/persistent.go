@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
@@ -87,7 +88,7 @@ func (p *persistent) exports(srv *backend.Server) ([]export, error) {
 	}
 	raw, err := fileformat.Marshal(persistentFormat, p)
 	if err == nil {
-		err = writeFile(persistentPath(srv.StateDir), raw)
+		err = durable.Replace(persistentPath(srv.StateDir), raw, 0o600)
 	}
 	if errors.Is(err, unix.ENOSPC) && len(known) > 0 {
 		return known, nil

@@ -10,6 +10,8 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // Numbers of ONC RPC (RFC 5531) and NFSv4.0 (RFC 7530).
@@ -123,7 +125,7 @@ func (c *client) lookUp(name string) error {
 		case statusNoEnt:
 			return fmt.Errorf("/%s is not exported", name)
 		case statusDelay: // during a reload
-			if err := pause(c.ctx); err != nil {
+			if err := tick.Sleep(c.ctx, poll); err != nil {
 				return fmt.Errorf("the server keeps asking to try again later: %w", err)
 			}
 		default:

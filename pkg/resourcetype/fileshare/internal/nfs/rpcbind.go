@@ -5,12 +5,11 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -44,7 +43,7 @@ func awaitRegistration(ctx context.Context, logPath string, offset int64) {
 	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
 	defer cancel()
 	for !logged(logPath, offset, initialized) {
-		if pause(ctx) != nil {
+		if tick.Sleep(ctx, poll) != nil {
 			return
 		}
 	}
@@ -58,16 +57,11 @@ func portIsFree(ctx context.Context, address netip.Addr, port uint16) bool {
 // lockRpcbind lets the servers of a host start one at a time. Each replaces the entries in rpcbind, and exits if another has added
 // its own in between. A server that hangs on its disk holds up the others for rpcbindTimeout at most.
 func lockRpcbind(ctx context.Context, srv *backend.Server) (unlock func()) {
-	dir, err := os.Open(filepath.Dir(srv.LogPath)) // common to all servers
+	ctx, cancel := context.WithTimeout(ctx, rpcbindTimeout)
+	defer cancel()
+	unlock, err := durable.LockDir(ctx, filepath.Dir(srv.LogPath)) // common to all servers
 	if err != nil {
 		return func() {}
 	}
-	ctx, cancel := context.WithTimeout(ctx, rpcbindTimeout)
-	defer cancel()
-	for unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil {
-		if pause(ctx) != nil {
-			break
-		}
-	}
-	return func() { _ = dir.Close() }
+	return unlock
 }

@@ -17,16 +17,18 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
 const (
-	runFormat = 1
-	poll      = 5 * time.Millisecond
+	poll = 5 * time.Millisecond
 	// The server's log is the only sign that a reload has finished.
 	reloadBegun, reloadDone, reloadFailed = "Received SIGHUP", "Reread exports complete", "Error while parsing"
 )
+
+var runFile = durable.JSON[run]{Format: 1, Volatile: true}
 
 // run is what was decided when the server started, and the exports that it was last given.
 type run struct {
@@ -51,16 +53,12 @@ func blkidCache(srv *backend.Server) string { return filepath.Join(srv.RunDir, "
 // configure writes what the server reads at a start or a reload. File handles contain the UUID of the file system, which the server
 // looks up for each export. It gets a fresh cache for that, because a device may hold another file system by now.
 func configure(srv *backend.Server, r *run, exports []export) error {
-	return errors.Join(os.RemoveAll(blkidCache(srv)), writeFile(configPath(srv), configuration(srv.HeldStateDir, r, exports)))
+	return errors.Join(os.RemoveAll(blkidCache(srv)), durable.ReplaceVolatile(configPath(srv), configuration(srv.HeldStateDir, r, exports), 0o600))
 }
 
 func loadRun(srv *backend.Server) (*run, error) {
-	r := &run{}
-	raw, err := os.ReadFile(runPath(srv))
-	if err == nil {
-		err = fileformat.Unmarshal(raw, runFormat, r)
-	}
-	return r, err
+	r, err := runFile.Read(runPath(srv))
+	return &r, err
 }
 
 // loaded records the exports that the server now has.
@@ -69,11 +67,7 @@ func (r *run) loaded(srv *backend.Server, exports []export) error {
 	for _, e := range exports {
 		r.IDs[e.Name] = e.id
 	}
-	raw, err := fileformat.Marshal(runFormat, r)
-	if err != nil {
-		return err
-	}
-	return writeFile(runPath(srv), raw)
+	return runFile.Write(runPath(srv), *r)
 }
 
 // lacks names an export that the server was not given, because its id could not be saved.
@@ -122,7 +116,7 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 			}
 			return r.loaded(srv, exports)
 		}
-		if pause(ctx) != nil {
+		if tick.Sleep(ctx, poll) != nil {
 			return fmt.Errorf("the server does not answer: %w", err)
 		}
 	}
@@ -152,15 +146,6 @@ func answers(ctx context.Context, address netip.Addr) error {
 	}
 	defer c.close()
 	return c.lookUp("")
-}
-
-func pause(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(poll):
-		return nil
-	}
 }
 
 // reload gives the running server another set of exports.
@@ -206,7 +191,7 @@ func awaitReload(ctx context.Context, log *os.File, offset int64) (bool, error) 
 		case err != nil || info.Size() < offset+int64(len(text)):
 			return false, err
 		}
-		if err := pause(ctx); err != nil {
+		if err := tick.Sleep(ctx, poll); err != nil {
 			return false, fmt.Errorf("%s has not reloaded its exports: %w", program, err)
 		}
 	}

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -81,10 +79,10 @@ func (m *member) join(ctx context.Context, srv *backend.Server, id *identity, sh
 	if err := id.update(srv, func(next *identity) error { next.Workgroups = with(next.Workgroups, m.Realm, m.Workgroup); return nil }); err != nil {
 		return err
 	}
-	if err := renameio.WriteFile(m.secretsPath(srv), secrets, 0o600, renameio.WithTempDir(srv.StateDir)); err != nil {
+	if err := durable.Replace(m.secretsPath(srv), secrets, 0o600); err != nil {
 		return fmt.Errorf("saving the machine account: %w", err)
 	}
-	return durable.SyncDir(srv.StateDir)
+	return nil
 }
 
 // joinCredentials returns the environment that gives net its user and password. It reads the Secret only now, so that no host

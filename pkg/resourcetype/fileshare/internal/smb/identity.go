@@ -15,9 +15,6 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/google/renameio/v2"
-	"golang.org/x/sys/unix"
-
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
@@ -76,16 +73,11 @@ func createIdentity(srv *backend.Server, sid string) error {
 // withIdentity calls use with the server's identity. It holds a lock on the state directory,
 // because Maintain runs without the server's lock.
 func withIdentity(ctx context.Context, srv *backend.Server, use func(*identity) error) error {
-	dir, err := os.Open(srv.StateDir)
+	unlock, err := durable.LockDir(ctx, srv.StateDir)
 	if err != nil {
 		return fmt.Errorf("opening the SMB server's state: %w", err)
 	}
-	defer dir.Close()
-	if err := await(ctx, func() error { return unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB) }); err != nil {
-		return fmt.Errorf("locking %s: %w", srv.StateDir, err)
-	}
-	// A child process that is forked meanwhile shares the lock until it calls exec, so closing the file would not release it.
-	defer func() { _ = unix.Flock(int(dir.Fd()), unix.LOCK_UN) }()
+	defer unlock()
 
 	id, path := &identity{}, filepath.Join(srv.StateDir, identityFile)
 	switch err := readState(path, id); {
@@ -196,10 +188,7 @@ func writeDurable[T any](path string, v *T) error {
 	if hasContent(path, raw) {
 		return nil
 	}
-	if err := renameio.WriteFile(path, raw, 0o600, renameio.WithTempDir(filepath.Dir(path))); err != nil {
-		return fmt.Errorf("writing %s: %w", path, err)
-	}
-	return durable.SyncDir(filepath.Dir(path))
+	return durable.Replace(path, raw, 0o600)
 }
 
 func hasContent(path string, content []byte) bool {

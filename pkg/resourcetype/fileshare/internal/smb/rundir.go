@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
@@ -155,11 +156,7 @@ func writeVolatile(path, content string) error {
 	if hasContent(path, []byte(content)) {
 		return nil
 	}
-	err := os.WriteFile(path+".new", []byte(content), 0o600)
-	if err == nil {
-		err = os.Rename(path+".new", path)
-	}
-	if err != nil {
+	if err := durable.ReplaceVolatile(path, []byte(content), 0o600); err != nil {
 		return fmt.Errorf("writing the SMB server's configuration: %w", err)
 	}
 	return nil
