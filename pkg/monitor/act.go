@@ -144,6 +144,11 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 			err = fmt.Errorf("the resource type %s panicked: %v\n%s", inst.Type, p, debug.Stack())
 		}
 	}()
+	if a.Op == lifecycle.OpReserve || a.Op == lifecycle.OpOnline {
+		if err := g.monitor.exclusions.preempt(ctx, inst); err != nil {
+			return err
+		}
+	}
 	switch a.Op {
 	case lifecycle.OpReserve:
 		return g.reserve(ctx, t, inst, result)

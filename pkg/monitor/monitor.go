@@ -25,6 +25,7 @@ type Monitor struct {
 	work   sync.WaitGroup
 	// isolations ask after the networks of what is online.
 	isolations isolations
+	exclusions exclusions
 
 	mu     sync.Mutex
 	groups map[string]*group
