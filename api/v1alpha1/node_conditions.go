@@ -116,8 +116,12 @@ const (
 	ProblemCertificateExpiring = "CertificateExpiring"
 	// ProblemDataDiskFull: the file system of a disk resource that is online on the node is full or nearly full. The node stays Ready.
 	ProblemDataDiskFull = "DataDiskFull"
-	// ProblemStrayCopy: a resource runs, or ran, on a node where it should be stopped.
+	// ProblemStrayCopy: a resource runs on a node where it should be stopped. The node stays Ready.
 	ProblemStrayCopy = "StrayCopy"
+	// ProblemStrayCopyStopped: the agent has recently stopped such a copy. The node stays Ready.
+	ProblemStrayCopyStopped = "StrayCopyStopped"
+	// ProblemUnitEnabled: systemd would start the unit of a GenericService by itself. The node stays Ready.
+	ProblemUnitEnabled = "UnitEnabled"
 	// ProblemDuplicateAgent: a second agent runs with the node's identity, as on a clone of the host.
 	ProblemDuplicateAgent = "DuplicateAgent"
 )

@@ -148,7 +148,7 @@ func watchAFailover(t *testing.T, w *controllertest.World) {
 	w.Step(time.Minute)
 	w.View("look-a", "look-c")
 	w.Settle()
-	status.await(t, "look: Healthy -> Unhealthy", "qnode/look-b: Up -> Down", "rg/news -n look: Online on look-b -> ", "Warning: qnode/look-b")
+	status.await(t, "look: Healthy -> ", " -> Degraded", "qnode/look-b: Up -> Down", "rg/news -n look: Online on look-b -> ", "Warning: qnode/look-b")
 	events.await(t, "Lost", "Decided", "the group was reassigned from look-b to look-a", "all resources are online on look-a")
 	cancel()
 	if got := []int{<-codes, <-codes}; got[0]+got[1] != cli.ExitFound {
@@ -171,7 +171,7 @@ func managerIsSilent(t *testing.T, w *controllertest.World) {
 		renew(lease, time.Hour-2*time.Second)
 		renewed <- w.Env.Admin.Update(t.Context(), lease)
 	})
-	look(t, 1, "status", "look: Unhealthy")
+	look(t, 1, "status", "look: Degraded")
 	if err := <-renewed; err != nil {
 		t.Error(err)
 	}

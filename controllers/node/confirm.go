@@ -51,16 +51,16 @@ func confirmation(n *v1alpha1.Node, value string, view *model.View, now metav1.M
 	text, token, _ := strings.Cut(strings.TrimSpace(value), "/")
 	generation, err := strconv.ParseInt(text, 10, 64)
 	reason := strings.TrimSpace(n.Annotations[v1alpha1.ConfirmOffReasonAnnotation])
-	life, member := view.Generation(model.NodeID(n.Status.ID))
+	_, member := view.Generation(model.NodeID(n.Status.ID))
 	switch {
 	case err != nil || generation < 1 || len(token) > snapshot.MaxToken:
 		return nil, fmt.Sprintf("annotation %s: %q is not GENERATION or GENERATION/TOKEN", v1alpha1.ConfirmOffAnnotation, value)
 	case reason == "":
 		return nil, fmt.Sprintf("annotation %s is missing: it must state how you know that the host is powered off", v1alpha1.ConfirmOffReasonAnnotation)
 	case view == nil:
-		return nil, "no agent reports a view with quorum, so the manager cannot check that the node has left the cluster"
+		return nil, "no node reports quorum, so the manager cannot check that the node has left the cluster"
 	case member:
-		return nil, fmt.Sprintf("the node is alive: it is in the view with generation %d", life)
+		return nil, "the node is alive: it is a member of the cluster"
 	case generation != n.Status.Generation:
 		return nil, fmt.Sprintf("annotation %s names generation %d, but the node's last generation is %d (status.generation)",
 			v1alpha1.ConfirmOffAnnotation, generation, n.Status.Generation)

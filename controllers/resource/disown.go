@@ -2,7 +2,6 @@ package resource
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -47,7 +46,7 @@ func (r *Reconciler) disown(ctx context.Context, at *pass, res *v1alpha1.Resourc
 // clearOwnerDown removes the reason and message of disown once a new owner reports. The owner uses server-side apply, which does not
 // remove fields that the manager has set.
 func (r *Reconciler) clearOwnerDown(ctx context.Context, res *v1alpha1.Resource) (*v1alpha1.Resource, error) {
-	reason, message := res.Status.Reason == v1alpha1.ResourceReasonOwnerDown, strings.HasSuffix(res.Status.Message, status.OwnerDownSuffix)
+	reason, message := res.Status.Reason == v1alpha1.ResourceReasonOwnerDown, status.IsOwnerDownMessage(res.Status.Message)
 	if res.Status.Node == "" || res.Status.State == v1alpha1.ResourceUnknown || !reason && !message {
 		return res, nil
 	}

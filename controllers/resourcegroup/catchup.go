@@ -190,6 +190,6 @@ func superseded(g *v1alpha1.ResourceGroup, e *replica.Entry) status.Event {
 	}
 	return status.Event{
 		Warning: true, Reason: "Superseded", Action: "CatchUp",
-		Note: fmt.Sprintf("decided without the API server in view %d at epoch %d; the assignment of epoch %d takes precedence", e.ID.View.Number, epoch, replica.EpochOf(g)),
+		Note: fmt.Sprintf("decided without the API server at epoch %d; the assignment of epoch %d takes precedence", epoch, replica.EpochOf(g)),
 	}
 }

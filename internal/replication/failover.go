@@ -32,7 +32,7 @@ func (c Cluster) Failover(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resou
 	case len(group) == 0:
 		return nil
 	case c.View == nil:
-		return &Verdict{Reason: v1alpha1.GroupReasonNoQuorum, Message: "no agent reports a view with quorum"}
+		return &Verdict{Reason: v1alpha1.GroupReasonNoQuorum, Message: "no node reports quorum"}
 	}
 	primary := ""
 	if p := group[0].Primary(); p != nil {

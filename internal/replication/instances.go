@@ -79,7 +79,7 @@ func (c Cluster) Instances(g *v1alpha1.ResourceGroup, r *v1alpha1.Resource, sibl
 		}
 		switch {
 		case c.View == nil:
-			unknown(&entry, v1alpha1.GroupReasonNoQuorum, "no agent reports a view with quorum")
+			unknown(&entry, v1alpha1.GroupReasonNoQuorum, "no node reports quorum")
 		case !up:
 			unknown(&entry, v1alpha1.NodeReasonDown, "the node is down")
 		case !c.connected(n):

@@ -15,7 +15,7 @@ const mostSkew = 5 * time.Second
 var systemChecks = []check{
 	{
 		category: v1alpha1.ValidationSystem, name: "Members", agents: true, look: members,
-		well: "every node is in the quorate view",
+		well: "every node is up",
 	},
 	{
 		category: v1alpha1.ValidationSystem, name: "Versions", agents: true, look: versions,

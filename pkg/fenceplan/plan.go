@@ -112,7 +112,7 @@ func (p *planner) judge(n *Node, reason string, together int) {
 	fencer, levels := p.fencer(n)
 	switch {
 	case fencer == 0:
-		p.say(n, CodeNoFencer, "no member of the view can fence it")
+		p.say(n, CodeNoFencer, "no node that is up can fence it")
 	case fencer != p.f.Self:
 		p.say(n, CodeElsewhere, fmt.Sprintf("node %d fences it", fencer))
 	case h.running(p.f.Self):

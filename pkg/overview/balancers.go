@@ -196,7 +196,7 @@ func (w *weighing) stateOn(m *v1alpha1.GroupMember, told *v1alpha1.ResourceMembe
 	case n == nil:
 		return string(v1alpha1.NodeUnknown), "the node no longer exists"
 	case !w.up(m.Node):
-		return string(cmp.Or(n.Status.State, v1alpha1.NodeUnknown)), "the node is not in the membership view"
+		return string(cmp.Or(n.Status.State, v1alpha1.NodeUnknown)), "the node is down"
 	case told == nil || told.State == "":
 		return string(v1alpha1.ResourceOnlinePending), "the node has not reported the balancer's state yet"
 	}

@@ -61,7 +61,7 @@ func TestBalancers(t *testing.T) {
 			"Warning MemberMissing b/blue serves no clients: blue has failed there: exit code 1", "Warning SharesMoving a/blue serves 25% of web instead of 33.3%",
 		}, []string{"", "", "b/blue Failed, serves no clients"}},
 		"a node is down": {func(o *snapshot.Objects) { o.Nodes[1].Status.State = v1alpha1.NodeDown }, []string{
-			"Warning MemberMissing b/blue serves no clients: the node is not in the membership view", "Warning MemberMissing b/green serves no clients",
+			"Warning MemberMissing b/blue serves no clients: the node is down", "Warning MemberMissing b/green serves no clients",
 			"Warning SharesMoving a/blue serves 25% of web instead of 50%; a/green",
 		}, []string{"", "", "b/blue Down, serves no clients"}},
 		"a host is suspended": {func(o *snapshot.Objects) {

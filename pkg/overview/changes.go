@@ -9,8 +9,8 @@ import (
 // Changes are what is different between two looks at a cluster, a sentence each: the verdict, findings, nodes, groups.
 func Changes(before, after *Overview) []string {
 	var list []string
-	if before.Health != after.Health {
-		list = append(list, fmt.Sprintf("%s: %s -> %s", after.Cluster, before.Health, after.Health))
+	if before.Verdict() != after.Verdict() {
+		list = append(list, fmt.Sprintf("%s: %s -> %s", after.Cluster, before.Verdict(), after.Verdict()))
 	}
 	if is := after.Quorum.sentence(); is != before.Quorum.sentence() {
 		list = append(list, "quorum: "+is)

@@ -117,7 +117,7 @@ func TestChanges(t *testing.T) {
 	condition(&o.Nodes[1].Status.Conditions, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.NodeReasonDown)
 	o.Groups = o.Groups[:1]
 	after := Of(o, Options{Now: decisiontest.Now})
-	want := []string{"large: Healthy -> Unhealthy", "qnode/node-02: Up -> Down", "rg/group-00001 -n demo: deleted", "Warning: qnode/node-02: as it is (NodeDown)"}
+	want := []string{"large: Healthy -> Degraded", "qnode/node-02: Up -> Down", "rg/group-00001 -n demo: deleted", "Warning: qnode/node-02: as it is (NodeDown)"}
 	if got := Changes(before, after); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

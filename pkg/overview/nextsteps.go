@@ -37,6 +37,9 @@ var problemRemedies = map[string]string{
 	v1alpha1.ProblemRunStateDeleted:  "find the program that deleted the files, then restart the agent",
 	v1alpha1.ProblemMeshBlocked:      "allow TCP between the hosts on spec.heartbeat.port of the Cluster, in both directions",
 	v1alpha1.ProblemJournalPending:   "start a manager if none leads, and fix the other problems that the nodes report",
+	v1alpha1.ProblemStrayCopy:        "unless this copy is intended, stop it on the host, and find out what started it",
+	v1alpha1.ProblemStrayCopyStopped: "find out what started it on the host, such as a package script, a timer or an operator; this warning clears by itself",
+	v1alpha1.ProblemUnitEnabled:      "run the command in the message on the host, so that only Quorate starts the unit",
 	v1alpha1.ProblemNoWatchdog:       "load the watchdog's driver on the host, and check that no other process has the device open",
 }
 

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -24,6 +25,8 @@ const (
 	Healthy Health = "Healthy"
 	// Unhealthy has something that somebody should look at.
 	Unhealthy Health = "Unhealthy"
+	// Degraded is how people are shown an Unhealthy cluster that still serves everything. Only Verdict returns it.
+	Degraded Health = "Degraded"
 	// Unknown cannot be told: nobody keeps the statuses up to date.
 	Unknown Health = "Unknown"
 )
@@ -182,6 +185,32 @@ func (v *Overview) judge(o *snapshot.Objects) Health {
 		return Unknown // no manager has ever looked at it
 	}
 	return health
+}
+
+// Verdict is the health as people are shown it. Scripts get Health, which does not distinguish Degraded from Unhealthy.
+func (v *Overview) Verdict() Health {
+	if v.Health != Unhealthy {
+		return v.Health
+	}
+	for i := range v.Findings {
+		if v.interruptsService(&v.Findings[i]) {
+			return Unhealthy
+		}
+	}
+	return Degraded
+}
+
+// interruptsService reports whether the finding means that some clients are not served.
+func (v *Overview) interruptsService(f *Finding) bool {
+	if f.Severity != Warning || f.Kind != "ResourceGroup" {
+		return f.Severity == Error
+	}
+	if f.Reason == storagePaused || f.Reason == string(model.PreconditionStorage) {
+		return true // the group is Online, but its I/O hangs
+	}
+	return slices.ContainsFunc(v.Groups, func(g Group) bool {
+		return g.Name == f.Name && g.Namespace == f.Namespace && !g.Ready && g.State != string(v1alpha1.GroupOnline)
+	})
 }
 
 func quorumOf(o *snapshot.Objects) Quorum {

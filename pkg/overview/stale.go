@@ -55,7 +55,7 @@ func Stale(o *snapshot.Objects, s Silence) []Finding {
 	}
 	if o.Cluster.Status.Quorate {
 		add(s.Reporter, reason,
-			"no agent reports quorum: either quorum is lost and all groups are frozen or stopped, or no member reaches the API server",
+			"no node reports quorum any more: either quorum is lost and all groups are frozen or stopped, or no member reaches the API server",
 			clusterNext(o, reason))
 	}
 	return list

@@ -147,7 +147,7 @@ func failover(object string, f *v1alpha1.HistoryEntry) []Moment {
 		before := decided.Add(-phases.Decide.Duration)
 		if phases.Detect != nil {
 			add(before.Add(-phases.Detect.Duration), PhaseLost, "last heartbeat from %s", from)
-			add(before, PhaseView, "the other nodes agreed on a membership view without %s, after %s", from, phases.Detect.Duration)
+			add(before, PhaseView, "the other nodes agreed that %s is down, after %s", from, phases.Detect.Duration)
 		} else {
 			add(before, PhaseLost, "the group failed on %s", from)
 		}

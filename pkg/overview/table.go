@@ -32,7 +32,7 @@ func colourOf(state string) colour {
 		return green
 	case "Failed", "Down", "Offline", string(Unhealthy), string(Error):
 		return red
-	case "Pending", "PartialOnline", "Paused", "Joining", "Syncing", "Stopped", "Unknown", "OnlinePending", "OfflinePending", string(Warning):
+	case "Pending", "PartialOnline", "Paused", "Joining", "Syncing", "Stopped", "Unknown", "OnlinePending", "OfflinePending", string(Warning), string(Degraded):
 		return yellow
 	}
 	return ""

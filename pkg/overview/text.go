@@ -21,8 +21,8 @@ const (
 	shownRows = 20
 	// shownAlike is how many findings of the same kind, severity and reason are shown one by one.
 	shownAlike = 3
-	// shownMessage is how much of a message is shown, in characters.
-	shownMessage = 300
+	// shownHead and shownTail are how many characters of a long message are shown. The cause is usually at its start, and the cure at its end.
+	shownHead, shownTail = 300, 200
 )
 
 // Style is how an overview is written.
@@ -51,7 +51,7 @@ func (s Style) Scope() string {
 // Write writes an overview for people: one screen, unless it is to be wide.
 func (v *Overview) Write(w io.Writer, s Style) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s\n", s.Paint.word(v.Cluster+":", bold), s.Paint.word(v.summary(), colourOf(string(v.Health))))
+	fmt.Fprintf(&b, "%s %s\n", s.Paint.word(v.Cluster+":", bold), s.Paint.word(v.summary(), colourOf(string(v.Verdict()))))
 	if len(v.Findings) > 0 {
 		b.WriteByte('\n')
 		v.writeFindings(&b, s)
@@ -82,9 +82,9 @@ func (v *Overview) summary() string {
 		}
 	}
 	if len(parts) == 0 {
-		return string(v.Health)
+		return string(v.Verdict())
 	}
-	return string(v.Health) + ", " + strings.Join(parts, ", ")
+	return string(v.Verdict()) + ", " + strings.Join(parts, ", ")
 }
 
 // Count is a number with its noun, in the plural if need be.
@@ -135,10 +135,10 @@ func (f *Finding) why(now time.Time) string {
 func (s Style) cut(message string) string {
 	message = printable.Line(message)
 	letters := []rune(message)
-	if s.Wide || len(letters) <= shownMessage {
+	if s.Wide || len(letters) <= shownHead+shownTail {
 		return message
 	}
-	return string(letters[:shownMessage]) + " ..."
+	return string(letters[:shownHead]) + " ... " + string(letters[len(letters)-shownTail:])
 }
 
 // Age is how long ago a time was, as kubectl writes it; - when it is not known.

@@ -78,7 +78,7 @@ func (p *planner) adoptStep() {
 		case known && p.alive(ownerOf(r)):
 			p.adopt(g, &p.nodes[node], r)
 		case g.owner >= 0 && p.ownerLives(g):
-			p.raiseEpoch(g, fmt.Sprintf("%s, which is not in the view, ran the group at epoch %d", r.Node, r.Running))
+			p.raiseEpoch(g, fmt.Sprintf("%s, which is down, ran the group at epoch %d", r.Node, r.Running))
 		default:
 			p.recordLost(g, r)
 		}
@@ -114,7 +114,7 @@ func (p *planner) adopt(g *groupState, n *nodeState, r *model.OwnerReport) {
 	}
 	p.decide(g, Decision{
 		Kind: Assign, Reason: a.Reason, Assignment: a, From: g.Assignment.Node,
-		Note: fmt.Sprintf("%s runs the group at epoch %d, which was not recorded in the API; it remains the owner", lifeText(n.Name, n.life), r.Running),
+		Note: fmt.Sprintf("%s runs the group at epoch %d, which was not recorded in the API; it remains the owner", n.Name, r.Running),
 	})
 }
 
@@ -136,6 +136,6 @@ func (p *planner) recordLost(g *groupState, r *model.OwnerReport) {
 	a.Target = g.Assignment.Target
 	p.decide(g, Decision{
 		Kind: Withdraw, Reason: a.Reason, Assignment: a, From: g.Assignment.Node, Unplanned: true,
-		Note: fmt.Sprintf("%s, which is not in the view, ran the group at epoch %d, which was not recorded in the API", r.Node, r.Running),
+		Note: fmt.Sprintf("%s, which is down, ran the group at epoch %d, which was not recorded in the API", r.Node, r.Running),
 	})
 }

@@ -258,7 +258,7 @@ func (b *membership) leaving(m *model.GroupMember) {
 		b.withdraw(m, m.Reason) // it runs at an epoch that the withdrawal does not reach: the API has lost something (O6)
 	case p.alive(m.Owner()):
 		if b.stop != "" {
-			b.note(model.ReasonWaitingForStop, lifeText(m.Node, m.Generation)+" has not yet released the group")
+			b.note(model.ReasonWaitingForStop, m.Node+" has not yet released the group")
 		}
 		b.keep(m)
 	default:
@@ -279,7 +279,7 @@ func (b *membership) lost(m *model.GroupMember) {
 	}
 	b.lookAgain(due)
 	if b.stop != "" {
-		b.note(model.ReasonWaitingForStop, m.Node+" is not in any view; waiting for its self-fence deadline")
+		b.note(model.ReasonWaitingForStop, m.Node+" is down; waiting for its self-fence deadline")
 	}
 	b.keep(m)
 }

@@ -73,12 +73,12 @@ func (b *membership) sentence() string {
 			parts = append(parts, fmt.Sprintf("and %d more", len(b.changes)-i))
 			break
 		}
-		parts = append(parts, c.text(b.p.s.View.ID))
+		parts = append(parts, c.text())
 	}
 	return strings.Join(parts, "; ")
 }
 
-func (c *MemberChange) text(view model.ViewID) string {
+func (c *MemberChange) text() string {
 	switch c.Kind {
 	case AddMember:
 		return fmt.Sprintf("%s is added as a member (epoch %d)", c.Node, c.Epoch)
@@ -89,12 +89,12 @@ func (c *MemberChange) text(view model.ViewID) string {
 		return fmt.Sprintf("%s continues to run the group at epoch %d", c.Node, c.Epoch)
 	case WithdrawMember:
 		if c.Reason == model.ReasonNodeDown {
-			return fmt.Sprintf("%s is not in view %s", c.Node, view)
+			return c.Node + " is down"
 		}
 		return fmt.Sprintf("%s must take the group offline: %s", c.Node, c.Reason)
 	case DropMember:
 		if c.Reason == model.ReasonRestarted {
-			return c.Node + " rejoined with a newer generation, which proves that the previous one stopped"
+			return c.Node + " restarted or lost quorum, so it has stopped the group"
 		}
 		return c.Node + " has released the group"
 	}

@@ -3,7 +3,6 @@ package policy
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
 	"github.com/quorate/quorate/pkg/model"
 )
@@ -201,8 +200,4 @@ func (p *planner) stopping(g *model.Group) *model.Owner {
 		}
 	}
 	return nil
-}
-
-func lifeText(node string, generation model.Generation) string {
-	return node + " (generation " + strconv.FormatUint(uint64(generation), 10) + ")"
 }

@@ -203,11 +203,10 @@ func (p *planner) lossReason(g *groupState) (model.Reason, occasion) {
 }
 
 func (p *planner) lossText(g *groupState) string {
-	owner := lifeText(g.Assignment.Node, g.Assignment.Generation)
-	if n := &p.nodes[g.owner]; n.member {
-		return fmt.Sprintf("%s rejoined with generation %d, which proves that it stopped the group", owner, n.life)
+	if p.nodes[g.owner].member {
+		return g.Assignment.Node + " restarted or lost quorum, so it has stopped the group"
 	}
-	return fmt.Sprintf("%s is not in view %s", owner, p.s.View.ID)
+	return g.Assignment.Node + " is down"
 }
 
 func (p *planner) nodeFailure(g *groupState) *model.Failure {

@@ -147,7 +147,7 @@ func newPlanner(s *model.Snapshot, now time.Time) *planner {
 func (p *planner) mayDecide() bool {
 	switch {
 	case p.s.View == nil || !p.s.View.Quorate:
-		p.noteUnplaced(model.ReasonNoQuorum, "no agent reports a view with quorum")
+		p.noteUnplaced(model.ReasonNoQuorum, "no node reports quorum")
 	case p.s.Cluster.Maintenance:
 		p.noteUnplaced(model.ReasonMaintenance, "the cluster is in maintenance")
 	case p.s.Restored && !p.allReported():
@@ -212,7 +212,7 @@ func (p *planner) stepOf(g *groupState) step {
 	case p.frozen(g):
 		return stepNone
 	case p.viewTooOld(g):
-		p.note(g.Key, model.ReasonOlderView, "the reported view is older than the view of the group's assignment")
+		p.note(g.Key, model.ReasonOlderView, "the nodes' last report is older than the group's assignment")
 		return stepNone
 	case g.Mode == model.ModeLoadBalanced:
 		return p.membersStep(g)

@@ -43,7 +43,7 @@ func (p *planner) unprovenFor(g *groupState) []model.Owner {
 	}
 	if due.After(p.now) {
 		p.lookAgain(due)
-		p.note(g.Key, model.ReasonWaitingForStop, "a previous owner is not in any view; waiting for its self-fence deadline")
+		p.note(g.Key, model.ReasonWaitingForStop, "a previous owner is down; waiting for its self-fence deadline")
 		return left
 	}
 	return slices.DeleteFunc(slices.Clone(left), orphan)

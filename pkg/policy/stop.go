@@ -134,7 +134,7 @@ func (p *planner) stopped(g *groupState) {
 }
 
 func (p *planner) stoppingText(g *groupState, o *model.Owner) string {
-	return fmt.Sprintf("%s has not yet released the group (epoch %d)", lifeText(o.Node, o.Generation), g.Assignment.Epoch)
+	return fmt.Sprintf("%s has not yet released the group (epoch %d)", o.Node, g.Assignment.Epoch)
 }
 
 // refuse is the outcome of a pending move that is not carried out; nil when none is pending.

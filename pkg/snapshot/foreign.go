@@ -48,7 +48,7 @@ func ForeignClearer(o *Objects, r *v1alpha1.Resource, only string) (node *v1alph
 	case at < 0:
 		return nil, fmt.Sprintf("its group %s does not exist, so no cluster runs it", r.Spec.GroupName)
 	case view == nil:
-		return nil, "no agent reports a view with quorum, so it is unknown whether the disk is online"
+		return nil, "no node reports quorum, so it is unknown whether the disk is online"
 	}
 	if online := onlineWith(o, disk, view); online != "" {
 		return nil, online
@@ -75,9 +75,9 @@ func nobodyClears(disk string, blind []string, only string) string {
 	case len(blind) > 0:
 		return fmt.Sprintf("%s is not visible on %s (see status.agent.disks and status.agent.problems of the Node)", disk, strings.Join(blind, ", "))
 	case only != "":
-		return fmt.Sprintf("node %s is not in the quorate view, or is not a possible owner of the group", only)
+		return fmt.Sprintf("node %s is down, or is not a possible owner of the group", only)
 	}
-	return "no possible owner of the group is in the quorate view"
+	return "no possible owner of the group is up"
 }
 
 // ownerFirst has the owner before the others, which are in the order of their ids.

@@ -22,12 +22,12 @@ func TestForeignClearer(t *testing.T) {
 			o.Groups[0].Status.Assignment = &v1alpha1.Assignment{Node: "b", Epoch: 3}
 		}, "", "b"},
 		"the one that asks":      {nil, "b", "b"},
-		"it is not in the view":  {nil, "c", "node c is not in the quorate view"},
+		"it is not in the view":  {nil, "c", "node c is down"},
 		"a possible owner":       {func(_ *Objects, r *v1alpha1.Resource) { r.Spec.PossibleOwners = []string{"b", "c"} }, "", "b"},
 		"one that sees the disk": {func(o *Objects, _ *v1alpha1.Resource) { o.Nodes[0].Status.Agent.Disks[0].Visible = false }, "", "b"},
 		"nobody sees the disk":   {func(_ *Objects, r *v1alpha1.Resource) { r.Spec.LoopbackDisk.File = "/array/2" }, "", "/array/2 is not visible on a, b"},
 		"no group":               {func(o *Objects, _ *v1alpha1.Resource) { o.Groups = nil }, "", "its group g does not exist"},
-		"no view":                {func(o *Objects, _ *v1alpha1.Resource) { o.Fresh = false }, "", "no agent reports a view with quorum"},
+		"no view":                {func(o *Objects, _ *v1alpha1.Resource) { o.Fresh = false }, "", "no node reports quorum"},
 		"no disk":                {func(_ *Objects, r *v1alpha1.Resource) { r.Spec.LoopbackDisk = nil }, "", "has no disk"},
 		"online":                 {func(_ *Objects, r *v1alpha1.Resource) { r.Status.State, r.Status.Node = v1alpha1.ResourceOnline, "b" }, "", "is Online on b: take its group offline first"},
 		"it stops": {func(_ *Objects, r *v1alpha1.Resource) {

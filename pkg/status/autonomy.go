@@ -21,7 +21,7 @@ func autonomyCondition(st *v1alpha1.ClusterStatus, o *snapshot.Objects, now time
 	}
 	set, view := conditionSet{list: &st.Conditions, generation: o.Cluster.Generation, now: now}, o.View()
 	if view == nil {
-		set.set(v1alpha1.ClusterConditionAutonomyReady, metav1.ConditionUnknown, v1alpha1.ReasonUnknown, "no agent reports a view with quorum")
+		set.set(v1alpha1.ClusterConditionAutonomyReady, metav1.ConditionUnknown, v1alpha1.ReasonUnknown, "no node reports quorum")
 		return
 	}
 	for _, problem := range []struct{ reason, effect string }{

@@ -64,14 +64,14 @@ func clusterConditions(st *v1alpha1.ClusterStatus, o *snapshot.Objects, now time
 	formed, reason, message := formed(st, o)
 	set.set(v1alpha1.ClusterConditionFormed, truth(formed), reason, message)
 	quorate := metav1.ConditionTrue
-	quorateReason, quorateMessage := v1alpha1.ClusterReasonQuorate, "an agent reports a view with quorum"
+	quorateReason, quorateMessage := v1alpha1.ClusterReasonQuorate, "the cluster has quorum"
 	switch {
 	case st.Quorate:
 	case o.LastView() != nil:
 		quorate, quorateReason = metav1.ConditionUnknown, v1alpha1.ClusterReasonReporterSilent
-		quorateMessage = "the reporter of the last quorate view has stopped renewing its Lease: either quorum is lost or no member can reach the API server"
+		quorateMessage = "no node reports quorum any more: either quorum is lost or no member can reach the API server"
 	default:
-		quorate, quorateReason, quorateMessage = metav1.ConditionFalse, v1alpha1.ClusterReasonNoQuorum, "no agent has reported a view with quorum yet"
+		quorate, quorateReason, quorateMessage = metav1.ConditionFalse, v1alpha1.ClusterReasonNoQuorum, "no node has reported quorum yet"
 	}
 	set.set(v1alpha1.ClusterConditionQuorate, quorate, quorateReason, quorateMessage)
 	bad := troubled(st.Networks)
@@ -79,7 +79,7 @@ func clusterConditions(st *v1alpha1.ClusterStatus, o *snapshot.Objects, now time
 	case quorate == metav1.ConditionUnknown:
 		set.set(v1alpha1.ClusterConditionNetworksUp, quorate, quorateReason, quorateMessage)
 	case len(bad) == 0:
-		set.set(v1alpha1.ClusterConditionNetworksUp, metav1.ConditionTrue, v1alpha1.ClusterReasonNetworksUp, "every network connects all nodes of the view")
+		set.set(v1alpha1.ClusterConditionNetworksUp, metav1.ConditionTrue, v1alpha1.ClusterReasonNetworksUp, "every network connects all nodes that are up")
 	default:
 		set.set(v1alpha1.ClusterConditionNetworksUp, metav1.ConditionFalse, v1alpha1.ClusterReasonNetworkDegraded, strings.Join(bad, ", "))
 	}
@@ -90,9 +90,9 @@ func clusterConditions(st *v1alpha1.ClusterStatus, o *snapshot.Objects, now time
 		set.set(v1alpha1.ConditionReady, quorateToReady(quorate), quorateReason, quorateMessage)
 	case st.NodesUp < st.NodesTotal:
 		set.set(v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ClusterReasonNodesMissing,
-			fmt.Sprintf("%d of %d nodes are in the quorate view", st.NodesUp, st.NodesTotal))
+			fmt.Sprintf("%d of %d nodes are up", st.NodesUp, st.NodesTotal))
 	default:
-		set.set(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonReady, "all nodes are in the quorate view")
+		set.set(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonReady, "all nodes are up")
 	}
 }
 
@@ -106,9 +106,9 @@ func quorateToReady(quorate metav1.ConditionStatus) metav1.ConditionStatus {
 func formed(st *v1alpha1.ClusterStatus, o *snapshot.Objects) (bool, string, string) {
 	switch {
 	case st.ClusterID != "" && (st.Formation == nil || st.Formation.Completed):
-		return true, v1alpha1.ClusterReasonFormed, "the cluster was formed with id " + st.ClusterID
+		return true, v1alpha1.ClusterReasonFormed, "the cluster has formed"
 	case st.ClusterID != "":
-		return false, v1alpha1.ClusterReasonForming, fmt.Sprintf("nodes with ids %v are forming the cluster", st.Formation.Members)
+		return false, v1alpha1.ClusterReasonForming, "the cluster is forming with " + nodeNames(o, st.Formation.Members)
 	case o.AwaitsIdentity():
 		return false, v1alpha1.ClusterReasonRecoveryNeeded,
 			"the hosts run a cluster that the API server has lost: " + o.RecoveryNeeded() + "; run kubectl quorate recover or restore"
@@ -117,6 +117,17 @@ func formed(st *v1alpha1.ClusterStatus, o *snapshot.Objects) (bool, string, stri
 	}
 	ready, needed := FormationVoters(o)
 	return false, v1alpha1.ClusterReasonWaitingForNodes, fmt.Sprintf("%d voting nodes have reported, %d are needed", len(ready), needed)
+}
+
+// nodeNames lists the names of the nodes with these ids.
+func nodeNames(o *snapshot.Objects, ids []int32) string {
+	var names []string
+	for _, id := range ids {
+		if n := o.NodeByID(id); n != nil {
+			names = append(names, n.Name)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 // FormationVoters are the ids of the voting nodes whose agents have reported without a vote record, and how many of them are needed
@@ -150,7 +161,7 @@ func troubled(list []v1alpha1.ClusterNetworkStatus) []string {
 func ClusterEvents(before, after *v1alpha1.ClusterStatus) []Event {
 	var events []Event
 	if before.ClusterID == "" && after.ClusterID != "" {
-		events = append(events, normal("Forming", "Form", "the cluster is forming with id "+after.ClusterID))
+		events = append(events, normal("Forming", "Form", "the cluster is forming"))
 	}
 	if before.FunctionalLevel != 0 && before.FunctionalLevel < after.FunctionalLevel {
 		events = append(events, normal("FunctionalLevelRaised", "Upgrade", fmt.Sprintf("the functional level was raised from %d to %d: agents "+
@@ -160,7 +171,7 @@ func ClusterEvents(before, after *v1alpha1.ClusterStatus) []Event {
 	case !before.Quorate && after.Quorate:
 		events = append(events, normal("Quorate", "Observe", "the cluster has quorum: "+viewSentence(after.Membership)))
 	case before.Quorate && !after.Quorate:
-		events = append(events, warning("NoQuorum", "Observe", "no agent reports a view with quorum any more"))
+		events = append(events, warning("NoQuorum", "Observe", "no node reports quorum any more"))
 	case after.Quorate && before.Membership != nil && !slices.Equal(before.Membership.Members, after.Membership.Members):
 		events = append(events, normal("MembershipChanged", "Observe", viewSentence(after.Membership)))
 	}
@@ -168,5 +179,5 @@ func ClusterEvents(before, after *v1alpha1.ClusterStatus) []Event {
 }
 
 func viewSentence(m *v1alpha1.Membership) string {
-	return fmt.Sprintf("view %d has members %s", m.ViewID.Number, strings.Join(m.Members, ", "))
+	return "the members are " + strings.Join(m.Members, ", ")
 }

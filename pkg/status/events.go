@@ -42,13 +42,13 @@ func decisionEvents(after *v1alpha1.ResourceGroupStatus, d *policy.Decision) []E
 	case policy.Balance:
 		return balanceEvents(d, note)
 	case policy.Assign:
-		note = fmt.Sprintf("%s (epoch %d, view %d)", note, d.Assignment.Epoch, d.Assignment.View.Number)
+		note = fmt.Sprintf("%s (epoch %d)", note, d.Assignment.Epoch)
 		if d.Unplanned {
 			return []Event{warning(string(d.Reason), "Failover", note)}
 		}
 		return []Event{normal(string(d.Reason), "Assign", note)}
 	case policy.Withdraw:
-		note = fmt.Sprintf("%s (epoch %d, view %d)", note, d.Assignment.Epoch, d.Assignment.View.Number)
+		note = fmt.Sprintf("%s (epoch %d)", note, d.Assignment.Epoch)
 		if d.Unplanned {
 			return []Event{warning(string(d.Reason), "Withdraw", note)}
 		}

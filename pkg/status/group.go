@@ -146,7 +146,7 @@ func groupConditions(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 	set.set(v1alpha1.ConditionReady, ready, reason, message)
 	set.stall(stalledGroup(st, f))
 	if f.View == nil {
-		set.set(v1alpha1.GroupConditionOnline, metav1.ConditionUnknown, v1alpha1.GroupReasonNoQuorum, "no agent reports a view with quorum")
+		set.set(v1alpha1.GroupConditionOnline, metav1.ConditionUnknown, v1alpha1.GroupReasonNoQuorum, "no node reports quorum")
 	} else {
 		set.set(v1alpha1.GroupConditionOnline, truth(online), string(st.State), stateSentence(st))
 	}
@@ -196,7 +196,7 @@ func readiness(st *v1alpha1.ResourceGroupStatus, f *GroupFacts, reached bool) (m
 	case f.Invalid != nil:
 		return metav1.ConditionFalse, invalidReason(f.Invalid), f.Invalid.Text()
 	case f.View == nil:
-		return metav1.ConditionUnknown, v1alpha1.GroupReasonNoQuorum, "no agent reports a view with quorum"
+		return metav1.ConditionUnknown, v1alpha1.GroupReasonNoQuorum, "no node reports quorum"
 	case f.Group.DeletionTimestamp != nil:
 		return metav1.ConditionFalse, v1alpha1.GroupReasonDeleting, "the group is being taken offline before deletion"
 	case reached && f.Note.Reason == model.Reason(model.PreconditionStorage): // it keeps running, but its I/O hangs

@@ -114,7 +114,6 @@ func memberEvents(after *v1alpha1.ResourceGroupStatus) []Event {
 
 // balanceEvents tell of a change of the members.
 func balanceEvents(d *policy.Decision, note string) []Event {
-	note = fmt.Sprintf("%s (view %d)", note, d.Assignment.View.Number)
 	if d.Unplanned {
 		return []Event{warning(string(d.Reason), "Balance", note)}
 	}

@@ -44,7 +44,7 @@ func TestBalancedGroup(t *testing.T) {
 			want: "PartialOnline 1/2 False PartialOnline True", message: "Online on a; Offline on b"},
 		"a node is leaving": {change: func(f *GroupFacts) { f.Group.Status.Members[1].Withdrawn = true },
 			want: "Online 1/1 True Ready True", message: "Online on a"},
-		"nobody reports": {change: func(f *GroupFacts) { f.View = nil }, want: "Online 2/2 Unknown NoQuorum Unknown", message: "no agent reports a view with quorum"},
+		"nobody reports": {change: func(f *GroupFacts) { f.View = nil }, want: "Online 2/2 Unknown NoQuorum Unknown", message: "no node reports quorum"},
 		"all failed": {change: func(f *GroupFacts) {
 			f.Resources[0].Status.Members[0].State, f.Resources[0].Status.Members[1].State = v1alpha1.ResourceFailed, v1alpha1.ResourceFailed
 		}, want: "Failed 0/2 False Failed False", message: "Failed on a, b"},
@@ -80,7 +80,7 @@ func TestBalanceDecision(t *testing.T) {
 	f := balanced()
 	f.View = modelView(1)
 	f.Decision = &policy.Decision{
-		Kind: policy.Balance, Reason: model.ReasonNodeDown, Unplanned: true, Note: "b is not in view 7/1",
+		Kind: policy.Balance, Reason: model.ReasonNodeDown, Unplanned: true, Note: "b is down",
 		Assignment: model.Assignment{Epoch: 6, View: f.View.ID, Reason: model.ReasonNodeDown},
 		Members:    []model.GroupMember{{Node: "a", ID: 1, Generation: 1, Epoch: 4}, {Node: "b", ID: 2, Generation: 1, Epoch: 6, Withdrawn: true}},
 	}
@@ -90,7 +90,7 @@ func TestBalanceDecision(t *testing.T) {
 		t.Errorf("status %+v", st)
 	}
 	events := GroupEvents(&f.Group.Status, st, f.Decision)
-	if len(events) == 0 || !events[0].Warning || !strings.Contains(events[0].Note, "b is not in view") {
+	if len(events) == 0 || !events[0].Warning || !strings.Contains(events[0].Note, "b is down") {
 		t.Errorf("events %+v", events)
 	}
 }

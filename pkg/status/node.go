@@ -94,7 +94,7 @@ func nodeConditions(st *v1alpha1.NodeStatus, f *NodeFacts, v quarantine.Verdict)
 	ready, reason, message := nodeReadiness(st, f)
 	set.set(v1alpha1.ConditionReady, ready, reason, message)
 	if !inView(st.State) {
-		set.set(v1alpha1.NodeConditionAgentDisconnected, metav1.ConditionUnknown, reason, "the node is not in a quorate view")
+		set.set(v1alpha1.NodeConditionAgentDisconnected, metav1.ConditionUnknown, reason, "the node is not a member of the cluster")
 	} else if connected(f.View, st.ID) {
 		set.set(v1alpha1.NodeConditionAgentDisconnected, metav1.ConditionFalse, v1alpha1.NodeReasonReachesAPI, "the agent can reach the API server")
 	} else {
@@ -128,6 +128,7 @@ func connected(view *model.View, id int32) bool {
 }
 
 func nodeReadiness(st *v1alpha1.NodeStatus, f *NodeFacts) (metav1.ConditionStatus, string, string) {
+	problem := firstProblem(st)
 	switch {
 	case f.Cluster == nil:
 		return metav1.ConditionFalse, v1alpha1.ReasonClusterNotFound, fmt.Sprintf("spec.clusterName: there is no Cluster %q", f.Node.Spec.ClusterName)
@@ -138,22 +139,22 @@ func nodeReadiness(st *v1alpha1.NodeStatus, f *NodeFacts) (metav1.ConditionStatu
 	case st.State == v1alpha1.NodeJoining:
 		return metav1.ConditionFalse, v1alpha1.NodeReasonJoining, joining(st)
 	case st.State == v1alpha1.NodeUnknown:
-		return metav1.ConditionUnknown, v1alpha1.NodeReasonNoQuorateView, "no agent reports a view with quorum"
+		return metav1.ConditionUnknown, v1alpha1.NodeReasonNoQuorateView, "no node reports quorum"
 	case st.State == v1alpha1.NodeDown:
-		return metav1.ConditionFalse, v1alpha1.NodeReasonDown, withProblem("the node is not in the quorate view", st)
+		return metav1.ConditionFalse, v1alpha1.NodeReasonDown, withProblem("the node is down", st)
 	case snapshot.Incompatible(f.Cluster, f.Node):
 		return metav1.ConditionFalse, v1alpha1.NodeReasonIncompatible, incompatibility(snapshot.BuildOf(st.Agent), f.Cluster.Status.FunctionalLevel) +
 			"; the node keeps its groups and accepts no new ones"
 	case f.Node.Spec.DecodeError != "":
 		return metav1.ConditionFalse, v1alpha1.ReasonUndecodable, f.Node.Spec.DecodeError + "; the value is ignored until it is corrected"
-	case st.Agent != nil && len(st.Agent.Problems) > 0:
-		return metav1.ConditionFalse, v1alpha1.NodeReasonAgentProblem, problemText(st.Agent.Problems[0])
+	case problem != "":
+		return metav1.ConditionFalse, v1alpha1.NodeReasonAgentProblem, problem
 	case quarantined(st):
-		return metav1.ConditionFalse, v1alpha1.NodeReasonQuarantined, "the node is in the quorate view but quarantined: it accepts no new groups"
+		return metav1.ConditionFalse, v1alpha1.NodeReasonQuarantined, "the node is up but quarantined: it accepts no new groups"
 	case st.State == v1alpha1.NodePaused:
-		return metav1.ConditionTrue, v1alpha1.NodeReasonPaused, "the node is in the quorate view but accepts no new groups" + pauseCause(f.Node)
+		return metav1.ConditionTrue, v1alpha1.NodeReasonPaused, "the node is up but accepts no new groups" + pauseCause(f.Node)
 	}
-	return metav1.ConditionTrue, v1alpha1.NodeReasonUp, "the node is in the quorate view"
+	return metav1.ConditionTrue, v1alpha1.NodeReasonUp, "the node is up"
 }
 
 // pauseCause explains a pause that the Node's spec does not show.
@@ -171,14 +172,27 @@ func joining(st *v1alpha1.NodeStatus) string {
 	if st.Agent == nil {
 		return "the node's agent has not reported yet"
 	}
-	return withProblem("the node has not joined a quorate view yet", st)
+	return withProblem("the node has not joined the cluster yet", st)
 }
 
 func withProblem(message string, st *v1alpha1.NodeStatus) string {
-	if st.Agent == nil || len(st.Agent.Problems) == 0 {
-		return message
+	if problem := firstProblem(st); problem != "" {
+		return message + "; its agent reported: " + problem
 	}
-	return message + "; its agent reported: " + problemText(st.Agent.Problems[0])
+	return message
+}
+
+// firstProblem describes the first of the agent's problems that is not advisory, or returns "".
+func firstProblem(st *v1alpha1.NodeStatus) string {
+	if st.Agent == nil {
+		return ""
+	}
+	for _, p := range st.Agent.Problems {
+		if !snapshot.IsAdvisory(p.Reason) {
+			return problemText(p)
+		}
+	}
+	return ""
 }
 
 func problemText(p v1alpha1.AgentProblem) string {
@@ -239,13 +253,13 @@ func stateChange(before, after *v1alpha1.NodeStatus) []Event {
 		if before.State == v1alpha1.NodePaused {
 			return []Event{normal("NodeResumed", "Resume", "the node accepts groups again")}
 		}
-		return []Event{normal("NodeUp", "Join", fmt.Sprintf("the node is in the quorate view (generation %d)", after.Generation))}
+		return []Event{normal("NodeUp", "Join", "the node is up")}
 	case v1alpha1.NodePaused:
 		return []Event{normal("NodePaused", "Pause", "the node accepts no new groups")}
 	case v1alpha1.NodeDown:
-		return []Event{warning("NodeDown", "Leave", "the node has left the quorate view")}
+		return []Event{warning("NodeDown", "Leave", "the node is down")}
 	case v1alpha1.NodeUnknown:
-		return []Event{warning("NodeUnknown", "Observe", "no agent reports a view with quorum")}
+		return []Event{warning("NodeUnknown", "Observe", "no node reports quorum")}
 	case v1alpha1.NodeJoining:
 	}
 	return nil

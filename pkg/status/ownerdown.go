@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,8 +11,15 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 )
 
-// OwnerDownSuffix ends the message that OwnerDown writes.
+// OwnerDownSuffix ends the message that OwnerDown wrote in earlier releases.
 const OwnerDownSuffix = ", which is not in the quorate view any more"
+
+const ownerDownSuffix = ", which is down"
+
+// IsOwnerDownMessage reports whether OwnerDown, of any release, wrote the message.
+func IsOwnerDownMessage(message string) bool {
+	return strings.HasSuffix(message, ownerDownSuffix) || strings.HasSuffix(message, OwnerDownSuffix)
+}
 
 // OwnerLeft reports whether the node that wrote the resource's state has left the view. owner is that node, or nil if it was deleted.
 func OwnerLeft(r *v1alpha1.Resource, owner *v1alpha1.Node, view *model.View) bool {
@@ -29,7 +37,7 @@ func OwnerLeft(r *v1alpha1.Resource, owner *v1alpha1.Node, view *model.View) boo
 // OwnerDown returns the status of a resource whose owner has left the view: Unknown, at the epoch of the assignment that followed.
 func OwnerDown(r *v1alpha1.Resource, epoch model.Epoch, now time.Time) *v1alpha1.ResourceStatus {
 	st := r.Status.DeepCopy()
-	st.Message = bounded(fmt.Sprintf("%s was %s on %s", r.Name, st.State, st.Node) + OwnerDownSuffix)
+	st.Message = bounded(fmt.Sprintf("%s was %s on %s", r.Name, st.State, st.Node) + ownerDownSuffix)
 	st.State, st.Node, st.Reason = v1alpha1.ResourceUnknown, "", v1alpha1.ResourceReasonOwnerDown
 	st.Epoch = max(st.Epoch, int64(epoch))
 	st.LastTransitionTime = &metav1.MicroTime{Time: now.Truncate(time.Microsecond)}

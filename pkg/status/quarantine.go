@@ -119,20 +119,20 @@ func quarantineCondition(set *conditionSet, f *NodeFacts, v quarantine.Verdict) 
 	switch {
 	case !v.Until.IsZero():
 		set.set(v1alpha1.NodeConditionQuarantined, metav1.ConditionTrue, v1alpha1.NodeReasonUngracefulExits, fmt.Sprintf(
-			"the node left the view unexpectedly %d times within %s: it keeps its groups and accepts no new ones until %s, or until you set annotation %s=yes",
+			"the node went down unexpectedly %d times within %s: it keeps its groups and accepts no new ones until %s, or until you set annotation %s=yes",
 			s.Threshold, s.Period, v.Until.UTC().Format(time.RFC3339), v1alpha1.ClearQuarantineAnnotation))
 	case v.Spared:
 		set.set(v1alpha1.NodeConditionQuarantined, metav1.ConditionFalse, v1alpha1.NodeReasonSpared, fmt.Sprintf(
-			"the node left the view unexpectedly %d times within %s, but is not quarantined because the maximum number of nodes already are", s.Threshold, s.Period))
+			"the node went down unexpectedly %d times within %s, but is not quarantined because the maximum number of nodes already are", s.Threshold, s.Period))
 	default:
-		set.set(v1alpha1.NodeConditionQuarantined, metav1.ConditionFalse, v1alpha1.NodeReasonWellBehaved, "the node has not left the view too often")
+		set.set(v1alpha1.NodeConditionQuarantined, metav1.ConditionFalse, v1alpha1.NodeReasonWellBehaved, "the node has not gone down too often")
 	}
 }
 
 func quarantineEvents(before, after *v1alpha1.NodeStatus) []Event {
 	switch {
 	case !quarantined(before) && quarantined(after):
-		return []Event{warning("NodeQuarantined", "Quarantine", "the node left the view unexpectedly too often: it accepts no new groups until "+
+		return []Event{warning("NodeQuarantined", "Quarantine", "the node went down unexpectedly too often: it accepts no new groups until "+
 			after.Quarantine.Until.UTC().Format(time.RFC3339))}
 	case quarantined(before) && !quarantined(after):
 		return []Event{normal("QuarantineEnded", "Quarantine", "the node accepts groups again")}

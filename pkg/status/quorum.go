@@ -56,7 +56,7 @@ func quorumReady(set conditionSet, o *snapshot.Objects, votes Votes) {
 	case o.Cluster == nil || o.Cluster.Status.ClusterID == "" || votes.Required == 0:
 		set.set(v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.QuorumReasonNotFormed, "the cluster has not formed yet")
 	case o.View() == nil:
-		set.set(v1alpha1.ConditionReady, metav1.ConditionUnknown, v1alpha1.QuorumReasonNoQuorum, "no agent reports a view with quorum")
+		set.set(v1alpha1.ConditionReady, metav1.ConditionUnknown, v1alpha1.QuorumReasonNoQuorum, "no node reports quorum")
 	case o.Quorum.Spec.Witness != nil && !votes.WitnessHeld:
 		set.set(v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.QuorumReasonWitnessFailed,
 			tally+"; no node holds the witness: see status.agent.problems of the Nodes")

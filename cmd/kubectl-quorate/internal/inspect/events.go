@@ -36,7 +36,7 @@ func eventsCommand(env *cli.Env) *cobra.Command {
 failover has these phases:
 
   Lost     the last heartbeat from the failed node
-  View     the other nodes agreed on a membership view without it
+  View     the other nodes agreed that it is down
   Decided  the group was assigned to another node
   Proven   the old owner was fenced or confirmed stopped
   Online   all resources are online on the new owner

@@ -84,7 +84,7 @@ func changes(before, after []*overview.Overview) []string {
 	for _, look := range after {
 		i := slices.IndexFunc(before, func(b *overview.Overview) bool { return b.Cluster == look.Cluster })
 		if i < 0 {
-			lines = append(lines, look.Cluster+": new, "+string(look.Health))
+			lines = append(lines, look.Cluster+": new, "+string(look.Verdict()))
 			continue
 		}
 		lines = append(lines, overview.Changes(before[i], look)...)

@@ -40,7 +40,7 @@ func targetOf(o *snapshot.Objects, res *v1alpha1.Resource, node string) (*target
 	case !replication.Wanted(t.group, res):
 		return nil, fmt.Errorf("%s has no running instances: bring it and its group online first", t.name())
 	case o.View() == nil:
-		return nil, errors.New("the state of the instances is unknown, because no agent reports a view with quorum: see kubectl quorate quorum")
+		return nil, errors.New("the state of the instances is unknown, because no node reports quorum: see kubectl quorate quorum")
 	}
 	t.set = replication.Of(o).Instances(t.group, effective, t.siblings())
 	if t.instance = t.set.On(node); t.instance == nil {

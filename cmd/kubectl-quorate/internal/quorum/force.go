@@ -208,7 +208,7 @@ func (p *forcePlan) write(out io.Writer) error {
 		_, _ = fmt.Fprint(table, "\nWarning: if a node that is declared failed is still running, this causes split brain:\ntwo hosts write to the same disks and answer on the same virtual IP.\n")
 	}
 	if len(p.missed) > 0 {
-		_, _ = fmt.Fprintf(table, "\n%s was not in the last quorate view (%s), so it may have missed changes made by those nodes.\n",
+		_, _ = fmt.Fprintf(table, "\n%s was not among the last nodes with quorum (%s), so it may have missed changes made by those nodes.\n",
 			p.node, strings.Join(p.missed, ", "))
 	}
 	_, _ = fmt.Fprintln(table)

@@ -93,7 +93,7 @@ func phasesOf(p v1alpha1.FailoverPhases) []phase {
 			phases, total = append(phases, phase{Name: name, Meaning: meaning, Duration: d.Duration}), total+max(0, d.Duration)
 		}
 	}
-	add("Detect", "from the last heartbeat to the new membership view", p.Detect)
+	add("Detect", "from the last heartbeat until the other nodes agreed that the node is down", p.Detect)
 	add("Decide", "until the group had a new owner", p.Decide)
 	add("Fence", "until the old owner was fenced or confirmed stopped", p.Fence)
 	add("Online", "until all resources were online", p.Online)

@@ -38,7 +38,7 @@ type frame struct {
 func (s *Server) render(name string, r *Request, page *Page) ([]byte, error) {
 	f := frame{Page: page, Options: &s.options, State: r.State, Sections: sections, Stale: r.State.Stale()}
 	if r.State.Objects.Cluster != nil {
-		f.Health = string(r.State.Overview().Health)
+		f.Health = string(r.State.Overview().Verdict())
 		if r.State.Disconnected != "" {
 			f.Health = string(overview.Unknown)
 		}

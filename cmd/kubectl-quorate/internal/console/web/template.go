@@ -85,7 +85,7 @@ var tones = map[string][]string{
 		"Primary", "Can fail over"},
 	"bad": {"Failed", "Down", "Error", "Fail", "Refused", "Unhealthy", "No quorum", "Unreachable", "Blocked", "Partitioned", "Isolated", "Missing"},
 	"warn": {"Warning", "PartialOnline", "Quarantined", "Advisory", "Forced", "Outdated", "Poor", "Not eligible", "Suspended", "Paused", "Drained",
-		"Cannot fail over"},
+		"Cannot fail over", "Degraded"},
 	"busy":    {"Pending", "OnlinePending", "OfflinePending", "Joining", "Running", "Leaving", "Draining", "Syncing"},
 	"unknown": {"Unknown", ""},
 	"info":    {"Notice", "Owner", "Normal", "Replica"},

@@ -1,0 +1,13 @@
+package snapshot
+
+import "github.com/quorate/quorate/api/v1alpha1"
+
+// IsAdvisory reports whether a Node problem with this reason leaves the node Ready: it needs attention, but the node can run its groups.
+func IsAdvisory(reason string) bool {
+	switch reason {
+	case v1alpha1.ProblemCertificateExpiring, v1alpha1.ProblemDataDiskFull,
+		v1alpha1.ProblemStrayCopy, v1alpha1.ProblemStrayCopyStopped, v1alpha1.ProblemUnitEnabled:
+		return true
+	}
+	return false
+}
