@@ -2,6 +2,7 @@ package packaging
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -92,7 +93,14 @@ func TestInstall(t *testing.T) {
 	if content(settings) != mine {
 		t.Error("the upgrade changed the settings")
 	}
+	guard := filepath.Join(root, "etc/systemd/system/nginx.service.d/zz-quorate-guard.conf")
+	if err := errors.Join(os.MkdirAll(filepath.Dir(guard), 0o755), os.WriteFile(guard, nil, 0o644)); err != nil {
+		t.Fatal(err)
+	}
 	dpkg("--remove", "quorate-agent")
+	if _, err := os.Stat(guard); err == nil {
+		t.Error("a clustered unit still cannot start after the removal")
+	}
 	if content(settings) != mine {
 		t.Error("the removal took the settings along")
 	}

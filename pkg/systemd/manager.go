@@ -10,6 +10,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/dbus"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/bounded"
 )
 
@@ -171,10 +172,8 @@ func (m *Manager) settled(ctx context.Context, name string) error {
 		if err == nil && s.Job == 0 {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return errors.Join(fmt.Errorf("%w; waiting for %s: %w", errLost, name, ctx.Err()), err)
-		case <-time.After(reconnect):
+		if ended := tick.Sleep(ctx, reconnect); ended != nil {
+			return errors.Join(fmt.Errorf("%w; waiting for %s: %w", errLost, name, ended), err)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestUnitOf(t *testing.T) {
 		State: State{Active: "activating", Sub: "start-pre", Job: 17}, StatusText: "replaying", Result: "exit-code", MainStatus: 3, Condition: true, Judged: true,
 		Type: "notify", Restart: "always", Environment: []string{"A=b"}, Slice: "system.slice", ControlGroup: "/system.slice/web.service",
 		DropIns: []string{"/run/x.conf"}, Stale: true, StartTimeout: 90 * time.Second,
-		StartedBy: []string{"all.service", "multi-user.target", "web.socket"},
+		StartedBy: []string{"all.service", "multi-user.target", "web.socket"}, RevivedBy: []string{"web.socket", "all.service"},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

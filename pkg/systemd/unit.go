@@ -35,6 +35,10 @@ type Unit struct {
 	StartTimeout, StopTimeout time.Duration
 	// StartedBy are the units that want this one to run when they do, and those that trigger it (sockets, timers, paths).
 	StartedBy []string
+	// RevivedBy are those of StartedBy that can start this one at any time: its triggers, and the units that uphold it.
+	RevivedBy []string
+	// ActiveSince is when the unit last became active, on CLOCK_MONOTONIC.
+	ActiveSince time.Duration
 	// Commands are the command lines of a service. SearchPath is its ExecSearchPath=.
 	Commands   []Command
 	SearchPath []string
@@ -73,6 +77,8 @@ func unitOf(p map[string]any) *Unit {
 	for _, from := range []string{"WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "TriggeredBy"} {
 		u.StartedBy = append(u.StartedBy, read[[]string](p, from)...)
 	}
+	u.RevivedBy = slices.Concat(read[[]string](p, "UpheldBy"), read[[]string](p, "TriggeredBy"))
+	u.ActiveSince = timeout(p, "ActiveEnterTimestampMonotonic")
 	slices.Sort(u.StartedBy)
 	u.StartedBy = slices.Compact(u.StartedBy)
 	return u

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
@@ -63,13 +63,39 @@ func (s *subject) dropIn() (string, error) {
 	return b.String(), nil
 }
 
+// defaultTimeout is systemd's limit for a unit that sets none.
+const defaultTimeout = 90 * time.Second
+
+// timeoutSettings keeps systemd from cutting an explicit pendingTimeout short. A stop timeout that the unit has chosen stays,
+// because some units rely on the kill that follows it.
+func (s *subject) timeoutSettings(u *systemd.Unit) string {
+	if s.spec.PendingTimeout == nil {
+		return ""
+	}
+	settings, pending := "TimeoutStartSec=infinity\n", s.spec.PendingTimeout.Truncate(time.Second)
+	// After a forced stop, systemd may still have the value of the previous drop-in.
+	unitSetsNone := u.StopTimeout == defaultTimeout || u.StopTimeout == pending
+	if unitSetsNone && pending > defaultTimeout {
+		settings += fmt.Sprintf("TimeoutStopSec=%d\n", pending/time.Second)
+	}
+	return settings
+}
+
+const markPrefix = "# Resource: "
+
 // mark is a line of the drop-in that tells whose it is.
-func (s *subject) mark() string { return "# Resource: " + s.inst.Resource.UID + "\n" }
+func (s *subject) mark() string { return markPrefix + s.inst.Resource.UID + "\n" }
 
 // wasOurs reports that the drop-in of an earlier start of this resource is there.
 func (s *subject) wasOurs() bool {
 	raw, err := os.ReadFile(s.dropInPath())
 	return err == nil && strings.Contains(string(raw), s.mark())
+}
+
+// belongsToOther reports whether the drop-in of another resource is there.
+func (s *subject) belongsToOther() bool {
+	raw, err := os.ReadFile(s.dropInPath())
+	return err == nil && strings.Contains(string(raw), markPrefix) && !strings.Contains(string(raw), s.mark())
 }
 
 // quote makes one word of a value, on one line, from which systemd reads the value again (systemd.syntax(7), and % is for specifiers).
@@ -84,7 +110,7 @@ func quote(value string) (string, error) {
 }
 
 // takeCharge writes the drop-in and sees to it that it is in force.
-func (s *subject) takeCharge(ctx context.Context) error {
+func (s *subject) takeCharge(ctx context.Context, found *systemd.Unit) error {
 	content, err := s.dropIn()
 	if err != nil {
 		return fmt.Errorf("genericService.startParameters of %s: %w", s.inst.Resource, err)
@@ -93,7 +119,7 @@ func (s *subject) takeCharge(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("genericService.useNetworkName of %s: %w", s.inst.Resource, err)
 	}
-	if err := s.writeDropIn(content + named); err != nil {
+	if err := s.writeDropIn(content + s.timeoutSettings(found) + named); err != nil {
 		return err
 	}
 	for reloaded := false; ; reloaded = true {
@@ -123,7 +149,7 @@ func (s *subject) writeDropIn(content string) error {
 	if err := os.MkdirAll(filepath.Dir(s.record.DropIn), 0o755); err != nil {
 		return fmt.Errorf("creating the directory of the drop-in: %w", err)
 	}
-	if err := renameio.WriteFile(s.record.DropIn, []byte(content), 0o644); err != nil {
+	if err := durable.ReplaceVolatile(s.record.DropIn, []byte(content), 0o644); err != nil {
 		return fmt.Errorf("writing the drop-in: %w", err)
 	}
 	return nil
@@ -131,6 +157,9 @@ func (s *subject) writeDropIn(content string) error {
 
 // remove takes the drop-in away; what systemd has read of it stays in force until it reads the unit again.
 func (s *subject) remove() error {
+	if err := s.revokePermit(); err != nil {
+		return err
+	}
 	if err := os.Remove(s.record.DropIn); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing the drop-in: %w", err)
 	}

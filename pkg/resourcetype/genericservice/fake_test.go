@@ -25,6 +25,7 @@ type fake struct {
 	t    *testing.T
 	root string // of the control groups
 	runs string // directory of drop-ins
+	etc  string // directory of persistent drop-ins
 
 	mu      sync.Mutex
 	unit    systemd.Unit // as it is now
@@ -48,7 +49,7 @@ type fake struct {
 var errGone = errors.New("no answer")
 
 func newFake(t *testing.T, root string) *fake {
-	f := &fake{t: t, root: root, runs: t.TempDir(), script: "sleep 1000 & sleep 1000", others: map[string]*systemd.Unit{}}
+	f := &fake{t: t, root: root, runs: t.TempDir(), etc: t.TempDir(), script: "sleep 1000 & sleep 1000", others: map[string]*systemd.Unit{}}
 	f.file = systemd.Unit{
 		Name: "web.service", Load: "loaded", File: "disabled", Type: "exec", Restart: "always", Slice: "shop-front.slice", Condition: true,
 		StartTimeout: time.Minute, StopTimeout: time.Minute, State: systemd.State{Active: "inactive", Sub: "dead"}, Result: "success",
@@ -65,7 +66,7 @@ func newFake(t *testing.T, root string) *fake {
 }
 
 func (f *fake) typ() *Type {
-	return &Type{units: f, dropIns: f.runs, mount: func(string) (string, error) { return f.root, nil }}
+	return &Type{units: f, dropIns: f.runs, mount: func(string) (string, error) { return f.root, nil }, guards: guards{persistent: f.etc}}
 }
 
 func (f *fake) cgroup() string {
@@ -150,6 +151,10 @@ func (f *fake) Start(ctx context.Context, _ string) (string, error) {
 	if f.gone {
 		f.mu.Unlock()
 		return "", errGone
+	}
+	if f.unit.Active == "active" {
+		f.mu.Unlock()
+		return "done", nil
 	}
 	if f.queued {
 		f.unit.Job = 7

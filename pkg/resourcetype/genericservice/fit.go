@@ -33,16 +33,51 @@ func (s *subject) fit(ctx context.Context) (*systemd.Unit, error) {
 	if err := unitFits(s.unit, u); err != nil {
 		return nil, err
 	}
-	for _, name := range u.StartedBy {
-		starter, err := s.units.Unit(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		if err := starterFits(u, starter); err != nil {
-			return nil, err
-		}
+	if isGuarded(u) {
+		return u, nil
+	}
+	// Without the guard, such a unit could start the service again after it was killed.
+	reviver, err := s.firstInUse(ctx, u.RevivedBy)
+	if err != nil {
+		return nil, err
+	}
+	if reviver != nil {
+		return nil, unfit(ReasonUnitUnfit, "%s starts %s, outside the cluster's control: run systemctl disable --now %s", reviver.Name, u.Name, reviver.Name)
 	}
 	return u, nil
+}
+
+// firstInUse returns the first of the units that runs or is enabled, or nil. The others start nothing.
+func (s *subject) firstInUse(ctx context.Context, names []string) (*systemd.Unit, error) {
+	for _, name := range names {
+		u, err := s.units.Unit(ctx, name)
+		if err != nil || u.Runs() || u.File == "enabled" || u.File == "enabled-runtime" {
+			return u, err
+		}
+	}
+	return nil, nil
+}
+
+// autostartWarning says what else starts the unit, and how to change that. It returns "" if nothing does, or if that is harmless.
+func (s *subject) autostartWarning(ctx context.Context, u *systemd.Unit) (string, error) {
+	switch u.File {
+	case "enabled":
+		return fmt.Sprintf("%s is enabled, although the cluster decides where it runs: run systemctl disable %s", u.Name, u.Name), nil
+	case "enabled-runtime":
+		return fmt.Sprintf("%s is enabled until the next boot, although the cluster decides where it runs: run systemctl disable --runtime %s", u.Name, u.Name), nil
+	}
+	if isGuarded(u) {
+		return "", nil
+	}
+	starter, err := s.firstInUse(ctx, u.StartedBy)
+	if err != nil || starter == nil {
+		return "", err
+	}
+	if strings.HasSuffix(starter.Name, ".target") {
+		return fmt.Sprintf("%s starts with %s, outside the cluster's control: run systemctl disable %s, or remove the link to it from a directory %s.wants",
+			u.Name, starter.Name, u.Name, starter.Name), nil
+	}
+	return fmt.Sprintf("%s starts %s, outside the cluster's control: run systemctl disable %s", starter.Name, u.Name, starter.Name), nil
 }
 
 // nameFits judges a unit's name alone.
@@ -58,7 +93,7 @@ func nameFits(name string) error {
 	return nil
 }
 
-// unitFits judges what systemd says of a unit. Nothing but the cluster may start it.
+// unitFits judges what systemd says of a unit.
 func unitFits(name string, u *systemd.Unit) error {
 	switch u.Load {
 	case "loaded":
@@ -72,26 +107,8 @@ func unitFits(name string, u *systemd.Unit) error {
 	if u.Name != name {
 		return unfit(ReasonUnitUnfit, "%s is an alias of %s: use that name in genericService.unit", name, u.Name)
 	}
-	switch u.File {
-	case "enabled":
-		return unfit(ReasonUnitUnfit, "%s is enabled and would start at boot, outside the cluster's control: run systemctl disable %s", name, name)
-	case "enabled-runtime":
-		return unfit(ReasonUnitUnfit, "%s is enabled until the next boot, outside the cluster's control: run systemctl disable --runtime %s", name, name)
-	case "transient":
+	if u.File == "transient" {
 		return unfit(ReasonUnitUnfit, "%s is a transient unit, which disappears when it stops: write a unit file for it in /etc/systemd/system", name)
 	}
 	return nil
-}
-
-// starterFits judges a unit that has another one started with it. One that does not run, and is not enabled, starts nothing.
-func starterFits(u, starter *systemd.Unit) error {
-	enabled := starter.File == "enabled" || starter.File == "enabled-runtime"
-	if !starter.Runs() && !enabled {
-		return nil
-	}
-	if strings.HasSuffix(starter.Name, ".target") {
-		return unfit(ReasonUnitUnfit, "%s starts with %s, outside the cluster's control: run systemctl disable %s, or remove the link to it from a directory %s.wants",
-			u.Name, starter.Name, u.Name, starter.Name)
-	}
-	return unfit(ReasonUnitUnfit, "%s starts %s, outside the cluster's control: run systemctl disable --now %s", starter.Name, u.Name, starter.Name)
 }

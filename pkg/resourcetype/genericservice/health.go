@@ -6,14 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
 // serves judges a unit's state; nil means that it serves. A unit that is being stopped or restarted by hand (systemctl) is let do so: a kill in
-// the middle would do harm, and its own time limits bound it. One that leaves by itself has failed.
+// the middle would do harm, and judge bounds the time. One that leaves by itself has failed.
 func serves(s systemd.State) error {
 	switch s.Active {
 	case "active", "reloading", "refreshing":
@@ -36,10 +38,7 @@ func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) erro
 	if err != nil {
 		return s.withoutSystemd(err)
 	}
-	if err := serves(state); err != nil {
-		return fmt.Errorf("%s is not running: %w", s.unit, err)
-	}
-	return nil
+	return s.judge(ctx, state)
 }
 
 // withoutSystemd judges by the unit's processes when systemd does not answer: it may be busy, or be replacing itself (daemon-reexec).
@@ -64,12 +63,8 @@ func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return s.withoutSystemd(err)
 	}
-	return s.healthy(u)
-}
-
-func (s *subject) healthy(u *systemd.Unit) error {
-	if serves(u.State) != nil {
-		return fmt.Errorf("%s is not running: %s", s.unit, ended(u))
+	if err := s.judge(ctx, u.State); err != nil {
+		return err
 	}
 	if u.Restart != "no" {
 		return fmt.Errorf("systemd would restart %s on its own (Restart=%s): the drop-in that prevents this, %s, was removed", s.unit, u.Restart, s.record.DropIn)
@@ -86,8 +81,14 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if !s.record.Begun {
 		return errors.New("the unit was not started on this host")
 	}
+	if !s.record.Started {
+		return fmt.Errorf("the start of %s has not finished", s.unit)
+	}
 	if _, err := os.Stat(s.record.DropIn); err != nil {
 		return fmt.Errorf("%s may have been started outside the cluster: %w", s.unit, err)
+	}
+	if err := s.grantPermit(); err != nil { // an earlier version of the agent wrote none
+		inst.Log.Error(err, "Failed to permit starts of the unit; a restart by hand would leave it stopped", "unit", s.unit)
 	}
 	if err := s.addShutdownOrder(ctx); err != nil {
 		inst.Log.Error(err, "Failed to update the drop-in; a host shutdown may stop the unit out of order", "unit", s.unit)
@@ -112,14 +113,21 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 		defer close(failed)
 		for {
 			// The first look is for what has changed before anybody watched.
-			if state, err := s.units.State(ctx, s.unit); err == nil && state.Job == 0 && serves(state) != nil {
-				failed <- s.why(ctx, state)
-				return
+			var recheck <-chan time.Time
+			if state, err := s.units.State(ctx, s.unit); err == nil {
+				if err := s.judge(ctx, state); err != nil {
+					failed <- err
+					return
+				}
+				if !settled(state) {
+					recheck = time.After(lookPause) // systemd reports neither a time limit nor the end of a package manager
+				}
 			}
 			select {
 			case <-ctx.Done():
 				return
 			case <-changes:
+			case <-recheck:
 			}
 		}
 	}()
@@ -135,7 +143,7 @@ func (s *subject) why(ctx context.Context, state systemd.State) error {
 	return fmt.Errorf("%s is not running: %s", s.unit, ended(u))
 }
 
-// Check implements resourcetype.Checker: the unit must be there, and start when the cluster says so and at no other time.
+// Check implements resourcetype.Checker: the unit must be there. One that also starts by itself gets a warning.
 func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.Problem {
 	if spec == nil {
 		return nil
@@ -144,9 +152,15 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 	if err != nil {
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonInvalidSpec, Message: err.Error()}}
 	}
-	_, err = s.fit(ctx)
+	warning := ""
+	u, err := s.fit(ctx)
+	if err == nil {
+		warning, err = s.autostartWarning(ctx, u)
+	}
 	var unfit *unfitError
 	switch {
+	case warning != "":
+		return []resourcetype.Problem{{Reason: v1alpha1.ProblemUnitEnabled, Object: s.unit, Message: warning}}
 	case err == nil:
 		return nil
 	case errors.As(err, &unfit):

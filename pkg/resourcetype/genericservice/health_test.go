@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
@@ -139,19 +140,24 @@ func TestCheck(t *testing.T) {
 		"masked":         {change: func(u *systemd.Unit) { u.Load = "masked" }, reason: ReasonUnitUnfit, want: "systemctl unmask web.service"},
 		"broken":         {change: func(u *systemd.Unit) { u.Load, u.LoadError = "bad-setting", "no ExecStart=" }, reason: ReasonUnitUnfit, want: "bad-setting: no ExecStart="},
 		"alias":          {change: func(u *systemd.Unit) { u.Name = "httpd.service" }, reason: ReasonUnitUnfit, want: "an alias of httpd.service"},
-		"enabled":        {change: func(u *systemd.Unit) { u.File = "enabled" }, reason: ReasonUnitUnfit, want: "systemctl disable web.service"},
-		"until the boot": {change: func(u *systemd.Unit) { u.File = "enabled-runtime" }, reason: ReasonUnitUnfit, want: "disable --runtime"},
+		"enabled":        {change: func(u *systemd.Unit) { u.File = "enabled" }, reason: v1alpha1.ProblemUnitEnabled, want: "systemctl disable web.service"},
+		"until the boot": {change: func(u *systemd.Unit) { u.File = "enabled-runtime" }, reason: v1alpha1.ProblemUnitEnabled, want: "disable --runtime"},
 		"transient":      {change: func(u *systemd.Unit) { u.File = "transient" }, reason: ReasonUnitUnfit, want: "write a unit file"},
 		"template":       {unit: "web@.service", reason: resourcetype.ReasonInvalidSpec, want: "web@main.service"},
 		"no type":        {unit: "web", reason: resourcetype.ReasonInvalidSpec, want: "web.service"},
 		"a timer":        {unit: "web.timer", reason: resourcetype.ReasonInvalidSpec, want: "not a service"},
+		"guarded socket": {
+			change: func(u *systemd.Unit) { u.RevivedBy, u.DropIns = []string{"web.socket"}, []string{guardName} },
+			other:  &systemd.Unit{Name: "web.socket", File: "enabled", State: running},
+		},
 		"socket": {
+			change: func(u *systemd.Unit) { u.RevivedBy = []string{"web.socket"} },
 			other:  &systemd.Unit{Name: "web.socket", File: "enabled", State: systemd.State{Active: "inactive"}},
 			reason: ReasonUnitUnfit, want: "systemctl disable --now web.socket",
 		},
 		"target": {
 			other:  &systemd.Unit{Name: "multi-user.target", File: "static", State: running},
-			reason: ReasonUnitUnfit, want: "starts with multi-user.target",
+			reason: v1alpha1.ProblemUnitEnabled, want: "starts with multi-user.target",
 		},
 		"a unit that is off": {other: &systemd.Unit{Name: "all.service", File: "disabled", State: systemd.State{Active: "inactive"}}},
 	} {

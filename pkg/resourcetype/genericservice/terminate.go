@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
@@ -41,6 +42,7 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	if err != nil || !s.record.Begun {
 		return err
 	}
+	_ = s.revokePermit() // nothing may prevent the kill; remove reports the error
 	told, err := s.end(ctx)
 	if err != nil {
 		return err
@@ -73,10 +75,8 @@ func (s *subject) end(ctx context.Context) (told bool, err error) {
 		case left == "":
 			return true, nil
 		}
-		select {
-		case <-ctx.Done():
-			return told, fmt.Errorf("killing %s: %w: %s", s.unit, ctx.Err(), left)
-		case <-time.After(pause):
+		if err := tick.Sleep(ctx, pause); err != nil {
+			return told, fmt.Errorf("killing %s: %w: %s", s.unit, err, left)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package genericservice
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
@@ -39,11 +42,18 @@ type Type struct {
 	dropIns string
 	// mount finds where the control groups are that systemd makes.
 	mount func(root string) (string, error)
+	// packageLocks are the files that a package manager locks while it works.
+	packageLocks []string
+	guards       guards
+	transitions  transitions
 }
 
 // New returns the type, for the units of this host.
 func New() *Type {
-	return &Type{units: systemd.New(), dropIns: "/run/systemd/system", mount: systemdMount}
+	return &Type{
+		units: systemd.New(), dropIns: "/run/systemd/system", mount: systemdMount, packageLocks: packageLocks,
+		guards: guards{persistent: "/etc/systemd/system", packageFile: "/usr/lib/systemd/system/quorate-agent.service"},
+	}
 }
 
 // systemdMount is the hierarchy of version 2 in which root is, if systemd keeps its units there too: else a guardian would find none of their
@@ -107,15 +117,48 @@ func (t *Type) subject(inst *resourcetype.Instance) (*subject, error) {
 // settle is how long a unit of type simple must run to count as online: systemd calls it started before its program has begun.
 const settle = 10 * time.Millisecond
 
-// Online starts the unit, and returns when systemd says that it has started. A unit that runs already, and was not started by this
-// resource, is refused: it is outside the cluster's rules, and may run on another node at the same time.
+// Resumes implements resourcetype.Resumer: systemd continues a job whether or not the agent waits for it.
+func (t *Type) Resumes() {}
+
+// Online starts the unit, and returns when systemd says that it has started. A copy that was started outside the cluster is stopped
+// first, because it started without the group's disks and addresses.
 func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	s, err := t.subject(inst)
 	if err != nil {
 		return err
 	}
+	t.transitions.end(s.unit)
+	resumed, err := s.resume(ctx)
+	if !resumed && err == nil {
+		err = s.begin(ctx)
+	}
+	if err == nil || !s.record.Begun || proc.Detached(ctx) {
+		return err
+	}
+	return errors.Join(err, t.Terminate(context.WithoutCancel(ctx), inst))
+}
+
+// resume continues the start that the previous agent asked systemd for. It returns false if there is none.
+func (s *subject) resume(ctx context.Context) (resumed bool, err error) {
+	if !s.inst.Resumed || !s.record.Begun || !s.hasPermit() {
+		return false, nil
+	}
+	u, err := s.units.Unit(ctx, s.unit)
+	switch {
+	case err != nil:
+		return false, err
+	case u.Active == "failed" && u.Job == 0:
+		return true, started(u, "")
+	case !u.Runs() && u.Job == 0:
+		return false, nil
+	}
+	return true, s.start(ctx) // systemd merges the request with the job that it has
+}
+
+// begin makes a new start.
+func (s *subject) begin(ctx context.Context) error {
 	if s.record.Begun { // an interrupted start of this instance
-		if err := t.Terminate(ctx, inst); err != nil {
+		if err := s.Terminate(ctx, s.inst); err != nil {
 			return fmt.Errorf("cleaning up after an earlier start: %w", err)
 		}
 		s.record, s.unit = record{}, s.spec.GenericService.Unit
@@ -124,27 +167,44 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	mount, err := s.mount(inst.CgroupRoot)
+	inUse := u.Runs() || u.Job != 0
+	if owner := s.otherOwner(u); inUse && owner != "" {
+		return fmt.Errorf("%s is already %s on this host, but this resource did not start it: it belongs to %s", s.unit, u.Active, owner)
+	}
+	found, err := s.recordOf(u)
 	if err != nil {
-		return fmt.Errorf("cannot determine the cgroup of %s: %w", s.unit, err)
-	}
-	ours := s.wasOurs()
-	if u.Runs() && !ours {
-		return fmt.Errorf("%s is already %s on this host, but this resource did not start it: run systemctl stop %s", s.unit, u.Active, s.unit)
-	}
-	s.record = record{Begun: true, Unit: s.unit, Cgroup: cgroupOf(mount, u), DropIn: s.dropInPath()}
-	if err := inst.Save(s.record); err != nil {
 		return err
 	}
-	if ours { // it was ended while systemd did not answer
+	ours := s.wasOurs()
+	if inUse && !ours {
+		if err := s.stopPredecessor(ctx); err != nil {
+			return err
+		}
+	}
+	s.record = found
+	if err := s.inst.Save(s.record); err != nil {
+		return err
+	}
+	if ours || inUse { // it was ended while systemd did not answer, or its stop left something behind
 		if _, err := s.end(ctx); err != nil {
 			return fmt.Errorf("cleaning up after an earlier start: %w", err)
 		}
 	}
-	if err := s.start(ctx, mount); err != nil {
-		return errors.Join(err, t.Terminate(context.WithoutCancel(ctx), inst))
+	if err := s.takeCharge(ctx, u); err != nil {
+		return err
 	}
-	return nil
+	// What failed before must not count against this start. A unit that is not loaded has nothing to forget.
+	_ = s.units.ResetFailed(ctx, s.unit)
+	return s.start(ctx)
+}
+
+// recordOf returns the record with which the unit can be killed.
+func (s *subject) recordOf(u *systemd.Unit) (record, error) {
+	mount, err := s.mount(s.inst.CgroupRoot)
+	if err != nil {
+		return record{}, fmt.Errorf("cannot determine the cgroup of %s: %w", s.unit, err)
+	}
+	return record{Begun: true, Unit: s.unit, Cgroup: cgroupOf(mount, u), DropIn: s.dropInPath()}, nil
 }
 
 // cgroupOf is where systemd keeps, or will keep, the unit's processes: a directory for each part of the slice's name (systemd.slice(5)).
@@ -164,14 +224,12 @@ func cgroupOf(mount string, u *systemd.Unit) string {
 	return filepath.Join(dir, u.Name)
 }
 
-func (s *subject) start(ctx context.Context, mount string) error {
-	if err := s.takeCharge(ctx); err != nil {
-		return err
-	}
-	// What failed before must not count against this start. A unit that is not loaded has nothing to forget.
-	_ = s.units.ResetFailed(ctx, s.unit)
+func (s *subject) start(ctx context.Context) error {
 	if err := s.inst.MayStart(); err != nil {
 		return fmt.Errorf("not starting %s: %w", s.unit, err)
+	}
+	if err := s.grantPermit(); err != nil {
+		return err
 	}
 	goesOn := s.follow(ctx, "starts", func(u *systemd.Unit) time.Duration { return u.StartTimeout })
 	result, err := s.units.Start(ctx, s.unit)
@@ -190,7 +248,11 @@ func (s *subject) start(ctx context.Context, mount string) error {
 	if err := started(u, result); err != nil {
 		return err
 	}
-	s.record.Started, s.record.Cgroup = true, cgroupOf(mount, u)
+	running, err := s.recordOf(u)
+	if err != nil {
+		return err
+	}
+	s.record.Started, s.record.Cgroup = true, running.Cgroup
 	return s.inst.Save(s.record)
 }
 
@@ -237,15 +299,16 @@ func (s *subject) follow(ctx context.Context, what string, allowed func(*systemd
 		return cancel // what is asked for next says so, too
 	}
 	go func() {
-		tick, began, said := time.NewTicker(progressInterval), time.Now(), ""
-		defer tick.Stop()
+		ticker := time.NewTicker(min(progressInterval, cmp.Or(s.inst.PendingTimeout/3, progressInterval)))
+		defer ticker.Stop()
+		began, said := time.Now(), ""
 		for {
 			ticked := false
 			select {
 			case <-ctx.Done():
 				return
 			case <-changes:
-			case <-tick.C:
+			case <-ticker.C:
 				ticked = true
 			}
 			u, err := s.units.Unit(ctx, s.unit)
@@ -253,14 +316,12 @@ func (s *subject) follow(ctx context.Context, what string, allowed func(*systemd
 				continue
 			}
 			now := fmt.Sprintf("%s %s: %s", s.unit, what, strings.TrimSpace(u.Sub+" "+u.StatusText))
-			if now != said || ticked && s.spec.PendingTimeout == nil && time.Since(began) < allowed(u) {
+			systemdWaits := allowed(u) == 0 || time.Since(began) < allowed(u)
+			if now != said || ticked && s.spec.PendingTimeout == nil && systemdWaits {
 				said = now
 				s.inst.Report("%s", now)
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(lookPause):
-			}
+			_ = tick.Sleep(ctx, lookPause) // the next select sees the end of ctx
 		}
 	}()
 	return cancel
@@ -272,10 +333,10 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil || !s.record.Begun {
 		return err
 	}
-	goesOn := s.follow(ctx, "stops", func(u *systemd.Unit) time.Duration { return u.StopTimeout })
-	_, err = s.units.Stop(ctx, s.unit)
-	goesOn()
-	if err != nil {
+	if err := s.revokePermit(); err != nil {
+		return err
+	}
+	if err := s.stop(ctx); err != nil {
 		return err
 	}
 	if _, err := s.end(ctx); err != nil {
@@ -287,6 +348,13 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	return s.forget()
 }
 
+// stop asks systemd to stop the unit, or joins the stop that is under way, and waits for it.
+func (s *subject) stop(ctx context.Context) error {
+	defer s.follow(ctx, "stops", func(u *systemd.Unit) time.Duration { return u.StopTimeout })()
+	_, err := s.units.Stop(ctx, s.unit)
+	return err
+}
+
 // forget notes that nothing of the instance is left.
 func (s *subject) forget() error {
 	s.record = record{}
@@ -295,8 +363,12 @@ func (s *subject) forget() error {
 
 // interface guards.
 var (
-	_ resourcetype.Type    = (*Type)(nil)
-	_ resourcetype.Watcher = (*Type)(nil)
-	_ resourcetype.Checker = (*Type)(nil)
-	_ Units                = (*systemd.Manager)(nil)
+	_ resourcetype.Type           = (*Type)(nil)
+	_ resourcetype.Watcher        = (*Type)(nil)
+	_ resourcetype.Checker        = (*Type)(nil)
+	_ resourcetype.Resumer        = (*Type)(nil)
+	_ resourcetype.Restarter      = (*Type)(nil)
+	_ resourcetype.StrayFinder    = (*Type)(nil)
+	_ resourcetype.StrayPreventer = (*Type)(nil)
+	_ Units                       = (*systemd.Manager)(nil)
 )

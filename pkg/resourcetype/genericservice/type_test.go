@@ -257,8 +257,7 @@ func TestStartFails(t *testing.T) {
 		"queued":      {func(f *fake) { f.queued = true }, "deadline exceeded"},
 		"overridden":  {func(f *fake) { f.file.DropIns = []string{"/etc/systemd/system/web.service.d/zzz.conf"} }, "another file overrides the same settings of web.service"},
 		"no systemd":  {func(f *fake) { f.gone = true }, "no answer"},
-		"started":     {func(f *fake) { f.unit.Active = "active" }, "is already active on this host"},
-		"enabled":     {func(f *fake) { f.unit.File = "enabled" }, "systemctl disable web.service"},
+		"pacemaker":   {func(f *fake) { f.unit.Active, f.unit.DropIns = "active", []string{pacemakerDropIn} }, "it belongs to Pacemaker"},
 		"no lease":    {nil, "no quorum"},
 		"no such one": {func(f *fake) { f.unit.Load = "not-found" }, "this host has no unit web.service"},
 	} {

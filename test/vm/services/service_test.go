@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/genericservice"
 	"github.com/quorate/quorate/test/vm/guest"
@@ -208,7 +209,7 @@ func TestGuestStartFails(t *testing.T) {
 	}
 }
 
-// TestGuestRefused: what would start outside of the cluster's rules, or cannot start, is refused before anything is changed.
+// TestGuestRefused: what cannot run under the cluster is refused before anything is changed, and what starts by itself gets a warning.
 func TestGuestRefused(t *testing.T) {
 	systemd.Require(t)
 	const good = "[Service]\nExecStart=/bin/sleep 1000\n"
@@ -227,7 +228,7 @@ func TestGuestRefused(t *testing.T) {
 	for unit, want := range map[string]string{
 		"fine.service": "", "instance@one.service": "",
 		"enabled.service": "systemctl disable enabled.service", "runtime.service": "systemctl disable --runtime runtime.service",
-		"pulled.service":     "puller.service starts pulled.service, outside the cluster's control: run systemctl disable --now puller.service",
+		"pulled.service":     "puller.service starts pulled.service, outside the cluster's control: run systemctl disable puller.service",
 		"socketed.service":   "systemctl disable --now socketed.socket",
 		"broken.service":     "systemd cannot load the unit file of broken.service",
 		"missing.service":    "this host has no unit missing.service",
@@ -246,7 +247,8 @@ func TestGuestRefused(t *testing.T) {
 		if len(found) != 1 || !strings.Contains(found[0].Message, want) {
 			t.Errorf("%s: %+v, want %q", unit, found, want)
 		}
-		if !guest.AtLength() {
+		isWarning := len(found) == 1 && found[0].Reason == v1alpha1.ProblemUnitEnabled
+		if !guest.AtLength() || isWarning {
 			continue
 		}
 		if err := typ.Online(t.Context(), inst); err == nil || len(found) == 1 && err.Error() != found[0].Message {

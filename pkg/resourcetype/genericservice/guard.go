@@ -1,0 +1,156 @@
+package genericservice
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/pkg/systemd"
+)
+
+// The guard is a drop-in with a condition: the unit starts only while the permit exists. The guard is the same on all nodes, so a
+// failover changes only the permit, which needs no reload. systemd skips a start whose condition fails and reports success, so
+// package scripts do not fail.
+const (
+	// guardName is also known to the removal scripts of the agent's packages.
+	guardName = "zz-quorate-guard.conf"
+	// permitName appears in the output of systemctl status. systemd ignores the file, because its name does not end in .conf.
+	permitName = "quorate-runs-it-on-this-node"
+	// guardRepairInterval is how often guards that have not changed are compared with the files.
+	guardRepairInterval = time.Minute
+)
+
+const guardTemplate = `# Written by Quorate, which starts this unit on the node that owns its group.
+# To start it by hand, put the group into maintenance. Without an agent, delete this file and run systemctl daemon-reload.
+[Unit]
+ConditionPathExists=%s
+`
+
+// guards is the state of the guards of all units.
+type guards struct {
+	// persistent is where guards survive a reboot. It is used only if packageFile exists: nothing else would remove the guards
+	// together with the agent.
+	persistent, packageFile string
+
+	mu sync.Mutex
+	// units were guarded at the time checked.
+	units   map[string]bool
+	checked time.Time
+	// unloaded is set until systemd has read the files that were changed.
+	unloaded bool
+}
+
+// PreventStrays implements resourcetype.StrayPreventer.
+func (t *Type) PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec) error {
+	units := map[string]bool{}
+	for _, spec := range specs {
+		if service := spec.GenericService; service != nil && nameFits(service.Unit) == nil {
+			units[service.Unit] = true
+		}
+	}
+	g := &t.guards
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if maps.Equal(units, g.units) && time.Since(g.checked) < guardRepairInterval {
+		return nil
+	}
+	if _, err := os.Stat(t.dropIns); errors.Is(err, fs.ErrNotExist) {
+		return nil // the host has no systemd, and creating the directory would suggest otherwise
+	}
+	g.checked = time.Time{}
+	err := t.removeGuardsExcept(units)
+	for unit := range units {
+		err = errors.Join(err, t.writeGuard(unit))
+	}
+	if g.unloaded {
+		if failed := t.units.Reload(ctx); failed != nil {
+			return errors.Join(err, failed)
+		}
+		g.unloaded = false
+	}
+	if err == nil {
+		g.units, g.checked = units, time.Now()
+	}
+	return err
+}
+
+func (t *Type) removeGuardsExcept(units map[string]bool) (err error) {
+	for _, dir := range []string{t.guards.persistent, t.dropIns} {
+		paths, _ := filepath.Glob(filepath.Join(dir, "*.service.d", guardName)) // the pattern is valid
+		for _, path := range paths {
+			if units[strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d")] {
+				continue
+			}
+			t.guards.unloaded = true
+			err = errors.Join(err, os.Remove(path))
+			if dir != t.dropIns { // there, a start may be about to write its drop-in
+				_ = os.Remove(filepath.Dir(path)) // others may have theirs there
+			}
+		}
+	}
+	return err
+}
+
+// writeGuard falls back to a guard that lasts until the next boot, for example if /etc is read-only.
+func (t *Type) writeGuard(unit string) error {
+	if _, err := os.Stat(t.guards.packageFile); err == nil && t.writeGuardIn(t.guards.persistent, unit) == nil {
+		return nil
+	}
+	if err := t.writeGuardIn(t.dropIns, unit); err != nil {
+		return fmt.Errorf("guarding %s: %w", unit, err)
+	}
+	return nil
+}
+
+func (t *Type) writeGuardIn(dir, unit string) error {
+	path, content := filepath.Join(dir, unit+".d", guardName), fmt.Sprintf(guardTemplate, t.permitPath(unit))
+	if old, err := os.ReadFile(path); err == nil && string(old) == content {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	if err := durable.Replace(path, []byte(content), 0o644); err != nil {
+		return err
+	}
+	t.guards.unloaded = true
+	return nil
+}
+
+// isGuarded reports whether systemd has loaded the unit's guard.
+func isGuarded(u *systemd.Unit) bool {
+	return slices.ContainsFunc(u.DropIns, func(path string) bool { return filepath.Base(path) == guardName })
+}
+
+func (t *Type) permitPath(unit string) string { return filepath.Join(t.dropIns, unit+".d", permitName) }
+
+// grantPermit lets the unit start on this node. The drop-in's directory exists.
+func (s *subject) grantPermit() error {
+	if err := os.WriteFile(s.permitPath(s.unit), nil, 0o644); err != nil {
+		return fmt.Errorf("permitting the start of %s: %w", s.unit, err)
+	}
+	return nil
+}
+
+func (s *subject) hasPermit() bool {
+	_, err := os.Stat(s.permitPath(s.unit))
+	return err == nil
+}
+
+// revokePermit comes before every stop, so that nothing can start the unit again behind it.
+func (s *subject) revokePermit() error {
+	if err := os.Remove(s.permitPath(s.unit)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("revoking the permit to start %s: %w", s.unit, err)
+	}
+	return nil
+}
