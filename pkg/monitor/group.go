@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/internal/lastoutput"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/runstate"
@@ -55,6 +56,8 @@ type resource struct {
 	checker *checker
 	// apart says that a call of it has hung in this process: the next ones run in a process of its own.
 	apart bool
+	// attempt is where the output of the latest start begins.
+	attempt lastoutput.Mark
 }
 
 func newGroup(m *Monitor, id resourcetype.Identity, machine *lifecycle.Machine) *group {

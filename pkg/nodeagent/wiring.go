@@ -218,6 +218,6 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 		health.Run, a.witness.Run, a.journal.Run, a.links.Run, a.balancers.Run, a.balancers.Hub().Run, a.tickles.Run, clients.Run,
 		a.groups.Run, a.publisher.Run, reporter.Run, a.scanner.Run, a.unused.Run, a.reach.Run, a.api.Run, a.writeLocalStatus,
 		heartbeats.Run, a.serveSocket, a.groups.RunSelfFence, a.fencer.Run, a.clearer.Run, a.forcer.Run, a.secrets.Run,
-		a.repairer.Run, a.diskTest.Run, guardian.Run, a.freezer.Run, a.blackouts.Run, a.checkpoints.Run, a.promotions.Run,
+		a.repairer.Run, a.diskTest.Run, guardian.Run, a.freezer.Run, a.blackouts.Run, a.checkpoints.Run, a.promotions.Run, a.serveLogs,
 	}
 }

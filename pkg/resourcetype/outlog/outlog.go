@@ -29,6 +29,9 @@ func Path(inst *resourcetype.Instance) string {
 	return filepath.Join(inst.RunDir, logsDir, filepath.Base(inst.Resource.Namespace)+"."+filepath.Base(inst.Resource.Name)+logSuffix)
 }
 
+// Older is the file that has what was last rotated out of a log.
+func Older(path string) string { return path + olderSuffix }
+
 // Open opens a log for appending, and makes it if need be.
 func Open(path string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {

@@ -1,0 +1,19 @@
+package genericservice
+
+import (
+	"encoding/json"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/resourcetype"
+)
+
+// Output implements resourcetype.OutputProvider.
+func (*Type) Output(inst *resourcetype.Instance) resourcetype.OutputSource {
+	var spec struct {
+		GenericService v1alpha1.GenericService `json:"genericService"`
+	}
+	if json.Unmarshal(inst.Spec, &spec) != nil {
+		return resourcetype.OutputSource{}
+	}
+	return resourcetype.OutputSource{Unit: spec.GenericService.Unit}
+}
