@@ -5,20 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/ocf"
 )
@@ -30,8 +29,8 @@ const (
 	progressInterval = 250 * time.Millisecond
 	// killTimeout is how long killed processes may take to exit. One that waits for a disk in the kernel is left behind.
 	killTimeout = 2 * time.Second
-	// busyRetries and busyPause wait for a program that is rewriting the driver's file.
-	busyRetries, busyPause = 10, 20 * time.Millisecond
+	// replyInterval is how often the reply of a running driver is read.
+	replyInterval = 20 * time.Millisecond
 )
 
 // ErrNotRun means that the driver's process could not be created, so the call says nothing about the resource.
@@ -79,28 +78,24 @@ func (c *Call) Run(ctx context.Context) (Reply, error) {
 		return Reply{}, fmt.Errorf("%s was cancelled: %w", c, context.Cause(ctx))
 	}
 	defer c.cleanUp(context.WithoutCancel(ctx))
-	cmd, pipe, err := c.start()
+	replies, err := c.prepare()
 	if err != nil {
 		return Reply{}, fmt.Errorf("%s %w: %w", c, ErrNotRun, err)
 	}
-	defer func() { _ = pipe.Close() }()
-	// The agent is exempt from the OOM killer, and the driver must not inherit that.
-	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", cmd.Process.Pid), []byte("0"), 0)
-	progress, done := make(chan string, 1), make(chan outcome, 1)
-	go func() { done <- c.collect(cmd, pipe, progress) }()
-	out := c.await(ctx, done, progress)
-	if out.err != nil || c.Cgroup == nil {
-		_ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL)
+	defer replies.Close()
+	reply, err := c.await(ctx, replies)
+	if errors.Is(err, ErrNotRun) {
+		return Reply{}, fmt.Errorf("%s %w", c, err)
 	}
-	if out.err != nil {
-		return Reply{}, fmt.Errorf("%s: %w", c, out.err)
+	if err != nil {
+		return Reply{}, fmt.Errorf("%s: %w", c, err)
 	}
 	if c.Cgroup != nil && c.Action != Online && c.OnLeftovers != nil {
 		if pids, _ := c.Cgroup.Processes(); len(pids) > 0 {
 			c.OnLeftovers(pids)
 		}
 	}
-	return out.reply, nil
+	return reply, nil
 }
 
 func (c *Call) cleanUp(ctx context.Context) {
@@ -111,44 +106,33 @@ func (c *Call) cleanUp(ctx context.Context) {
 	}
 }
 
-// start creates the driver's process, and returns the pipe with its reply.
-func (c *Call) start() (*exec.Cmd, *os.File, error) {
-	attr := &syscall.SysProcAttr{Setsid: true}
+// prepare creates the cgroup, and the file for the reply. A pipe would not do, because the reply must outlive the agent.
+func (c *Call) prepare() (*replyFile, error) {
 	if c.Cgroup != nil {
 		if err := c.Cgroup.Create(); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		dir, err := c.Cgroup.Open()
-		if err != nil {
-			return nil, nil, err
-		}
-		defer func() { _ = dir.Close() }()
-		attr.UseCgroupFD, attr.CgroupFD = true, int(dir.Fd())
 	}
-	r, w, err := os.Pipe()
-	if err != nil {
-		return nil, nil, err
+	return newReplyFile()
+}
+
+// execute runs the driver's process, and returns nil or a *proc.ExitError if it has ended by itself.
+func (c *Call) execute(ctx context.Context, replies *os.File, onStart func(pid int)) error {
+	cmd := proc.Command{
+		Path: c.Path, Args: []string{string(c.Action)}, Env: c.environment(), CleanEnv: true,
+		ExtraFiles: []*os.File{replies}, Cgroup: c.Cgroup, OnStart: onStart,
 	}
-	defer func() { _ = w.Close() }()
-	for attempt := 0; ; attempt++ {
-		cmd := &exec.Cmd{Path: c.Path, Args: []string{c.Path, string(c.Action)}, Env: c.environment(), Dir: "/", ExtraFiles: []*os.File{w}, SysProcAttr: attr}
-		if c.Output != nil {
-			cmd.Stdout, cmd.Stderr = c.Output, c.Output
-		}
-		err := cmd.Start()
-		if err == nil {
-			return cmd, r, nil
-		}
-		if errors.Is(err, unix.ETXTBSY) && attempt < busyRetries {
-			time.Sleep(busyPause)
-			continue
-		}
-		_ = r.Close()
-		if _, missing := os.Stat(c.Path); missing == nil && errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOEXEC) {
-			err = fmt.Errorf("%w: a script must begin with #! and an installed interpreter, and have Unix line ends", err)
-		}
-		return nil, nil, err
+	if c.Output != nil {
+		cmd.Stdout, cmd.Stderr = c.Output, c.Output
 	}
+	err := proc.Run(ctx, cmd)
+	if _, ran := errors.AsType[*proc.ExitError](err); ran || err == nil || ctx.Err() != nil {
+		return err
+	}
+	if _, missing := os.Stat(c.Path); missing == nil && errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOEXEC) {
+		err = fmt.Errorf("%w: a script must begin with #! and an installed interpreter, and have Unix line ends", err)
+	}
+	return fmt.Errorf("%w: %w", ErrNotRun, err)
 }
 
 // environment inherits nothing from this process.
@@ -165,86 +149,71 @@ func (c *Call) environment() []string {
 	return env
 }
 
-type outcome struct {
-	reply Reply
-	err   error
-}
-
-// collect parses the reply. It returns at the first invalid line, or when the driver has exited. progress holds the latest message.
-func (c *Call) collect(cmd *exec.Cmd, pipe *os.File, progress chan string) outcome {
-	exited := make(chan error, 1)
+// await runs the driver, passes progress on and enforces the timeout. It ends the driver at the first invalid line of its reply.
+func (c *Call) await(ctx context.Context, replies *replyFile) (reply Reply, err error) {
+	running, kill := context.WithCancel(ctx)
+	var group atomic.Int64
+	exited, done := make(chan error, 1), make(chan struct{})
 	go func() {
-		exited <- cmd.Wait()
-		_ = pipe.SetReadDeadline(time.Now())
+		defer close(done)
+		exited <- c.execute(running, replies.File, func(pid int) { group.Store(int64(pid)) })
 	}()
-	p := parser{action: c.Action, onProgress: func(message string) {
+	defer func() {
+		kill()
 		select {
-		case <-progress:
-		default:
+		case <-done:
+		case <-time.After(killTimeout):
 		}
-		progress <- message
-	}}
-	p.conceal = func(s string) string { return strings.TrimSuffix(ocf.Conceal(s+"\n", c.Secrets), "\n") }
-	reply, err := p.parse(replyReader{pipe})
-	if err != nil {
-		return outcome{err: err}
-	}
-	switch err := <-exited; {
-	case reply.Result == "":
-		return outcome{err: fmt.Errorf("it ended (%s) without writing a result, such as ok, to file descriptor 3", cmd.ProcessState)}
-	case reply.Result == OK && err != nil:
-		return outcome{err: fmt.Errorf("it replied ok, but ended with %w", err)}
-	}
-	return outcome{reply: reply}
-}
-
-// await waits for the outcome, passes progress on and enforces the timeout.
-func (c *Call) await(ctx context.Context, done <-chan outcome, progress <-chan string) outcome {
-	timeout := time.NewTimer(c.Timeout)
-	defer timeout.Stop()
-	var pause <-chan time.Time
-	for messages := progress; ; {
+		if pid := int(group.Load()); pid != 0 && (err != nil || c.Cgroup == nil) {
+			_ = unix.Kill(-pid, unix.SIGKILL) // the children of a driver that has exited
+		}
+	}()
+	poll := time.NewTicker(replyInterval)
+	defer poll.Stop()
+	for lastProgress := time.Now(); ; {
 		select {
-		case out := <-done:
-			return out
-		case message := <-messages:
+		case exit := <-exited:
+			if ctx.Err() == nil {
+				return c.conclude(replies, exit)
+			}
+		case <-ctx.Done():
+			return Reply{}, fmt.Errorf("it was killed before it finished: %w", context.Cause(ctx))
+		case <-poll.C:
+		}
+		message, progressed, err := replies.poll(c.parser(), min(progressInterval, c.Timeout/4))
+		switch {
+		case err != nil:
+			return Reply{}, err
+		case progressed:
+			lastProgress = time.Now()
 			if c.OnProgress != nil {
 				c.OnProgress(message)
 			}
-			timeout.Reset(c.Timeout)
-			messages, pause = nil, time.After(min(progressInterval, c.Timeout/4))
-		case <-pause:
-			messages = progress
-		case <-timeout.C:
-			if !c.CallerEnforcesTimeout {
-				return outcome{err: fmt.Errorf("it did not finish within %s, and was killed", c.Timeout)}
-			}
-		case <-ctx.Done():
-			return outcome{err: fmt.Errorf("it was killed before it finished: %w", context.Cause(ctx))}
+		case !c.CallerEnforcesTimeout && time.Since(lastProgress) >= c.Timeout:
+			return Reply{}, fmt.Errorf("it did not finish within %s, and was killed", c.Timeout)
 		}
 	}
 }
 
-// replyReader ends when the driver has exited and the pipe is empty. It cannot wait for the end of the pipe, which a daemon may
-// have inherited. An expired read deadline signals the exit.
-type replyReader struct{ pipe *os.File }
+func (c *Call) parser() *parser {
+	return &parser{action: c.Action, conceal: func(s string) string { return strings.TrimSuffix(ocf.Conceal(s+"\n", c.Secrets), "\n") }}
+}
 
-func (r replyReader) Read(p []byte) (int, error) {
-	n, err := r.pipe.Read(p)
-	if !errors.Is(err, os.ErrDeadlineExceeded) {
-		return n, err
+// conclude reads the reply of a driver that has exited, or could not be run.
+func (c *Call) conclude(replies *replyFile, exit error) (Reply, error) {
+	if errors.Is(exit, ErrNotRun) {
+		return Reply{}, exit
 	}
-	raw, err := r.pipe.SyscallConn()
-	if err != nil {
-		return 0, err
+	switch reply, err := c.parser().parse(replies.reader()); {
+	case err != nil:
+		return Reply{}, err
+	case reply.Result == "":
+		return Reply{}, fmt.Errorf("it ended (%w) without writing a result, such as ok, to file descriptor 3", cmp.Or[error](exit, &proc.ExitError{}))
+	case reply.Result == OK && exit != nil:
+		return Reply{}, fmt.Errorf("it replied ok, but ended with %w", exit)
+	default:
+		return reply, nil
 	}
-	if err := raw.Control(func(fd uintptr) { n, _ = unix.Read(int(fd), p) }); err != nil { // the pipe is non-blocking
-		return 0, err
-	}
-	if n <= 0 {
-		return 0, io.EOF
-	}
-	return n, nil
 }
 
 // Inspect asks the driver for its description, compares the parameters with it, and has the driver validate them. The call's

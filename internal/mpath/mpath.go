@@ -4,15 +4,12 @@ package mpath
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/devmapper"
 	"github.com/quorate/quorate/pkg/blockdev"
 	"github.com/quorate/quorate/pkg/bounded"
 )
@@ -21,23 +18,11 @@ import (
 const toolTimeout = 5 * time.Second
 
 func run(ctx context.Context, d blockdev.Device, name string, args ...string) (string, error) {
-	return bounded.Do(ctx, name+" on "+d.Name, toolTimeout, func() (string, error) {
-		cmd := exec.CommandContext(ctx, name, args...)
-		if _, err := os.Stat("/run/udev/control"); err != nil {
-			cmd.Env = append(os.Environ(), "DM_DISABLE_UDEV=1") // the tool must create the device nodes itself
-		}
-		out, err := cmd.CombinedOutput()
-		text := strings.TrimSpace(string(out))
-		if err != nil {
-			return "", fmt.Errorf("%s: %w: %s", strings.Join(cmd.Args, " "), err, text)
-		}
-		return text, nil
-	})
+	return bounded.Do(ctx, name+" on "+d.Name, toolTimeout, func() (string, error) { return devmapper.Run(ctx, name, args...) })
 }
 
 func dmsetup(ctx context.Context, d blockdev.Device, verb string, args ...string) (string, error) {
-	number := []string{verb, "--major", strconv.Itoa(int(d.Major)), "--minor", strconv.Itoa(int(d.Minor))}
-	return run(ctx, d, "dmsetup", append(number, args...)...)
+	return bounded.Do(ctx, "dmsetup on "+d.Name, toolTimeout, func() (string, error) { return devmapper.Setup(ctx, d, verb, args...) })
 }
 
 // Queues reports whether the device is a map that now holds I/O while it has no path.
@@ -83,7 +68,7 @@ func SetQueueing(ctx context.Context, d blockdev.Device, on bool) error {
 // InUse reports whether a device-mapper device exists, and whether it is mounted or open.
 func InUse(ctx context.Context, d blockdev.Device) (exists, open bool) {
 	count, err := dmsetup(ctx, d, "info", "--columns", "--noheadings", "--options", "open")
-	return err == nil, err == nil && count != "0"
+	return err == nil, err == nil && strings.TrimSpace(count) != "0"
 }
 
 // Resize has multipathd give the map the size of its paths.

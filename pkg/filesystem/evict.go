@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/pidfd"
 )
 
@@ -55,8 +55,8 @@ func (p Place) unmountCopies(ctx context.Context, pid int) bool {
 		if root, cut := strings.CutSuffix(inside, p.Path); !cut || !isHostRoot(procPath(pid, "root")+root) {
 			return false // a container's volume: without the mount, its writes would silently go elsewhere
 		}
-		cmd := exec.CommandContext(ctx, "umount", "--namespace", strconv.Itoa(pid), "--no-canonicalize", "--no-mtab", "--internal-only", inside)
-		if cmd.Run() != nil {
+		args := []string{"--namespace", strconv.Itoa(pid), "--no-canonicalize", "--no-mtab", "--internal-only", inside}
+		if proc.Run(ctx, proc.Command{Path: "umount", Args: args}) != nil {
 			return false
 		}
 	}

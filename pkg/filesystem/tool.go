@@ -1,18 +1,17 @@
 package filesystem
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
+	"slices"
 	"strconv"
 	"strings"
-	"syscall"
+	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/proc"
 )
 
 // reportInterval is how often a program at work is looked at.
@@ -21,36 +20,23 @@ const reportInterval = 500 * time.Millisecond
 // run runs a program on the device, and returns its exit status and what it has printed. As long as it reads or writes, progress is
 // reported: a check of a large disk may take hours, and one that hangs on a dead one ends with the resource's pendingTimeout.
 func run(ctx context.Context, command []string, device string, report func(string, ...any)) (code int, said string, err error) {
-	cmd := exec.CommandContext(ctx, command[0], append(command[1:len(command):len(command)], device)...)
-	cmd.Env = append(os.Environ(), "LC_ALL=C")
-	// A tool must not go on writing when the agent that started it is dead and its successor gives the disk away.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	runtime.LockOSThread() // the signal is sent when the starting thread ends
-	defer runtime.UnlockOSThread()
-	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := cmd.Start(); err != nil {
+	watch, stop := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer stop()
+	said, err = proc.Job{}.Run(ctx, proc.Command{
+		Path: command[0], Args: slices.Concat(command[1:], []string{device}),
+		OnStart: func(pid int) { watching.Go(func() { watchWork(watch, pid, filepath.Base(command[0]), report) }) },
+	})
+	switch code, exited := proc.ExitCode(err); {
+	case exited:
+		return code, said, nil
+	case ctx.Err() != nil:
+		return 0, "", fmt.Errorf("the command was stopped: %w", ctx.Err())
+	case said == "":
 		return 0, "", err
 	}
-	watch, stop := context.WithCancel(ctx)
-	watched := make(chan struct{})
-	go func() {
-		defer close(watched)
-		watchWork(watch, cmd.Process.Pid, filepath.Base(command[0]), report)
-	}()
-	err = cmd.Wait()
-	stop()
-	<-watched
-	var exit *exec.ExitError
-	switch {
-	case ctx.Err() != nil && err != nil:
-		return 0, "", fmt.Errorf("the command was stopped: %w", ctx.Err())
-	case errors.As(err, &exit) && exit.Exited():
-		return exit.ExitCode(), out.String(), nil
-	case err != nil:
-		return 0, "", fmt.Errorf("%w: %s", err, lastLine(out.String()))
-	}
-	return 0, out.String(), nil
+	return 0, "", fmt.Errorf("%w: %s", err, lastLine(said))
 }
 
 // watchWork reports while the process reads and writes.

@@ -11,14 +11,12 @@ import (
 	"io"
 	"maps"
 	"os"
-	"os/exec"
-	"runtime"
 	"slices"
 	"strconv"
-	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/pkg/cgroup"
 )
 
 // stateDir is where agents keep their own notes (HA_RSCTMP). The package's tmpfiles.d makes it at boot, if systemd runs.
@@ -62,28 +60,15 @@ func (c *Call) Run(ctx context.Context) error {
 		return fmt.Errorf("creating the state directory for OCF agents: %w", err)
 	}
 	from := size(c.Output)
-	attr := &syscall.SysProcAttr{Setsid: true}
-	if c.Cgroup != nil {
-		attr.UseCgroupFD, attr.CgroupFD = true, int(c.Cgroup.Fd())
-	}
-	if c.EndWithCaller {
-		runtime.LockOSThread() // the signal is sent when the starting thread ends
-		defer runtime.UnlockOSThread()
-		attr.Pdeathsig = syscall.SIGKILL
-	}
-	cmd := c.command(attr)
-	if c.Output != nil {
-		cmd.Stdout, cmd.Stderr = c.Output, c.Output
-	}
-	killed, err := runGroup(ctx, cmd)
-	if killed {
+	err := proc.Run(ctx, c.command())
+	if err != nil && ctx.Err() != nil {
 		return c.late(ctx, from)
 	}
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		if !exit.Exited() {
+	if exit, ok := errors.AsType[*proc.ExitError](err); ok {
+		if exit.Code < 0 {
 			return fmt.Errorf("%s %s was killed by a signal: %w%s", c.Agent, c.Action, exit, after(c.output(from)))
 		}
-		return &Error{Agent: c.Agent, Action: c.Action, Code: Code(exit.ExitCode()), Reason: reasonOf(c.output(from))}
+		return &Error{Agent: c.Agent, Action: c.Action, Code: Code(exit.Code), Reason: reasonOf(c.output(from))}
 	}
 	if err != nil {
 		return fmt.Errorf("running %s %s: %w", c.Agent, c.Action, err)
@@ -101,20 +86,15 @@ func (c *Call) late(ctx context.Context, from int64) error {
 		c.Agent, c.Action, ctx.Err(), where, after(c.output(from)))
 }
 
-func (c *Call) command(attr *syscall.SysProcAttr) *exec.Cmd {
-	return &exec.Cmd{Path: c.Agent.Path(), Args: []string{c.Agent.Path(), c.Action}, Env: c.environment(), Dir: "/", SysProcAttr: attr}
-}
-
-// runGroup runs a command that leads a session of its own, and kills its process group at the end of ctx; killed says that it came to that.
-func runGroup(ctx context.Context, cmd *exec.Cmd) (killed bool, err error) {
-	if err := cmd.Start(); err != nil {
-		return false, err
+func (c *Call) command() proc.Command {
+	cmd := proc.Command{Path: c.Agent.Path(), Args: []string{c.Action}, Env: c.environment(), CleanEnv: true, SurvivesCaller: !c.EndWithCaller}
+	if c.Cgroup != nil {
+		cmd.Cgroup = cgroup.At(fmt.Sprint("/proc/self/fd/", c.Cgroup.Fd()))
 	}
-	// The agent of the host is spared when memory runs out, what it starts is not.
-	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", cmd.Process.Pid), []byte("0"), 0)
-	stop := context.AfterFunc(ctx, func() { _ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL) })
-	err = cmd.Wait()
-	return !stop() && ctx.Err() != nil, err
+	if c.Output != nil {
+		cmd.Stdout, cmd.Stderr = c.Output, c.Output
+	}
+	return cmd
 }
 
 func after(output []byte) string {
@@ -203,30 +183,19 @@ func (c *Call) environment() []string {
 func (a Agent) Metadata(ctx context.Context) (*Metadata, error) {
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
-	out := &bounded{}
-	call := &Call{Agent: a, Action: "meta-data", Instance: a.Name}
-	cmd := call.command(&syscall.SysProcAttr{Setsid: true})
-	cmd.Stdout, cmd.WaitDelay = out, time.Second
-	killed, err := runGroup(ctx, cmd)
-	if killed {
+	var out proc.Buffer
+	cmd := (&Call{Agent: a, Action: "meta-data", Instance: a.Name, EndWithCaller: true}).command()
+	cmd.Stdout = &out
+	err := proc.Run(ctx, cmd)
+	if err != nil && ctx.Err() != nil {
 		return nil, fmt.Errorf("%s timed out printing its meta-data: %w: `%s meta-data` must print it immediately, without blocking", a, ctx.Err(), a.Path())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s failed to print its meta-data: %w", a, err)
 	}
-	m, err := ParseMetadata(out.buf)
+	m, err := ParseMetadata([]byte(out.String()))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: see what `%s meta-data` prints, and install a version of the agent that follows the OCF standard", a, err, a.Path())
 	}
 	return m, nil
-}
-
-// bounded keeps the beginning of an output, and one byte more than may be.
-type bounded struct{ buf []byte }
-
-func (b *bounded) Write(p []byte) (int, error) {
-	if room := maxMetadata + 1 - len(b.buf); room > 0 {
-		b.buf = append(b.buf, p[:min(room, len(p))]...)
-	}
-	return len(p), nil
 }

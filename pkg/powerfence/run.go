@@ -1,23 +1,19 @@
 package powerfence
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
+
+	"github.com/quorate/quorate/internal/proc"
 )
 
 // Dirs are where fence agents are looked for.
 var Dirs = []string{"/usr/sbin", "/usr/local/sbin", "/opt/quorate/fence"}
-
-// maxOutput is how much of what an agent prints is kept.
-const maxOutput = maxMetadata + 1
 
 // output is how a run of an agent ended.
 type output struct {
@@ -60,37 +56,18 @@ func find(dirs []string, driver string) (string, error) {
 
 // execute is the real runner. The agent gets a process group of its own, all of which is killed when ctx ends.
 func execute(ctx context.Context, path string, input []byte) (output, error) {
-	cmd := exec.CommandContext(ctx, path)
-	cmd.Dir = "/"
-	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/"}
-	cmd.Stdin = bytes.NewReader(input)
-	stdout, stderr := &bounded{}, &bounded{}
-	cmd.Stdout, cmd.Stderr = stdout, stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second // a grandchild that has left the group may hold the pipes
-	err := cmd.Run()
-	out := output{code: cmd.ProcessState.ExitCode(), stdout: stdout.String(), stderr: stderr.String()}
-	var exit *exec.ExitError
+	var stdout, stderr proc.Buffer
+	err := proc.Run(ctx, proc.Command{
+		Path: path, Stdin: input, Stdout: &stdout, Stderr: &stderr, SurvivesCaller: true, // a power cycle must not stop halfway
+		CleanEnv: true, Env: []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/"},
+	})
+	code, exited := proc.ExitCode(err)
+	out := output{code: code, stdout: stdout.String(), stderr: stderr.String()}
 	switch {
 	case ctx.Err() != nil:
 		return out, fmt.Errorf("killed: %w", context.Cause(ctx))
-	case errors.As(err, &exit) && exit.Exited():
-		return out, nil
-	case err != nil:
+	case !exited:
 		return out, fmt.Errorf("running %s: %w", path, err)
 	}
 	return out, nil
 }
-
-// bounded keeps the beginning of what is written to it.
-type bounded struct{ b bytes.Buffer }
-
-func (w *bounded) Write(p []byte) (int, error) {
-	if room := maxOutput - w.b.Len(); room > 0 {
-		w.b.Write(p[:min(room, len(p))])
-	}
-	return len(p), nil
-}
-
-func (w *bounded) String() string { return w.b.String() }

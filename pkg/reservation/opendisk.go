@@ -5,9 +5,9 @@ package reservation
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"strings"
 
+	"github.com/quorate/quorate/internal/devmapper"
 	"github.com/quorate/quorate/pkg/blockdev"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/reservation/nvme"
@@ -104,12 +104,8 @@ func (m *mapper) message(ctx context.Context, verb, path string) error {
 			continue
 		}
 		text := fmt.Sprintf("%s %d:%d", verb, b.Major, b.Minor)
-		_, err := bounded.Do(ctx, m.device.Path, messageTimeout, func() (struct{}, error) {
-			out, err := exec.CommandContext(ctx, "dmsetup", "message", m.device.Path, "0", text).CombinedOutput()
-			if err != nil {
-				err = fmt.Errorf("dmsetup message %s %s: %w: %s", m.device.Path, text, err, strings.TrimSpace(string(out)))
-			}
-			return struct{}{}, err
+		_, err := bounded.Do(ctx, m.device.Path, messageTimeout, func() (string, error) {
+			return devmapper.Setup(ctx, m.device, "message", "0", text)
 		})
 		return err
 	}

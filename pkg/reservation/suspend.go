@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
+
+	"github.com/quorate/quorate/internal/devmapper"
 )
 
 // suspendedMaps has an empty file for each map that Quorate has suspended. It lets the next agent resume such a map, and leave alone
@@ -51,12 +51,11 @@ func (m *mapper) Suspended() bool {
 
 // dmsetup runs a command on the map and waits for its exit, so that a suspend can never follow its resume. The kernel's wait for I/O
 // in flight is interruptible: killing the command cancels the suspension.
-func (m *mapper) dmsetup(ctx context.Context, args ...string) error {
+func (m *mapper) dmsetup(ctx context.Context, verb string, args ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, messageTimeout)
 	defer cancel()
-	args = append(args, "--major", fmt.Sprint(m.device.Major), "--minor", fmt.Sprint(m.device.Minor))
-	if out, err := exec.CommandContext(ctx, "dmsetup", args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("dmsetup %s %s: %w: %s", args[0], m.device.Path, err, strings.TrimSpace(string(out)))
+	if _, err := devmapper.Setup(ctx, m.device, verb, args...); err != nil {
+		return fmt.Errorf("%s: %w", m.device.Path, err)
 	}
 	return nil
 }

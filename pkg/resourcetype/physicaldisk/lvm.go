@@ -1,20 +1,16 @@
 package physicaldisk
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/internal/devmapper"
 	"github.com/quorate/quorate/pkg/blockdev"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -54,21 +50,8 @@ const toolLimit = time.Minute
 
 // runTool runs a tool and returns its standard output.
 func runTool(ctx context.Context, name string, args ...string) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Env = append(os.Environ(), "LC_ALL=C", "LVM_SUPPRESS_FD_WARNINGS=1")
-	if _, err := os.Stat("/run/udev/control"); err != nil {
-		cmd.Env = append(cmd.Env, "DM_DISABLE_UDEV=1") // nobody else makes the nodes
-	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	runtime.LockOSThread() // the signal is sent when the starting thread ends
-	defer runtime.UnlockOSThread()
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %s", strings.Join(cmd.Args, " "), err, strings.TrimSpace(stderr.String()))
-	}
-	return out, nil
+	out, err := devmapper.Run(ctx, name, args...)
+	return []byte(out), err
 }
 
 // part is what LVM reports of a physical volume.

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/bounded"
 )
 
@@ -195,18 +193,14 @@ func run(ctx context.Context, object, name string, args ...string) (string, erro
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commandLimit)
 	defer cancel()
 	return bounded.Do(ctx, object, commandLimit, func() (string, error) {
-		cmd := exec.CommandContext(ctx, name, args...)
-		cmd.Env = append(os.Environ(), "LC_ALL=C", "DRBD_DONT_WARN_ON_VERSION_MISMATCH=1")
-		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-		runtime.LockOSThread() // the signal is sent when the starting thread ends
-		defer runtime.UnlockOSThread()
-		var problems strings.Builder
-		cmd.Stderr = &problems
-		out, err := cmd.Output()
+		var out, problems proc.Buffer
+		err := proc.Run(ctx, proc.Command{
+			Path: name, Args: args, Env: []string{"DRBD_DONT_WARN_ON_VERSION_MISMATCH=1"}, Stdout: &out, Stderr: &problems,
+		})
 		if err != nil {
 			return "", fmt.Errorf("%s %s: %w: %.400s", name, strings.Join(args, " "), err, summary(problems.String()))
 		}
-		return string(out), nil
+		return out.String(), nil
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-const proc = `version: 8.4.11 (api:1/proto:86-101)
+const procDRBD = `version: 8.4.11 (api:1/proto:86-101)
 srcversion: 19D914EA50F713FCCE48607 
 
  1: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----
@@ -33,7 +33,7 @@ func TestParseStatus(t *testing.T) {
 		3:  {Exists: true, Primary: true, Disk: UpToDate, PeerDisk: "DUnknown", Frozen: true},
 		11: {Exists: true},
 	} {
-		if got, err := ParseStatus(proc, minor); got != want || err != nil {
+		if got, err := ParseStatus(procDRBD, minor); got != want || err != nil {
 			t.Errorf("minor %d: got %+v, %v; want %+v", minor, got, err, want)
 		}
 	}
@@ -43,7 +43,7 @@ func TestParseStatus(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add(proc)
+	f.Add(procDRBD)
 	f.Add("A8F2C1D3E4B59671:0000000000000004:0000000000000000:0000000000000000:1:1:1:0:0:0:0\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		if s, _ := ParseStatus(text, 2); s.SyncPercent < 0 || s.SyncPercent > 100 || s.Mirrored() && !s.Exists {
