@@ -40,6 +40,8 @@ type node struct {
 	objects *apicache.Reader
 	// stall is called on the worker's goroutine before each call of the type; it may be nil.
 	stall func()
+	// other replaces the node as the resource type; it may be nil.
+	other resourcetype.Promotable
 	// secretsHang makes the Secrets uncached, and the API server silent.
 	secretsHang bool
 }
@@ -150,9 +152,13 @@ func (n *node) reader() (objects *apicache.Reader, current bool) {
 
 func (n *node) kind(string, json.RawMessage) resourcetype.Promotable {
 	var stall func()
-	n.bed.locked(func() { stall = n.stall })
+	var other resourcetype.Promotable
+	n.bed.locked(func() { stall, other = n.stall, n.other })
 	if stall != nil {
 		stall()
+	}
+	if other != nil {
+		return other
 	}
 	return n
 }

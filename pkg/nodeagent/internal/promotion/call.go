@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/promotion/roles"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -35,7 +36,7 @@ func (w *worker) target(g roles.Goal) *target {
 		inst: resourcetype.Instance{
 			Type: d.Type, Resource: d.Resource, Group: d.Group, Spec: d.Spec, Cluster: cfg.Cluster, NodeName: cfg.NodeName,
 			Node: w.cluster.Self.ID, Generation: w.cluster.Self.Generation, CgroupRoot: cfg.CgroupRoot, RunDir: cfg.RunDir, Log: w.log(),
-			PendingTimeout: min(timing.Pending, timing.Deadlock), IsAliveInterval: timing.IsAlive,
+			PendingTimeout: timing.Pending, IsAliveInterval: timing.IsAlive,
 		},
 		goal: resourcetype.Goal{
 			Primary: g.Primary, Promoted: g.Promoted, Create: g.Create, Forced: g.Forced, MayRewind: g.MayRewind, Discard: d.Discard,
@@ -93,13 +94,7 @@ func (w *worker) startCall(ctx context.Context) time.Duration {
 	w.cancelCall, w.callEnded = func() { cancel(nil) }, ended
 	// Like any start, a call may take as long as it reports progress.
 	timeout := time.AfterFunc(t.inst.PendingTimeout, func() { cancel(fmt.Errorf("no progress for %s", t.inst.PendingTimeout)) })
-	forward := func(string) {}
-	if r := w.request; r != nil && (call.Method == roles.CallPromote || call.Method == roles.CallDemote) {
-		t.inst = *r.inst
-		if r.inst.Progress != nil {
-			forward = r.inst.Progress
-		}
-	}
+	forward := w.useRequest(call.Method, t)
 	t.inst.Progress = func(message string) {
 		timeout.Reset(t.inst.PendingTimeout)
 		forward(message)
@@ -128,9 +123,26 @@ func (w *worker) startCall(ctx context.Context) time.Duration {
 		defer s.mu.Unlock()
 		w.promoting = false
 		close(ended)
-		w.post(func() { w.machine.Done(s.cfg.Now(), &found, err) })
+		if !proc.Detached(ctx) {
+			w.post(func() { w.machine.Done(s.cfg.Now(), &found, err) })
+		}
 	}()
 	return 0
+}
+
+// useRequest gives a Promote or Demote call the Instance of the monitor's request. It returns what passes progress on to the monitor.
+func (w *worker) useRequest(method roles.Method, t *target) func(string) {
+	forMonitor := w.request != nil && (method == roles.CallPromote || method == roles.CallDemote)
+	if forMonitor {
+		t.inst = *w.request.inst
+	}
+	if method == roles.CallPromote {
+		t.inst.Resumed = w.resumed
+	}
+	if t.inst.Progress == nil {
+		return func(string) {}
+	}
+	return t.inst.Progress
 }
 
 // invoke runs one method of the type. A panic in it is its failure, not the agent's.

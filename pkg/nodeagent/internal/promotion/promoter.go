@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -26,8 +27,9 @@ type request struct {
 }
 
 // Promote returns once this node's instance is writable. It waits for as long as a newer replication record may be out of reach.
+// With inst.Resumed, it continues the promotion of the previous agent if it can.
 func (s *Service) Promote(ctx context.Context, inst *resourcetype.Instance) error {
-	return s.await(ctx, inst, func(w *worker) { w.machine.Promote(s.cfg.Now(), inst.Epoch) })
+	return s.await(ctx, inst, func(w *worker) { w.promote(inst) })
 }
 
 // Demote returns once this node's instance is not writable.
@@ -54,7 +56,7 @@ func (s *Service) await(ctx context.Context, inst *resourcetype.Instance, begin 
 			}
 		case <-ctx.Done():
 			s.post(inst.Resource.UID, func(w *worker) {
-				if w.request == r {
+				if w.request == r && !proc.Detached(ctx) { // giving up would demote the instance
 					w.machine.Cancel(ctx.Err())
 				}
 			})

@@ -14,6 +14,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -75,15 +76,18 @@ func New(cfg Config) *Service {
 	return &Service{cfg: cfg, wake: make(chan struct{}, 1), workers: map[string]*worker{}}
 }
 
-// Run serves until ctx ends. It leaves the instances running, and does not wait for calls of their types.
+// Run serves until ctx ends. It leaves the instances running, and cancels the calls of their types with proc.ErrDetached
+// without waiting for them.
 func (s *Service) Run(ctx context.Context) {
+	working, detach := context.WithCancelCause(context.WithoutCancel(ctx))
+	context.AfterFunc(ctx, func() { detach(proc.ErrDetached) })
 	s.MembershipChanged()
 	stored := slices.Concat(storedUIDs(filepath.Join(s.cfg.StateDir, DirName)), storedUIDs(filepath.Join(s.cfg.RunDir, DirName)))
 	s.mu.Lock()
 	for _, uid := range stored {
 		s.worker(uid)
 	}
-	s.launch = func(w *worker) { go w.run(ctx) }
+	s.launch = func(w *worker) { go w.run(working) }
 	for _, w := range s.workers {
 		s.launch(w)
 	}

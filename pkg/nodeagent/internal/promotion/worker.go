@@ -54,6 +54,9 @@ type worker struct {
 	request   *request
 	// holder is the group in which the monitor last had the resource. It differs from desired.Group after the group was created again.
 	holder string
+	// attempt is what the run directory says about a Promote call. resumed is true while that of the previous agent is continued.
+	attempt roles.Attempt
+	resumed bool
 	// terminating counts the forced stops in progress.
 	terminating int
 	cancelCall  context.CancelFunc
@@ -89,6 +92,7 @@ func (w *worker) load() {
 		w.log().Error(err, "Failed to read a replication record; setting it aside and using the copies of other nodes")
 	}
 	w.machine = roles.New(w.service.cfg.NodeName, file, replica)
+	w.attempt, _ = attemptFile.Read(w.attemptPath()) // without it, the promotion is repeated
 	stored := &desired{}
 	switch err := readFile(filepath.Join(w.runDir(), specName), stored); {
 	case err == nil:
@@ -173,6 +177,7 @@ func (w *worker) step(ctx context.Context) time.Duration {
 	if !waits {
 		wait = w.startCall(ctx)
 	}
+	w.recordAttempt()
 	w.publish()
 	w.answer()
 	if (m.Busy() || waits && w.desired != nil) && (wait == 0 || wait > tickInterval) {

@@ -206,7 +206,8 @@ func (m *Machine) save() {
 		next.Releasing = nil
 		m.propose(&next)
 	}
-	if m.phase == promoted && m.cluster.View != (model.ViewID{}) && !m.store.Owner() && m.set.adopted == m.cluster.Self {
+	adopted := m.phase >= promoting && m.phase <= promoted && m.set.adopted == m.cluster.Self
+	if adopted && m.cluster.View != (model.ViewID{}) && !m.store.Owner() {
 		m.store.Adopt(m.epoch)
 		m.store.UseLocalFiles()
 		m.saved = false

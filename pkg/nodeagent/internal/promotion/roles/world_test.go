@@ -286,7 +286,7 @@ func (w *world) restartAgent(h *host) {
 	if !h.up {
 		return
 	}
-	config := h.machine.config
+	config, attempt := h.machine.config, h.machine.Attempt()
 	h.cluster.Cluster = h.cluster.After(protocol.Cluster{})
 	h.startAgent()
 	h.machine.Observe(h.cluster)
@@ -294,6 +294,9 @@ func (w *world) restartAgent(h *host) {
 	switch {
 	case h.role == stopping:
 		h.machine.Demote()
+	case h.role == starting && h.machine.Resume(attempt, h.epoch):
+	case h.role == starting && w.promotions%2 == 0: // otherwise the type does not resume
+		h.machine.Promote(w.now, h.epoch)
 	case h.role != idle && (h.role != online || !h.db.writable || h.machine.Adopt(h.epoch) != nil):
 		h.role = killing
 	}
