@@ -13,7 +13,7 @@ type ClusterAware struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s')",message="healthTimeout must be at least 1s"
 	HealthTimeout *metav1.Duration `json:"healthTimeout,omitempty"`
 	// prepareTimeout is the longest time that a planned move or stop waits for the application to confirm that it is prepared.
-	// The wait is also limited to half of deadlockTimeout. By default the application is notified, but nothing waits for it.
+	// By default the application is notified, but nothing waits for it.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32

@@ -1,6 +1,7 @@
 package v1alpha1
 
 import (
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -52,12 +53,28 @@ func (c *ClusterSpec) TimingOf(r *ResourceSpec) EffectiveTiming {
 			byType = c.ResourceTypes[i].Timing
 		}
 	}
+	deadlock := firstSet(DefaultDeadlockTimeout, r.DeadlockTimeout, byType.DeadlockTimeout)
 	return EffectiveTiming{
 		LooksAliveInterval: firstSet(DefaultLooksAliveInterval, r.LooksAliveInterval, byType.LooksAliveInterval),
 		IsAliveInterval:    firstSet(DefaultIsAliveInterval, r.IsAliveInterval, byType.IsAliveInterval),
-		PendingTimeout:     firstSet(DefaultPendingTimeout, r.PendingTimeout, byType.PendingTimeout),
-		DeadlockTimeout:    firstSet(DefaultDeadlockTimeout, r.DeadlockTimeout, byType.DeadlockTimeout),
+		PendingTimeout:     firstSet(min(DefaultPendingTimeout, deadlock), r.PendingTimeout, byType.PendingTimeout),
+		DeadlockTimeout:    deadlock,
 	}
+}
+
+// Probes returns the probes that are set, in health or in the parameters of the type.
+func (r *ResourceSpec) Probes() []*Probe {
+	var probes []*Probe
+	if h := r.Health; h != nil {
+		probes = append(probes, h.LooksAlive, h.IsAlive)
+	}
+	if app := r.GenericApplication; app != nil && app.Health != nil {
+		probes = append(probes, app.Health.LooksAlive, app.Health.IsAlive)
+	}
+	if c := r.Container; c != nil {
+		probes = append(probes, c.LooksAlive, c.IsAlive)
+	}
+	return slices.DeleteFunc(probes, func(p *Probe) bool { return p == nil })
 }
 
 // RetryPeriod returns how long after being given up the resource is tried again; 0 for never.

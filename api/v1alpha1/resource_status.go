@@ -61,8 +61,8 @@ type ResourceStatus struct {
 	// onlineSince is when the resource last came online.
 	// +optional
 	OnlineSince *metav1.MicroTime `json:"onlineSince,omitempty"`
-	// provisioned is true once a LoopbackDisk or a promotable resource has been online. From then on, missing data is never
-	// replaced with a new, empty disk or database.
+	// provisioned is true once the resource has been online. Before that, its failure does not move its group. From then on,
+	// missing data is never replaced with a new, empty disk or database.
 	// +optional
 	Provisioned bool `json:"provisioned,omitempty"`
 	// foreignReservation is an operator's latest request to remove the reservation keys of another cluster or program from the

@@ -54,6 +54,7 @@ const (
 // +kubebuilder:validation:XValidation:rule="!has(self.retryPeriodOnFailure) || duration(self.retryPeriodOnFailure) == duration('0s') || !has(self.restart) || !has(self.restart.period) || duration(self.retryPeriodOnFailure) >= duration(self.restart.period)",message="retryPeriodOnFailure must be 0s (never) or at least restart.period",fieldPath=".retryPeriodOnFailure"
 // +kubebuilder:validation:XValidation:rule="!has(self.separateMonitor) || !self.separateMonitor || !(self.type in ['PhysicalDisk', 'LoopbackDisk'])",message="a disk's reservation is held by the agent itself: separateMonitor must not be set for it",fieldPath=".separateMonitor"
 // +kubebuilder:validation:XValidation:rule="!has(self.storagePauseTimeout) || self.type in ['PhysicalDisk', 'LoopbackDisk']",message="storagePauseTimeout applies only to PhysicalDisk and LoopbackDisk: set it on the disk",fieldPath=".storagePauseTimeout"
+// +kubebuilder:validation:XValidation:rule="!has(self.health) || self.type in ['GenericService', 'GenericApplication', 'Container', 'OCF', 'Custom', 'PostgreSQL', 'FileShare']",message="health applies only to types that run a server: set it on the resource that serves clients",fieldPath=".health"
 type ResourceSpec struct {
 	// description is free-form text. Quorate does not interpret it.
 	// +optional
@@ -89,7 +90,8 @@ type ResourceSpec struct {
 	// +kubebuilder:default={}
 	Restart Restart `json:"restart,omitzero"`
 	// retryPeriodOnFailure is how long to wait before retrying a resource that was left Failed. 0s disables retries; any other
-	// value must be at least restart.period. Defaults to 1h, or to restart.period if that is longer.
+	// value must be at least restart.period. By default the resource is retried in place with a back-off of at most one minute,
+	// and its group may fail over again after 1h, or after restart.period if that is longer.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -101,6 +103,11 @@ type ResourceSpec struct {
 	// Container and Custom, and requires functional level 2. Adding or removing it restarts the resource.
 	// +optional
 	ClusterAware *ClusterAware `json:"clusterAware,omitempty"`
+	// health adds TCP, HTTP or command probes to the type's own health checks. The resource is Online only after isAlive, or else
+	// looksAlive, has passed. It applies to every type that runs a server: GenericService, GenericApplication, Container, OCF,
+	// Custom, PostgreSQL and FileShare. It requires functional level 3. A change takes effect without a restart.
+	// +optional
+	Health *Health `json:"health,omitempty"`
 	// Timing are the resource's own intervals and timeouts; what is not set is inherited.
 	Timing `json:",inline"`
 	// separateMonitor runs the resource's start, stop and health check calls in a separate process (about 20 MB), so that a hung
@@ -240,15 +247,15 @@ type Timing struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('10ms')",message="isAliveInterval must be at least 10ms"
 	IsAliveInterval *metav1.Duration `json:"isAliveInterval,omitempty"`
 	// pendingTimeout is the maximum time between progress reports while the resource comes online or goes offline; built-in
-	// default 3m.
+	// default 3m, or deadlockTimeout if that is shorter.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="pendingTimeout must be greater than 0s"
 	PendingTimeout *metav1.Duration `json:"pendingTimeout,omitempty"`
-	// deadlockTimeout is the time limit for any single start, stop or health check call; built-in default 5m. If a resource must
-	// leave a host and cannot be stopped, even by force, within this time, the host is reset.
+	// deadlockTimeout is the time limit for a health check; built-in default 5m, or longer if a probe's timeout needs that. If a
+	// resource must leave a host and cannot be stopped, even by force, within this time, the host is reset.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32

@@ -393,7 +393,7 @@ type GroupFailure struct {
 	// +kubebuilder:validation:MaxLength=64
 	Precondition string `json:"precondition,omitempty"`
 	// attempts is the number of times that the group has left the node because of a missing precondition since it last stayed
-	// online.
+	// online. For any other failure, it is 1 once a retry has succeeded; the failure is dropped when the group stays online.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Attempts int32 `json:"attempts,omitempty"`

@@ -3620,6 +3620,11 @@ func (in *ResourceSpec) DeepCopyInto(out *ResourceSpec) {
 		*out = new(ClusterAware)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.Health != nil {
+		in, out := &in.Health, &out.Health
+		*out = new(Health)
+		(*in).DeepCopyInto(*out)
+	}
 	in.Timing.DeepCopyInto(&out.Timing)
 	if in.Checkpoints != nil {
 		in, out := &in.Checkpoints, &out.Checkpoints

@@ -20,6 +20,7 @@ var policyFields = []string{
 // tunable are the parameters, by the path of the object that has them, that a resource which is online takes over as it is: the type's Maintain does what
 // follows from them, or the next start.
 var tunable = map[string][]string{
+	"":                   {"health"},
 	"clusterAware":       {"healthTimeout", "prepareTimeout"},
 	"ipAddress":          {"whenIsolated", "tickleACKs"},
 	"loopbackDisk":       {"fsck", "resize", "size", "mountHolders"},
@@ -52,7 +53,7 @@ func split(tunable map[string][]string, spec json.RawMessage) (fixed, tuned map[
 	maps.DeleteFunc(fixed, func(name string, _ any) bool { return slices.Contains(policyFields, name) })
 	for path, names := range tunable {
 		own := fixed
-		for field := range strings.SplitSeq(path, ".") {
+		for field := range strings.FieldsFuncSeq(path, func(c rune) bool { return c == '.' }) {
 			own, _ = own[field].(map[string]any) // nil: the type is another one; what is garbled here fails at the start
 		}
 		for _, name := range names {

@@ -89,6 +89,8 @@ type resource struct {
 	denied  bool
 	// again says that a late op may have brought something back: one more Terminate is due.
 	again bool
+	// stopInterrupted says that the previous agent had begun to stop it.
+	stopInterrupted bool
 	// stuck is why the last Terminate failed; empty when it did not.
 	stuck   string
 	verdict verdict
@@ -139,8 +141,9 @@ func (r *resource) restore(saved SavedResource) {
 	case PhaseOnlining, PhaseOnline:
 		r.Phase = PhaseAdopting
 	case PhaseOfflining:
-		// The stop goes on from the beginning: Offline of what is half offline is no error.
+		// Offline is called again: Offline of what is half offline is no error.
 		r.Phase, r.Stopping = PhaseOnline, true
+		r.stopInterrupted = true
 	case PhaseTerminating, PhaseDirty:
 		r.Phase, r.doomed = PhaseDirty, true
 	case PhaseIdle, PhaseAdopting:
@@ -321,8 +324,7 @@ func (m *Machine) newEpoch(d Desired) {
 	}
 	m.saved.Forced, m.saved.AbandonedAt = false, 0
 	for _, r := range m.resources {
-		r.Restarts, r.Failed, r.FailedAt, r.RestartAt = nil, false, 0, 0
-		r.Unmet, r.UnmetCount = "", 0
+		r.resetFailures()
 	}
 }
 
@@ -351,8 +353,9 @@ func (m *Machine) merge(specs []Resource) {
 			r.Fingerprint = "" // it may wait for a check that can never pass: it is begun anew, with the one that was repaired
 		}
 		if !spec.Online {
-			r.Failed, r.Unmet, r.UnmetCount = false, "", 0
+			m.retryEdited(r)
 			m.clearFailover(r)
+			r.UnmetCount = 0
 		}
 		r.spec, r.inSpec = spec, true
 		m.resources = append(m.resources, r)
@@ -361,15 +364,6 @@ func (m *Machine) merge(specs []Resource) {
 		r.inSpec = false
 		m.clearFailover(r)
 		m.resources = append(m.resources, r)
-	}
-}
-
-// retryEdited ends the wait of a failed resource whose spec has changed: the edit may have repaired it.
-func (m *Machine) retryEdited(r *resource) {
-	if r.Failed || r.Unmet != "" {
-		r.Failed, r.Restarts, r.RestartAt = false, nil, 0
-		r.Unmet, r.UnmetCount = "", 0
-		m.clearFailover(r)
 	}
 }
 

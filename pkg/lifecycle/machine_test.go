@@ -174,11 +174,13 @@ func TestPendingTimeout(t *testing.T) {
 	})
 	for name, tc := range map[string]struct{ pending, deadlock, want time.Duration }{
 		"the pending timeout": {time.Minute, time.Hour, time.Minute},
-		"A08 the smaller one": {time.Hour, time.Minute, time.Minute},
+		"A08 a longer one":    {time.Hour, time.Minute, time.Hour},
+		"A08 its default":     {0, time.Minute, time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			app := res("app", KindProcess)
 			app.Timing.Pending, app.Timing.Deadlock = tc.pending, tc.deadlock
+			app.Timing = app.Timing.WithDefaults()
 			w := newWorld(t)
 			w.outcome = func(a Action) (time.Duration, string) {
 				if a.Op == OpOnline {

@@ -129,7 +129,12 @@ func (m *Machine) becomeOnline(r *resource) {
 	r.Phase = PhaseOnline
 	r.OnlineSince, r.excused = m.now, 0
 	r.FailReason, r.FailMessage, r.RestartAt = ReasonNone, "", 0
+	r.WasOnline, r.Unavailable = true, false
 	m.clearUnmet(r)
+	if r.Retrying {
+		r.Retrying = false
+		m.clearFailover(r)
+	}
 }
 
 func (m *Machine) offlineDone(r *resource, in Result) {
@@ -151,6 +156,7 @@ func (m *Machine) becomeIdle(r *resource) {
 	r.Phase, r.OnlineSince, r.Stopping, r.Fingerprint = PhaseIdle, 0, false, ""
 	r.doomed, r.urgent, r.stuck = false, false, ""
 	r.LostSince, r.StuckSince = 0, 0
+	r.stopInterrupted = false
 }
 
 // cannotBeStopped notes that an attempt to take the resource away by force has failed.
@@ -180,6 +186,10 @@ func (m *Machine) adoptDone(r *resource, f *flight, in Result) {
 		r.Phase = PhaseOnline
 	case in.Err == "":
 		m.becomeOnline(r)
+	case in.Resume && r.OnlineSince == 0 && !f.cancelled && m.running():
+		r.Phase = PhaseOnlining
+		m.launch(OpOnline, r)
+		m.actions[len(m.actions)-1].Resumed = true
 	case r.OnlineSince == 0, f.cancelled:
 		// It had only begun to start: nothing has failed, it begins again.
 		r.Phase, r.doomed = PhaseDirty, true
@@ -233,6 +243,12 @@ func (m *Machine) fail(r *resource, f failure) {
 	if !m.running() || !r.inSpec || r.Stopping || m.providerUnmet(r) || m.onPausedDisk(r) {
 		return
 	}
+	r.Unavailable = r.failedAsExpected(f)
+	if m.inapplicable(r) {
+		m.forgetFailures(r)
+		r.RestartAt = m.now + inapplicableRetry
+		return
+	}
 	policy := r.spec.Timing.Restart
 	if f.unmet = f.precondition(r.spec.Kind); f.unmet != "" && policy.Policy != RestartNever {
 		m.failUnmet(r, f)
@@ -240,13 +256,25 @@ func (m *Machine) fail(r *resource, f failure) {
 	}
 	m.clearUnmet(r)
 	r.UnmetCount = 0
-	var again bool
-	if r.Restarts, again = policy.InPlace(r.Restarts, m.now); again {
-		r.RestartAt = max(m.now, r.LastStart+policy.Delay)
-		return
+	m.failOrdinarily(r, f)
+}
+
+// failOrdinarily restarts the resource while its restart policy allows that. Then the resource is Failed.
+func (m *Machine) failOrdinarily(r *resource, f failure) {
+	policy := r.spec.Timing.Restart
+	if m.wasStable(r) {
+		r.Retries = 0
+	}
+	if !r.Retrying {
+		var again bool
+		if r.Restarts, again = policy.InPlace(r.Restarts, m.now); again {
+			r.RestartAt = max(m.now, r.LastStart+policy.Delay)
+			return
+		}
 	}
 	r.Failed, r.FailedAt = true, m.now
-	if policy.Policy == RestartAlways && !f.confined {
+	r.Retrying = false
+	if policy.Policy == RestartAlways && !f.confined && !r.neverOnline() {
 		m.requestFailover(FailoverWanted{
 			Resource: r.spec.Name, Epoch: m.epoch(), At: m.now, Network: f.network,
 			Message: fmt.Sprintf("%s: %s (%d restarts within %s)", f.reason, f.message, len(r.Restarts), policy.Period),
@@ -264,16 +292,6 @@ func (r Restart) InPlace(restarts []time.Duration, now time.Duration) ([]time.Du
 	return append(recent, now), true
 }
 
-// retryFailed begins the cycle of restarts again, RetryPeriod after the resource was given up (A16).
-func (m *Machine) retryFailed(r *resource) {
-	t := r.spec.Timing
-	if !r.Failed || t.RetryPeriod <= 0 || t.Restart.Policy == RestartNever || m.now < r.FailedAt+t.RetryPeriod {
-		return
-	}
-	r.Failed, r.Restarts = false, nil
-	m.clearFailover(r)
-}
-
 // timeouts gives up an op that has lasted too long: it is cancelled and, if it is in the way, worked around.
 func (m *Machine) timeouts(r *resource) {
 	if r.op == nil || m.now < m.opDeadline(r) {
@@ -283,6 +301,9 @@ func (m *Machine) timeouts(r *resource) {
 	m.cancel(r)
 	r.op, r.zombies = nil, append(r.zombies, f)
 	late := fmt.Sprintf("%s: no progress for %s", f.op, (m.now - f.progress).Round(time.Millisecond))
+	if f.op != OpTerminate {
+		late += " (raise pendingTimeout if it needs longer)"
+	}
 	if f.message != "" {
 		late += ", last: " + f.message
 	}

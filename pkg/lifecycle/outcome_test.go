@@ -377,7 +377,7 @@ func TestTimeoutIsTold(t *testing.T) {
 		w.failf("message %q", w.message("app"))
 	}
 	w.run(3*time.Minute + 50*time.Millisecond)
-	if got, want := w.m.find("app").FailMessage, "Online: no progress for 3m0s, last: replaying the log"; got != want {
+	if got, want := w.m.find("app").FailMessage, "Online: no progress for 3m0s (raise pendingTimeout if it needs longer), last: replaying the log"; got != want {
 		w.failf("%q, want %q", got, want)
 	}
 
@@ -385,7 +385,7 @@ func TestTimeoutIsTold(t *testing.T) {
 	w.outcome = after(OpOnline, "app", 24*time.Hour, "hang")
 	w.step(run(1, res("app", KindProcess)))
 	w.run(3*time.Minute + 50*time.Millisecond)
-	if got, want := w.m.find("app").FailMessage, "Online: no progress for 3m0s"; got != want {
+	if got, want := w.m.find("app").FailMessage, "Online: no progress for 3m0s (raise pendingTimeout if it needs longer)"; got != want {
 		w.failf("%q, want %q", got, want)
 	}
 }
@@ -401,7 +401,7 @@ func TestLateAnswerIsTold(t *testing.T) {
 	serial := w.m.find("app").op.serial
 	w.run(2*time.Minute + 50*time.Millisecond)
 	w.step(Result{UID: "app", Serial: serial, Err: "port 80 does not answer"})
-	if got, want := w.message("app"), "Online: no progress for 3m0s: port 80 does not answer"; got != want {
+	if got, want := w.message("app"), "Online: no progress for 3m0s (raise pendingTimeout if it needs longer): port 80 does not answer"; got != want {
 		w.failf("%q, want %q", got, want)
 	}
 	w.step(Result{UID: "app", Serial: serial, Err: "again"})

@@ -29,7 +29,11 @@ func (f failure) precondition(kind Kind) model.Precondition {
 // failUnmet handles a failure caused by a missing precondition. The resource gets as many quick retries as its restart
 // threshold, without spending restarts. Then it asks for a failover, and keeps retrying until the group is withdrawn.
 func (m *Machine) failUnmet(r *resource, f failure) {
-	if r.OnlineSince != 0 && m.now-r.OnlineSince >= stableAfter {
+	if r.Retrying {
+		r.Retrying = false // the cause has changed
+		m.clearFailover(r)
+	}
+	if m.wasStable(r) {
 		r.UnmetCount = 0
 	}
 	r.UnmetCount++
@@ -48,7 +52,8 @@ func (m *Machine) failUnmet(r *resource, f failure) {
 	if r.spec.Timing.RetryPeriod <= 0 {
 		r.Failed, r.FailedAt = true, m.now
 	}
-	if policy.Policy == RestartAlways {
+	staysInPlace := r.neverOnline() && m.serves()
+	if policy.Policy == RestartAlways && !staysInPlace {
 		m.requestFailover(FailoverWanted{
 			Resource: r.spec.Name, Epoch: m.epoch(), At: m.now, Network: f.network, Unmet: f.unmet,
 			Message: string(f.unmet) + ": " + f.message,

@@ -19,7 +19,11 @@ func (m *Machine) show(r *resource) {
 }
 
 func (m *Machine) shown(r *resource) (model.ResourceState, Reason, string) {
-	if r.Unmet != "" && r.verdict.wants && r.stuck == "" && !m.frozen() {
+	if m.running() && r.stuck == "" && m.inapplicable(r) {
+		return model.ResourceOffline, ReasonNotApplicable, "this node uses an alternative: " + r.FailMessage
+	}
+	retrying := r.Unmet != "" || r.Retrying
+	if retrying && r.verdict.wants && r.stuck == "" && !m.frozen() {
 		// The state stays the same across retries, so that they cause no API writes.
 		return model.ResourceFailed, r.FailReason, r.FailMessage
 	}
@@ -29,6 +33,9 @@ func (m *Machine) shown(r *resource) (model.ResourceState, Reason, string) {
 	}
 	if r.op != nil && r.op.message != "" && r.Phase != PhaseOnline {
 		state, reason, _ := m.shownQuiet(r)
+		if r.Phase == PhaseOnlining && r.FailReason == ReasonPendingTimeout {
+			return state, reason, r.op.message + "; the last attempt was stopped: " + r.FailMessage
+		}
 		return state, reason, r.op.message
 	}
 	return m.shownQuiet(r)

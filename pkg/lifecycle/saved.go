@@ -53,6 +53,13 @@ type SavedResource struct {
 	// recent failures that a missing precondition caused; they are not among Restarts.
 	Unmet      model.Precondition `json:"unmet,omitempty"`
 	UnmetCount int                `json:"unmetCount,omitempty"`
+	// Retries counts the retries with back-off since the resource was last stable. Retrying is set until the latest one has a result.
+	Retries  int  `json:"retries,omitempty"`
+	Retrying bool `json:"retrying,omitempty"`
+	// WasOnline says that the resource has come online during this ownership. Unavailable says that the start of an
+	// Unsupported resource has failed as expected.
+	WasOnline   bool `json:"wasOnline,omitempty"`
+	Unavailable bool `json:"unavailable,omitempty"`
 	// PausedSince is when the disk stopped responding, 0 while it responds. PauseMessage is the first symptom.
 	PausedSince  time.Duration `json:"pausedSince,omitempty"`
 	PauseMessage string        `json:"pauseMessage,omitempty"`

@@ -188,6 +188,7 @@ func (m *Machine) tend(r *resource) bool {
 		r.Phase, r.Stopping = PhaseOfflining, true
 		m.launch(OpOffline, r)
 		m.actions[len(m.actions)-1].ProviderFailed = m.providerFailed(r)
+		m.actions[len(m.actions)-1].Resumed = r.stopInterrupted
 		return true
 	}
 	if r.spec.Kind == KindDisk && !m.reserved(r) && m.nextDisk() == r && m.now >= r.retryAt && len(r.zombies) == 0 {
@@ -255,7 +256,7 @@ func (m *Machine) account() {
 			m.at(time.Duration(again))
 		}
 		proven = proven && ok
-		online = online && (!r.spec.Online || r.Phase == PhaseOnline)
+		online = online && (!r.spec.Online || r.Phase == PhaseOnline || m.inapplicable(r))
 	}
 	if proven && m.provenOfOthers() {
 		m.proven = m.epoch()
@@ -293,8 +294,8 @@ func (m *Machine) plan() {
 		}
 		m.at(r.RestartAt)
 		m.at(r.retryAt)
-		if r.Failed && r.spec.Timing.RetryPeriod > 0 && r.spec.Timing.Restart.Policy != RestartNever && m.running() {
-			m.at(r.FailedAt + r.spec.Timing.RetryPeriod)
+		if due, retried := r.retryDue(); retried && m.running() {
+			m.at(due)
 		}
 	}
 }
@@ -311,8 +312,7 @@ func (m *Machine) opDeadline(r *resource) time.Duration {
 	case m.waitsForStorage(r):
 		return forever
 	default:
-		t := r.spec.Timing
-		limit := r.op.progress + min(t.Pending, t.Deadlock)
+		limit := r.op.progress + r.spec.Timing.Pending
 		if m.burn != nil && r.op.op == OpOffline {
 			limit = min(limit, max(m.burn.Grace, r.op.started))
 		}
@@ -324,7 +324,7 @@ func (m *Machine) opDeadline(r *resource) time.Duration {
 func (m *Machine) state() model.GroupState {
 	states := make([]model.ResourceState, 0, len(m.resources))
 	for _, r := range m.resources {
-		if r.inSpec {
+		if r.inSpec && r.reason != ReasonNotApplicable {
 			states = append(states, r.State)
 		}
 	}

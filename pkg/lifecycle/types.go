@@ -41,14 +41,16 @@ type Restart struct {
 type Timing struct {
 	LooksAlive time.Duration `json:"looksAlive"`
 	IsAlive    time.Duration `json:"isAlive"`
-	// Pending bounds the time between two progress reports of a pending resource (A07); min(Pending, Deadlock) counts (A08).
+	// Pending bounds the time between two progress reports of a pending resource (A07). Deadlock bounds only its default (A08).
 	Pending  time.Duration `json:"pending"`
 	Deadlock time.Duration `json:"deadlock"`
 	// Pause is how long a disk may be unresponsive before its group asks for a failover (O27); 0 selects the default.
 	Pause time.Duration `json:"pause,omitempty"`
 	// RetryPeriod after a resource was given up its cycle of restarts begins again (A16); 0 means never.
 	RetryPeriod time.Duration `json:"retryPeriod"`
-	Restart     Restart       `json:"restart"`
+	// BackOff retries a failed resource in place with growing delays instead. It is set unless the operator has chosen a RetryPeriod.
+	BackOff bool    `json:"backOff,omitempty"`
+	Restart Restart `json:"restart"`
 }
 
 // WithDefaults fills what is zero with WSFC's defaults; RetryPeriod and Restart.Delay have a meaning of their own when zero and
@@ -61,8 +63,8 @@ func (t Timing) WithDefaults() Timing {
 	}
 	set(&t.LooksAlive, 5*time.Second)
 	set(&t.IsAlive, time.Minute)
-	set(&t.Pending, 3*time.Minute)
 	set(&t.Deadlock, 5*time.Minute)
+	set(&t.Pending, min(3*time.Minute, t.Deadlock))
 	set(&t.Restart.Period, 15*time.Minute)
 	if t.Restart.Policy == "" {
 		t.Restart.Policy, t.Restart.Threshold, t.Restart.Delay = RestartAlways, 3, 500*time.Millisecond
@@ -95,6 +97,10 @@ type Resource struct {
 	// Tuning changes with the parameters that a resource takes over while it is online: its health checks begin anew with them.
 	Tuning string `json:"tuning,omitempty"`
 	Timing Timing `json:"timing"`
+	// NeverOnline says that the cluster has no record of the resource having been online.
+	NeverOnline bool `json:"neverOnline,omitempty"`
+	// Unsupported says that this node is known to lack the resource's network or software. It matters only for an alternative.
+	Unsupported bool `json:"unsupported,omitempty"`
 }
 
 // Desired is an assignment of the group, as far as this node is concerned, with the resources that it is made of.
@@ -138,6 +144,8 @@ type Action struct {
 	Serial uint64
 	// ProviderFailed says of an Offline that something has failed without which the resource serves nobody: nothing is gained by waiting for its clients.
 	ProviderFailed bool
+	// Resumed says of an Online or Offline that the previous agent began it.
+	Resumed bool
 }
 
 // Input is one of Apply, Result, Progress, Unhealthy, Facts, Burn and Tick.
@@ -160,6 +168,8 @@ type Result struct {
 	Unmet model.Precondition
 	// Confined says that it would fail on every host, so that a failover is of no use (O36).
 	Confined bool
+	// Resume says of a failed Adopt that the resource is still starting, and that Online can continue the start.
+	Resume bool
 	// Paused says that it failed because the disk did not respond, and may be repeated (O27).
 	Paused bool
 	// Reservation is the result of a successful OpReserve.
@@ -290,6 +300,7 @@ const (
 	ReasonStoragePaused     Reason = "StoragePaused"
 	ReasonStale             Reason = "StaleEpoch"
 	ReasonFrozen            Reason = "Maintenance"
+	ReasonNotApplicable     Reason = "NotApplicable"
 )
 
 // ReleasedHow says how a group was stopped.

@@ -115,6 +115,8 @@ type Group struct {
 	NeedsFencing bool
 	// RetryPeriod is the shortest retryPeriodOnFailure of its resources; 0 means never.
 	RetryPeriod time.Duration
+	// BacksOff says that no resource has a retry period of its own, so the owner retries failed resources in place.
+	BacksOff bool `json:",omitempty"`
 	// State is the aggregate of the resources as reported for the assignment's epoch.
 	State GroupState
 	// Assignment is the current one; the zero value means that the group was never assigned.

@@ -63,12 +63,16 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 	if r != nil {
 		inst = g.instance(r, a.Serial)
 		inst.ProviderFailed, inst.Peers = a.ProviderFailed, g.peers(inst, a.Op)
+		inst.Resumed = a.Resumed
 		t, unknown = g.typeOf(r)
-		if f := g.isolation(inst.Type, inst.Spec); f != nil && a.Op == lifecycle.OpOnline {
+		if f := g.isolation(inst.Type, inst.Spec); f != nil && a.Op == lifecycle.OpOnline && !a.Resumed {
 			isolated = f
 		}
 	}
-	unfinished := r != nil && r.record.Machine.Phase == lifecycle.PhaseOnlining
+	var found handover
+	if a.Op == lifecycle.OpAdopt || a.Resumed {
+		found = g.handoverOf(r)
+	}
 	starting, began := a.Op == lifecycle.OpReserve || a.Op == lifecycle.OpOnline, g.monitor.opts.Now()
 	g.monitor.work.Go(func() {
 		defer cancel()
@@ -88,7 +92,7 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 				break
 			}
 			stop := g.pauseIfSlow(t, a)
-			err = g.call(ctx, t, a, inst, unfinished, &result)
+			err = g.call(ctx, t, a, inst, found, &result)
 			stop()
 		}
 		g.finish(a, began, result, err)
@@ -118,7 +122,7 @@ func (g *group) finish(a lifecycle.Action, began time.Duration, result lifecycle
 	g.monitor.opts.Log.V(1).Info("Resource operation finished", "group", g.id.String(), "resource", g.name(a.UID), "op", a.Op, "began", began.String(),
 		"took", (g.monitor.opts.Now() - began).String())
 	repeated := g.repeatsUnmet(result) || result.Paused && g.machine.IsPaused(a.UID)
-	if err != nil && !repeated {
+	if err != nil && !repeated && !result.Resume {
 		g.monitor.opts.Log.Info("Resource operation failed", "group", g.id.String(), "resource", g.name(a.UID), "op", a.Op, "error", err.Error())
 	}
 	if result.Floor > 0 {
@@ -138,7 +142,7 @@ func (g *group) name(uid string) string {
 }
 
 // call runs one method of the type. A panic in it is its failure, not the agent's.
-func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Action, inst *resourcetype.Instance, unfinished bool, result *lifecycle.Result) (err error) {
+func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Action, inst *resourcetype.Instance, found handover, result *lifecycle.Result) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("the resource type %s panicked: %v\n%s", inst.Type, p, debug.Stack())
@@ -153,7 +157,7 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 	case lifecycle.OpReserve:
 		return g.reserve(ctx, t, inst, result)
 	case lifecycle.OpOnline:
-		return g.online(ctx, t, inst)
+		return g.online(ctx, t, inst, found)
 	case lifecycle.OpOffline:
 		if err := g.awaitApplications(ctx, inst); err != nil {
 			return err
@@ -163,36 +167,25 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 		defer g.checkpointer().Stopped(ctx, a.UID, false)
 		return g.terminate(ctx, t, inst)
 	case lifecycle.OpAdopt:
-		if err := g.monitor.leftFrozen(inst); err != nil {
-			return err
-		}
-		if err := t.Adopt(ctx, inst); err != nil || !unfinished {
-			g.checkProviders(ctx, inst.Resource.UID, err)
-			return g.adopted(inst, unfinished, err)
-		}
-		// The agent died while it was starting: it counts as online only if it serves.
-		return g.adopted(inst, unfinished, t.IsAlive(ctx, inst))
+		result.Resume, err = g.adopt(ctx, t, inst, found)
+		return err
 	case lifecycle.OpCancel, lifecycle.OpWatch, lifecycle.OpUnwatch:
 	}
 	return nil
 }
 
-func (g *group) online(ctx context.Context, t resourcetype.Type, inst *resourcetype.Instance) (err error) {
+func (g *group) online(ctx context.Context, t resourcetype.Type, inst *resourcetype.Instance, found handover) (err error) {
 	if variables := g.monitor.opts.Variables; variables != nil {
 		if inst.Variables, err = variables(ctx, inst.Resource.Namespace, inst.Spec); err != nil {
 			return err
 		}
 	}
-	if err := g.checkpointer().Restore(ctx, inst); err != nil {
+	if err := g.prepare(ctx, inst, found); err != nil {
 		return err
 	}
-	if err := g.promote(ctx, inst); err != nil {
-		return err
+	if err = t.Online(ctx, inst); err == nil {
+		err = g.awaitProbe(ctx, t, inst)
 	}
-	if err := inst.MayStart(); err != nil {
-		return err
-	}
-	err = t.Online(ctx, inst)
 	g.checkProviders(ctx, inst.Resource.UID, err)
 	return err
 }
@@ -225,7 +218,7 @@ func (g *group) instance(r *resource, serial uint64) *resourcetype.Instance {
 	uid := record.Resource.UID
 	inst.Provisioned = slices.ContainsFunc(g.desired.Resources, func(d ResourceDesired) bool { return d.Resource.UID == uid && d.Provisioned })
 	timing := g.machine.Timing(uid)
-	inst.PendingTimeout, inst.IsAliveInterval = min(timing.Pending, timing.Deadlock), timing.IsAlive
+	inst.PendingTimeout, inst.IsAliveInterval = timing.Pending, timing.IsAlive
 	inst.SaveData = func(v any) error {
 		raw, err := json.Marshal(v)
 		if err != nil {

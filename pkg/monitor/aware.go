@@ -23,8 +23,8 @@ type application struct {
 // the actions of a step. The group is locked.
 func (g *group) serveApplications(actions []lifecycle.Action) {
 	for uid, app := range g.applications {
-		starts := slices.ContainsFunc(actions, func(a lifecycle.Action) bool { return a.UID == uid && a.Op == lifecycle.OpOnline })
-		if r := g.resources[uid]; r == nil || !r.record.Live() || starts {
+		restarts := slices.ContainsFunc(actions, func(a lifecycle.Action) bool { return a.UID == uid && starts(a) })
+		if r := g.resources[uid]; r == nil || !r.record.Live() || restarts {
 			app.Close()
 			appsocket.Remove(app.path)
 			delete(g.applications, uid)
@@ -76,11 +76,6 @@ func (g *group) notify(app *application, r *resource, config *v1alpha1.ClusterAw
 	}
 	if config.PrepareTimeout != nil && phase != lifecycle.PhaseOnlining && !g.machine.Hurried() {
 		wait = config.PrepareTimeout.Duration
-		for uid := range g.resources { // any of them may be the one whose Offline waits
-			if deadlock := g.machine.Timing(uid).Deadlock; deadlock > 0 {
-				wait = min(wait, deadlock/2)
-			}
-		}
 	}
 	app.Announce(reason, wait)
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
@@ -116,7 +117,7 @@ func TestAgentRestartDuringThePreparation(t *testing.T) {
 
 func TestOperationCancelledByCloseTerminatesNothing(t *testing.T) {
 	b := preparingBed(t)
-	b.m.cancel() // the first step of Close
+	b.m.cancel(proc.ErrDetached) // the first step of Close
 	b.m.work.Wait()
 	if stopped := only(b.host.log(), "Offline", "Terminate"); len(stopped) > 0 {
 		t.Errorf("the closing monitor stopped resources: %v", stopped)

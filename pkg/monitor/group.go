@@ -210,7 +210,7 @@ func (g *group) step(inputs ...lifecycle.Input) {
 		actions = append(actions, g.machine.Step(g.monitor.opts.Now(), in)...)
 	}
 	for _, a := range actions {
-		if a.Op == lifecycle.OpReserve || a.Op == lifecycle.OpOnline {
+		if a.Op == lifecycle.OpReserve || starts(a) {
 			g.renewRecord(a.UID, a.Op)
 		}
 	}
@@ -225,6 +225,9 @@ func (g *group) step(inputs ...lifecycle.Input) {
 	g.arm()
 	g.publish()
 }
+
+// starts reports whether the action begins a new start.
+func starts(a lifecycle.Action) bool { return a.Op == lifecycle.OpOnline && !a.Resumed }
 
 // arm sets the timer to the machine's next deadline.
 func (g *group) arm() {

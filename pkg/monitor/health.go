@@ -98,7 +98,7 @@ func (c *checker) run(ctx context.Context) {
 			ok = c.looks(ctx)
 			looksTimer.Reset(looks)
 		case <-isTimer.C:
-			ok = c.check(ctx, "IsAlive", c.typ.IsAlive)
+			ok = c.check(ctx, "IsAlive", c.isAlive)
 			isTimer.Reset(c.timing.IsAlive)
 			if ok {
 				c.maintain(ctx)
@@ -162,14 +162,18 @@ func (c *checker) maintained(ctx context.Context, maintainer resourcetype.Mainta
 // seesAll says that the watch makes the polls with LooksAlive needless.
 func (c *checker) seesAll() bool {
 	t, ok := c.typ.(resourcetype.AllSeeing)
-	return ok && t.SeesAll(c.inst)
+	return ok && t.SeesAll(c.inst) && quick(c.group.probes(c.inst)) == nil
+}
+
+func (c *checker) isAlive(ctx context.Context, inst *resourcetype.Instance) error {
+	return c.group.probed(c.typ.IsAlive, thorough)(ctx, inst)
 }
 
 func spread(d time.Duration) time.Duration { return d/2 + rand.N(d/2+1) }
 
 // looks runs the cheap check; when it fails, the thorough one decides (A05). A lost reservation needs no second opinion.
 func (c *checker) looks(ctx context.Context) bool {
-	hung, err := c.bounded(ctx, c.typ.LooksAlive)
+	hung, err := c.bounded(ctx, c.group.probed(c.typ.LooksAlive, quick))
 	switch {
 	case ctx.Err() != nil:
 		return false
@@ -182,7 +186,7 @@ func (c *checker) looks(ctx context.Context) bool {
 		c.fail(ctx, lifecycle.ReasonReservationLost, err)
 		return false
 	}
-	return c.check(ctx, "IsAlive after LooksAlive: "+err.Error(), c.typ.IsAlive)
+	return c.check(ctx, "IsAlive after LooksAlive: "+err.Error(), c.isAlive)
 }
 
 func (c *checker) check(ctx context.Context, what string, f func(context.Context, *resourcetype.Instance) error) bool {

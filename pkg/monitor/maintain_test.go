@@ -101,7 +101,7 @@ func TestAddressesInPlace(t *testing.T) {
 	d.Resources[2].Addresses = []netip.Addr{netip.MustParseAddr("192.0.2.7")}
 	b.apply(d)
 	b.eventually("maintained", func(GroupReport) (told bool) {
-		b.host.set(func() { told = strings.HasSuffix(b.host.data["maintained app"], "[192.0.2.7] 300ms") })
+		b.host.set(func() { told = strings.HasSuffix(b.host.data["maintained app"], "[192.0.2.7] 5s") })
 		return told
 	})
 	if _, starts := b.host.count("app"); starts != 1 {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -21,7 +22,7 @@ import (
 type Monitor struct {
 	opts   Options
 	ctx    context.Context
-	cancel context.CancelFunc
+	cancel context.CancelCauseFunc
 	work   sync.WaitGroup
 	// isolations ask after the networks of what is online.
 	isolations isolations
@@ -60,7 +61,7 @@ func New(opts Options) (*Monitor, error) {
 	}
 	m := &Monitor{opts: opts, groups: map[string]*group{}, changed: make(chan struct{})}
 	m.facts.Self = model.Member{ID: opts.Node, Generation: opts.Generation}
-	m.ctx, m.cancel = context.WithCancel(context.Background())
+	m.ctx, m.cancel = context.WithCancelCause(context.Background())
 	return m, nil
 }
 
@@ -224,7 +225,7 @@ func (m *Monitor) Close() {
 	m.mu.Lock()
 	m.closed = true
 	m.mu.Unlock()
-	m.cancel()
+	m.cancel(proc.ErrDetached)
 	for _, g := range m.all() {
 		g.close()
 	}

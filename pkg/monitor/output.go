@@ -39,13 +39,13 @@ func (e *outputError) Unwrap() error { return e.error }
 
 // callWithOutput is call, and adds the resource's output to a failed start or adoption.
 func (g *group) callWithOutput(
-	ctx context.Context, t resourcetype.Type, a lifecycle.Action, inst *resourcetype.Instance, unfinished bool, result *lifecycle.Result,
+	ctx context.Context, t resourcetype.Type, a lifecycle.Action, inst *resourcetype.Instance, found handover, result *lifecycle.Result,
 ) error {
 	starting := a.Op == lifecycle.OpOnline
 	if starting && !inst.Resumed {
 		g.markOutput(inst)
 	}
-	err := g.call(ctx, t, a, inst, unfinished, result)
+	err := g.call(ctx, t, a, inst, found, result)
 	switch {
 	case starting:
 		return g.withOutput(inst, err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/reservation"
@@ -42,10 +43,8 @@ func (c *checker) awaitDisk(ctx context.Context, check func(context.Context, *re
 		}
 		c.group.pause(c.uid, c.serial, err.Error())
 		check = c.typ.IsAlive
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, delay) != nil {
 			return ctx.Err()
-		case <-time.After(delay):
 		}
 	}
 }

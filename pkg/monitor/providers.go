@@ -74,7 +74,7 @@ func (c *checker) requestCheck(ctx context.Context) {
 // checkNow serves requestCheck. Only a write shows that a disk works; for an address the cheap check is enough.
 func (c *checker) checkNow(ctx context.Context, passed chan<- struct{}) (ok bool) {
 	if c.isDisk() {
-		ok = c.check(ctx, "IsAlive", c.typ.IsAlive)
+		ok = c.check(ctx, "IsAlive", c.isAlive)
 	} else {
 		ok = c.looks(ctx) && (c.isolated == nil || c.network(ctx))
 	}
@@ -87,5 +87,10 @@ func (c *checker) checkNow(ctx context.Context, passed chan<- struct{}) (ok bool
 // repeatsUnmet reports whether a retry failed exactly as the one before, which needs no log line. The group is locked.
 func (g *group) repeatsUnmet(result lifecycle.Result) bool {
 	r := g.resources[result.UID]
-	return r != nil && r.record.Machine.Unmet != "" && r.record.Machine.FailMessage == result.Err
+	if r == nil {
+		return false
+	}
+	saved := &r.record.Machine
+	retry := saved.Unmet != "" || saved.Unavailable || saved.Retrying
+	return retry && saved.FailMessage == result.Err
 }

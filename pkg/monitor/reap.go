@@ -11,6 +11,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/internal/appsocket"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/runstate"
 )
@@ -100,10 +101,8 @@ func (r *Reaper) terminate(ctx context.Context, record *runstate.Resource) error
 				break
 			}
 			r.Log.Info("Failed to terminate a resource", "resource", record.Resource.String(), "type", record.Type, "error", err.Error())
-			select {
-			case <-ctx.Done():
+			if tick.Sleep(ctx, reapRetry) != nil {
 				return fmt.Errorf("%w; the last attempt: %w", ctx.Err(), err)
-			case <-time.After(reapRetry):
 			}
 		}
 	}

@@ -25,6 +25,7 @@ func (g *group) translate(d GroupDesired) (lifecycle.Desired, error) {
 	for _, r := range d.Resources {
 		spec := lifecycle.Resource{
 			UID: r.Resource.UID, Name: r.Resource.Name, Online: r.Online, DependsOn: r.DependsOn, Timing: r.Timing.WithDefaults(),
+			NeverOnline: r.NeverOnline, Unsupported: r.Unsupported,
 		}
 		var err error
 		switch types.Kind(r.Type) {
@@ -90,6 +91,7 @@ func (g *group) renewRecord(uid string, op lifecycle.Op) {
 	d := g.desired.Resources[i]
 	r.record.Resource, r.record.Group, r.record.Type = d.Resource, g.id, d.Type
 	r.record.FailToken = d.FailToken
+	r.record.Prepared = false
 	r.record.Spec, r.record.Networks, r.record.NetworkName, r.record.Addresses = d.Spec, g.desired.Networks, d.NetworkName, d.Addresses
 	r.record.Disks, r.record.Containers = d.Disks, d.Containers
 	r.record.Created = d.Created

@@ -110,6 +110,9 @@ type ResourceDesired struct {
 	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
 	// Provisioned is the Resource's status.provisioned.
 	Provisioned bool `json:"provisioned,omitempty"`
+	// NeverOnline and Unsupported are lifecycle.Resource's.
+	NeverOnline bool `json:"neverOnline,omitempty"`
+	Unsupported bool `json:"unsupported,omitempty"`
 }
 
 // GroupReport is what the agent tells of a group; times are durations since boot, see lifecycle.Report.

@@ -30,7 +30,8 @@ func (p *planner) handleFailure(g *groupState) {
 		p.handleUnmet(g, r)
 	case !g.FailedSince.IsZero() && r == nil && p.well(g):
 		p.decide(g, Decision{
-			Kind: Recover, Reason: model.ReasonRecovered, FailedSince: new(time.Time{}), ResetFailures: true, Note: "the group is online again",
+			Kind: Recover, Reason: model.ReasonRecovered, FailedSince: new(time.Time{}), Note: "the group is online again",
+			ResetFailures: !g.BacksOff, ResetWhenStable: g.BacksOff,
 		})
 	case !g.FailedSince.IsZero():
 		p.retry(g, g.FailedSince, model.ReasonThresholdExceeded, "the group has failed over too often")
@@ -162,10 +163,18 @@ func (p *planner) retry(g *groupState, since time.Time, reason model.Reason, mes
 	}
 	if why == "" {
 		p.lookAgain(due)
-		p.stays(g, reason, message+"; it is retried "+g.RetryPeriod.String()+" after the failure")
+		p.stays(g, reason, message+nextRetry(g))
 		return
 	}
 	p.retryNow(g, why)
+}
+
+// nextRetry ends a sentence about a failure with when the resource is retried.
+func nextRetry(g *groupState) string {
+	if g.BacksOff {
+		return "; its node retries it at least once a minute"
+	}
+	return "; it is retried " + g.RetryPeriod.String() + " after the failure"
 }
 
 // retryNow gives the owner a new epoch, on which its agent starts the failed resources.

@@ -210,7 +210,7 @@ func (b *membership) failed(m *model.GroupMember, r *model.OwnerReport) {
 		b.keep(m)
 	case due.After(p.now) && hasAgain(g.Group, n, n, r) == "":
 		b.lookAgain(due)
-		b.note(model.ReasonResourceFailed, text+"; it is retried "+g.RetryPeriod.String()+" after the failure")
+		b.note(model.ReasonResourceFailed, text+nextRetry(g))
 		b.keep(m)
 	default:
 		b.raise(m, model.ReasonRetry)

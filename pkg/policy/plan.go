@@ -63,6 +63,9 @@ type Decision struct {
 	// ResetFailures says that the recorded ResourceFailed failures count no more and are to be dropped, before Failure is
 	// appended: the group begins its cycle of restarts and failovers again.
 	ResetFailures bool
+	// ResetWhenStable drops those failures only once the group has stayed online. A resource that fails soon after each retry
+	// would otherwise move its group through all nodes again and again.
+	ResetWhenStable bool `json:",omitempty"`
 	// FailedSince is the new value of the group's FailedSince (the zero time clears it); nil leaves it.
 	FailedSince *time.Time
 	// Placed is the new value of PlacedByOperator and PlacedAt; nil leaves them.

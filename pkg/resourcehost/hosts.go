@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -162,10 +163,8 @@ func (w watcher) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan
 				failures <- err
 				return
 			}
-			select {
-			case <-ctx.Done():
+			if tick.Sleep(ctx, wait) != nil {
 				return
-			case <-time.After(wait):
 			}
 		}
 	}()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -196,6 +197,9 @@ func (p *process) call(ctx context.Context, op string, inst *resourcetype.Instan
 	case <-p.ended:
 		return p.cause
 	case <-ctx.Done():
+	}
+	if proc.Detached(ctx) {
+		return context.Cause(ctx) // the process detaches the call when its connection closes
 	}
 	if err := p.wire.send(&frame{ID: f.ID, Kind: kindCancel}); err != nil {
 		p.kill()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -42,8 +43,8 @@ type serving struct {
 // Serve carries out the calls that come over the connection, until the other side closes it: then it returns nil, and the process should end at
 // once, whatever is under way, as an agent that dies leaves it.
 func Serve(ctx context.Context, conn io.ReadWriteCloser, types *resourcetype.Registry, log logr.Logger) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(proc.ErrDetached)
 	s := &server{wire: newWire(conn), types: types, log: log, calls: map[uint64]*serving{}}
 	for {
 		f, err := s.wire.receive()

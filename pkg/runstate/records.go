@@ -43,6 +43,8 @@ type Resource struct {
 	Containers map[string]netip.Addr `json:"containers,omitempty"`
 	// DependsOn are the UIDs of the resources that it uses, for the order in which all is stopped.
 	DependsOn []string `json:"dependsOn,omitempty"`
+	// Prepared says that the current start has restored the checkpoint and promoted the instance. It is set only if there is either.
+	Prepared bool `json:"prepared,omitempty"`
 	// Machine is where its lifecycle stood; the phase in it is the intent.
 	Machine lifecycle.SavedResource `json:"machine"`
 }

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -43,6 +44,7 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		ResourceCount:       len(resources),
 		NeedsFencing:        needsFencing(resources, facts.advisory),
 		RetryPeriod:         retryPeriod(resources),
+		BacksOff:            !slices.ContainsFunc(resources, func(r *v1alpha1.Resource) bool { return r.Spec.RetryPeriodOnFailure != nil }),
 		State:               GroupState(g, resources, reports, facts.view),
 		Assignment:          Assignment(status.Assignment),
 		Members:             MembersNow(g, resources, reports, facts.view),

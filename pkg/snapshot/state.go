@@ -15,7 +15,9 @@ func GroupState(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, repor
 	a := Assignment(g.Status.Assignment)
 	states := make([]model.ResourceState, 0, len(resources))
 	for _, r := range resources {
-		states = append(states, resourceState(r, a, reports, view))
+		if state := resourceState(r, a, reports, view); state != model.ResourceOffline || !NotApplicable(r) {
+			states = append(states, state)
+		}
 	}
 	state := model.AggregateGroupState(states)
 	if g.Status.FailedSince != nil && state != model.GroupOnline && state != model.GroupPartialOnline {

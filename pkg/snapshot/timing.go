@@ -39,12 +39,26 @@ func Timing(r *v1alpha1.Resource, cluster *v1alpha1.Cluster) lifecycle.Timing {
 	if d := r.Spec.Restart.Delay; d != nil {
 		t.Restart.Delay = d.Duration
 	}
+	defaultDeadlock := t.Deadlock == 0
 	t = t.WithDefaults()
+	if defaultDeadlock {
+		t.Deadlock = max(t.Deadlock, longestProbe(&r.Spec)+time.Minute)
+	}
+	t.BackOff = r.Spec.RetryPeriodOnFailure == nil
 	t.RetryPeriod = max(time.Hour, t.Restart.Period)
 	if d := r.Spec.RetryPeriodOnFailure; d != nil {
 		t.RetryPeriod = d.Duration
 	}
 	return t
+}
+
+// longestProbe returns the longest timeout that the operator has given to a probe.
+func longestProbe(spec *v1alpha1.ResourceSpec) time.Duration {
+	var longest time.Duration
+	for _, probe := range spec.Probes() {
+		longest = max(longest, first(probe.Timeout))
+	}
+	return longest
 }
 
 // first returns the first duration that is set, 0 if none is.

@@ -22,7 +22,7 @@ func TestTiming(t *testing.T) {
 		Restart: v1alpha1.Restart{Threshold: new(int32(0)), Period: span(2 * time.Hour), Delay: span(0)},
 	}}
 	want := lifecycle.Timing{
-		LooksAlive: time.Second, IsAlive: 20 * time.Second, Pending: 3 * time.Minute, Deadlock: 5 * time.Minute, RetryPeriod: 2 * time.Hour,
+		LooksAlive: time.Second, IsAlive: 20 * time.Second, Pending: 3 * time.Minute, Deadlock: 5 * time.Minute, RetryPeriod: 2 * time.Hour, BackOff: true,
 		Restart: lifecycle.Restart{Policy: lifecycle.RestartAlways, Threshold: 0, Period: 2 * time.Hour, Delay: 0},
 	}
 	if diff := cmp.Diff(want, Timing(r, cluster)); diff != "" {

@@ -35,7 +35,21 @@ func resetAttempts(st *v1alpha1.ResourceGroupStatus, now time.Time) {
 	if !online || st.Since == nil || now.Sub(st.Since.Time) < stableAfter {
 		return
 	}
+	st.Failures = slices.DeleteFunc(st.Failures, func(f v1alpha1.GroupFailure) bool { return countsTowardThreshold(&f) && f.Attempts > 0 })
 	for i := range st.Failures {
 		st.Failures[i].Attempts = 0
 	}
+}
+
+// markRecovered marks the failures of a group that has come online again, so that resetAttempts drops them.
+func markRecovered(st *v1alpha1.ResourceGroupStatus) {
+	for i := range st.Failures {
+		if f := &st.Failures[i]; countsTowardThreshold(f) {
+			f.Attempts = 1
+		}
+	}
+}
+
+func countsTowardThreshold(f *v1alpha1.GroupFailure) bool {
+	return f.Kind == v1alpha1.FailureResourceFailed && f.Precondition == ""
 }

@@ -83,6 +83,9 @@ func applyDecision(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 	if d.ResetFailures {
 		st.Failures = slices.DeleteFunc(st.Failures, func(g v1alpha1.GroupFailure) bool { return g.Kind == v1alpha1.FailureResourceFailed })
 	}
+	if d.ResetWhenStable {
+		markRecovered(st)
+	}
 	if d.Failure != nil {
 		recordFailure(st, d.Failure, f.Now)
 	}
@@ -177,6 +180,9 @@ func served(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) (online, reached bo
 	reached = st.FailedSince == nil // a group that was given up is Failed until policy says otherwise
 	for _, r := range f.Resources {
 		mine := st.Assignment != nil && st.Owner != "" && r.Status.Epoch == st.Assignment.Epoch && r.Status.Node == st.Owner
+		if mine && snapshot.NotApplicable(r) {
+			continue
+		}
 		if r.Spec.DesiredState == v1alpha1.DesiredOffline {
 			reached = reached && (!mine || r.Status.State == v1alpha1.ResourceOffline)
 			continue

@@ -63,7 +63,7 @@ func ResourceConditions(f *ResourceFacts) []metav1.Condition {
 func resourceReadiness(f *ResourceFacts) (metav1.ConditionStatus, string, string) {
 	st := &f.Resource.Status
 	wanted := v1alpha1.ResourceOnline
-	if f.Resource.Spec.DesiredState == v1alpha1.DesiredOffline || f.Group == nil || !wantedOnline(f.Group) {
+	if f.Resource.Spec.DesiredState == v1alpha1.DesiredOffline || f.Group == nil || !wantedOnline(f.Group) || snapshot.NotApplicable(f.Resource) {
 		wanted = v1alpha1.ResourceOffline
 	}
 	state := cmp.Or(st.State, v1alpha1.ResourceOffline)

@@ -324,8 +324,8 @@ func (w *World) failOn(i int, g *v1alpha1.ResourceGroup, h *host) {
 	action.Message = fmt.Sprintf("resource %s failed on %s and stays failed: its restart policy is %s", r.Name, h.name, timing.Restart.Policy)
 	if timing.Restart.Policy == lifecycle.RestartNever {
 		action.Message += ", so retryPeriodOnFailure does not apply"
-	} else if timing.RetryPeriod > 0 {
-		w.given[failureKey(g, r, h)] = w.now.Add(timing.RetryPeriod)
+	} else if delay := timing.RetryDelay(0); delay > 0 {
+		w.given[failureKey(g, r, h)] = w.now.Add(delay)
 		action.Message += ", and its restarts are used up"
 	}
 	w.step.add(action, snapshot.Key(g))

@@ -3331,6 +3331,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: groupName
       type:
         scalar: string
+    - name: health
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.Health
     - name: ipAddress
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.IPAddress

@@ -15,7 +15,7 @@ type ClusterAwareApplyConfiguration struct {
 	// resource fails when it expires. By default reports are optional.
 	HealthTimeout *v1.Duration `json:"healthTimeout,omitempty"`
 	// prepareTimeout is the longest time that a planned move or stop waits for the application to confirm that it is prepared.
-	// The wait is also limited to half of deadlockTimeout. By default the application is notified, but nothing waits for it.
+	// By default the application is notified, but nothing waits for it.
 	PrepareTimeout *v1.Duration `json:"prepareTimeout,omitempty"`
 }
 

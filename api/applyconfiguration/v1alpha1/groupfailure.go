@@ -24,7 +24,7 @@ type GroupFailureApplyConfiguration struct {
 	// failover.threshold, and only the latest one of each node is kept.
 	Precondition *string `json:"precondition,omitempty"`
 	// attempts is the number of times that the group has left the node because of a missing precondition since it last stayed
-	// online.
+	// online. For any other failure, it is 1 once a retry has succeeded; the failure is dropped when the group stays online.
 	Attempts *int32 `json:"attempts,omitempty"`
 	// specHash identifies the parameters and dependencies that the group's resources had. The failure stops counting when they change.
 	SpecHash *string `json:"specHash,omitempty"`

@@ -27,12 +27,17 @@ type ResourceSpecApplyConfiguration struct {
 	// restart configures what happens when the resource fails.
 	Restart *RestartApplyConfiguration `json:"restart,omitempty"`
 	// retryPeriodOnFailure is how long to wait before retrying a resource that was left Failed. 0s disables retries; any other
-	// value must be at least restart.period. Defaults to 1h, or to restart.period if that is longer.
+	// value must be at least restart.period. By default the resource is retried in place with a back-off of at most one minute,
+	// and its group may fail over again after 1h, or after restart.period if that is longer.
 	RetryPeriodOnFailure *v1.Duration `json:"retryPeriodOnFailure,omitempty"`
 	// clusterAware gives the application an HTTP API on the Unix socket named in QUORATE_SOCKET. There it can read its group,
 	// owner and epoch, report its health, and wait for notice of a move. It applies to GenericApplication, GenericService,
 	// Container and Custom, and requires functional level 2. Adding or removing it restarts the resource.
 	ClusterAware *ClusterAwareApplyConfiguration `json:"clusterAware,omitempty"`
+	// health adds TCP, HTTP or command probes to the type's own health checks. The resource is Online only after isAlive, or else
+	// looksAlive, has passed. It applies to every type that runs a server: GenericService, GenericApplication, Container, OCF,
+	// Custom, PostgreSQL and FileShare. It requires functional level 3. A change takes effect without a restart.
+	Health *HealthApplyConfiguration `json:"health,omitempty"`
 	// Timing are the resource's own intervals and timeouts; what is not set is inherited.
 	TimingApplyConfiguration `json:""`
 	// separateMonitor runs the resource's start, stop and health check calls in a separate process (about 20 MB), so that a hung
@@ -124,6 +129,14 @@ func (b *ResourceSpecApplyConfiguration) WithRetryPeriodOnFailure(value v1.Durat
 // If called multiple times, the ClusterAware field is set to the value of the last call.
 func (b *ResourceSpecApplyConfiguration) WithClusterAware(value *ClusterAwareApplyConfiguration) *ResourceSpecApplyConfiguration {
 	b.ClusterAware = value
+	return b
+}
+
+// WithHealth sets the Health field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Health field is set to the value of the last call.
+func (b *ResourceSpecApplyConfiguration) WithHealth(value *HealthApplyConfiguration) *ResourceSpecApplyConfiguration {
+	b.Health = value
 	return b
 }
 

@@ -36,8 +36,8 @@ type ResourceStatusApplyConfiguration struct {
 	LastTransitionTime *v1.MicroTime `json:"lastTransitionTime,omitempty"`
 	// onlineSince is when the resource last came online.
 	OnlineSince *v1.MicroTime `json:"onlineSince,omitempty"`
-	// provisioned is true once a LoopbackDisk or a promotable resource has been online. From then on, missing data is never
-	// replaced with a new, empty disk or database.
+	// provisioned is true once the resource has been online. Before that, its failure does not move its group. From then on,
+	// missing data is never replaced with a new, empty disk or database.
 	Provisioned *bool `json:"provisioned,omitempty"`
 	// foreignReservation is an operator's latest request to remove the reservation keys of another cluster or program from the
 	// disk.

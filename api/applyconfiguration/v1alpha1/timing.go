@@ -17,10 +17,10 @@ type TimingApplyConfiguration struct {
 	// isAliveInterval between thorough checks; built-in default 60s.
 	IsAliveInterval *v1.Duration `json:"isAliveInterval,omitempty"`
 	// pendingTimeout is the maximum time between progress reports while the resource comes online or goes offline; built-in
-	// default 3m.
+	// default 3m, or deadlockTimeout if that is shorter.
 	PendingTimeout *v1.Duration `json:"pendingTimeout,omitempty"`
-	// deadlockTimeout is the time limit for any single start, stop or health check call; built-in default 5m. If a resource must
-	// leave a host and cannot be stopped, even by force, within this time, the host is reset.
+	// deadlockTimeout is the time limit for a health check; built-in default 5m, or longer if a probe's timeout needs that. If a
+	// resource must leave a host and cannot be stopped, even by force, within this time, the host is reset.
 	DeadlockTimeout *v1.Duration `json:"deadlockTimeout,omitempty"`
 	// storagePauseTimeout is how long a disk may leave I/O or reservation commands unanswered, as during an array's controller
 	// failover, before its group moves to a node that reaches the disk. Nothing restarts during the pause. Only for PhysicalDisk

@@ -118,7 +118,7 @@ spec:
                   prepareTimeout:
                     description: |-
                       prepareTimeout is the longest time that a planned move or stop waits for the application to confirm that it is prepared.
-                      The wait is also limited to half of deadlockTimeout. By default the application is notified, but nothing waits for it.
+                      By default the application is notified, but nothing waits for it.
                     maxLength: 32
                     pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                     type: string
@@ -725,8 +725,8 @@ spec:
                 type: object
               deadlockTimeout:
                 description: |-
-                  deadlockTimeout is the time limit for any single start, stop or health check call; built-in default 5m. If a resource must
-                  leave a host and cannot be stopped, even by force, within this time, the host is reset.
+                  deadlockTimeout is the time limit for a health check; built-in default 5m, or longer if a probe's timeout needs that. If a
+                  resource must leave a host and cannot be stopped, even by force, within this time, the host is reset.
                 maxLength: 32
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
@@ -1581,6 +1581,176 @@ spec:
                 minLength: 1
                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 type: string
+              health:
+                description: |-
+                  health adds TCP, HTTP or command probes to the type's own health checks. The resource is Online only after isAlive, or else
+                  looksAlive, has passed. It applies to every type that runs a server: GenericService, GenericApplication, Container, OCF,
+                  Custom, PostgreSQL and FileShare. It requires functional level 3. A change takes effect without a restart.
+                properties:
+                  isAlive:
+                    description: |-
+                      isAlive is the thorough health check. It runs every isAliveInterval and immediately after looksAlive fails, and must pass
+                      before the resource is Online.
+                    properties:
+                      exec:
+                        description: exec runs a command in the process's environment;
+                          exit status 0 is healthy.
+                        properties:
+                          command:
+                            description: command is the executable and its arguments.
+                              It is not run in a shell.
+                            items:
+                              maxLength: 1024
+                              type: string
+                            maxItems: 64
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: atomic
+                        required:
+                        - command
+                        type: object
+                      http:
+                        description: http sends an HTTP GET request; a status from
+                          200 to 399 is healthy.
+                        properties:
+                          host:
+                            description: host is an address or name; default 127.0.0.1.
+                            maxLength: 253
+                            type: string
+                          path:
+                            description: path of the request; default /.
+                            maxLength: 1024
+                            pattern: ^/
+                            type: string
+                          port:
+                            description: port number.
+                            format: int32
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                          scheme:
+                            description: scheme; is HTTP or HTTPS; default HTTP. Certificates
+                              are not verified.
+                            enum:
+                            - HTTP
+                            - HTTPS
+                            type: string
+                        required:
+                        - port
+                        type: object
+                      tcp:
+                        description: tcp opens a TCP connection; the check passes
+                          if it is accepted.
+                        properties:
+                          host:
+                            description: host is an address or name; default 127.0.0.1.
+                            maxLength: 253
+                            type: string
+                          port:
+                            description: port number.
+                            format: int32
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                        required:
+                        - port
+                        type: object
+                      timeout:
+                        description: timeout of the check; default 5s.
+                        maxLength: 32
+                        pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                        type: string
+                        x-kubernetes-validations:
+                        - message: timeout must be greater than 0s
+                          rule: duration(self) > duration('0s')
+                    type: object
+                    x-kubernetes-validations:
+                    - message: exactly one of the fields in [exec http tcp] must be
+                        set
+                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
+                        == 1
+                  looksAlive:
+                    description: looksAlive is the quick health check. It runs every
+                      looksAliveInterval.
+                    properties:
+                      exec:
+                        description: exec runs a command in the process's environment;
+                          exit status 0 is healthy.
+                        properties:
+                          command:
+                            description: command is the executable and its arguments.
+                              It is not run in a shell.
+                            items:
+                              maxLength: 1024
+                              type: string
+                            maxItems: 64
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: atomic
+                        required:
+                        - command
+                        type: object
+                      http:
+                        description: http sends an HTTP GET request; a status from
+                          200 to 399 is healthy.
+                        properties:
+                          host:
+                            description: host is an address or name; default 127.0.0.1.
+                            maxLength: 253
+                            type: string
+                          path:
+                            description: path of the request; default /.
+                            maxLength: 1024
+                            pattern: ^/
+                            type: string
+                          port:
+                            description: port number.
+                            format: int32
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                          scheme:
+                            description: scheme; is HTTP or HTTPS; default HTTP. Certificates
+                              are not verified.
+                            enum:
+                            - HTTP
+                            - HTTPS
+                            type: string
+                        required:
+                        - port
+                        type: object
+                      tcp:
+                        description: tcp opens a TCP connection; the check passes
+                          if it is accepted.
+                        properties:
+                          host:
+                            description: host is an address or name; default 127.0.0.1.
+                            maxLength: 253
+                            type: string
+                          port:
+                            description: port number.
+                            format: int32
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                        required:
+                        - port
+                        type: object
+                      timeout:
+                        description: timeout of the check; default 5s.
+                        maxLength: 32
+                        pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                        type: string
+                        x-kubernetes-validations:
+                        - message: timeout must be greater than 0s
+                          rule: duration(self) > duration('0s')
+                    type: object
+                    x-kubernetes-validations:
+                    - message: exactly one of the fields in [exec http tcp] must be
+                        set
+                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
+                        == 1
+                type: object
               ipAddress:
                 description: ipAddress is a virtual IP that clients connect to.
                 properties:
@@ -2208,7 +2378,7 @@ spec:
               pendingTimeout:
                 description: |-
                   pendingTimeout is the maximum time between progress reports while the resource comes online or goes offline; built-in
-                  default 3m.
+                  default 3m, or deadlockTimeout if that is shorter.
                 maxLength: 32
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
@@ -2745,7 +2915,8 @@ spec:
               retryPeriodOnFailure:
                 description: |-
                   retryPeriodOnFailure is how long to wait before retrying a resource that was left Failed. 0s disables retries; any other
-                  value must be at least restart.period. Defaults to 1h, or to restart.period if that is longer.
+                  value must be at least restart.period. By default the resource is retried in place with a back-off of at most one minute,
+                  and its group may fail over again after 1h, or after restart.period if that is longer.
                 maxLength: 32
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
@@ -2856,6 +3027,11 @@ spec:
                 set it on the disk'
               rule: '!has(self.storagePauseTimeout) || self.type in [''PhysicalDisk'',
                 ''LoopbackDisk'']'
+            - fieldPath: .health
+              message: 'health applies only to types that run a server: set it on
+                the resource that serves clients'
+              rule: '!has(self.health) || self.type in [''GenericService'', ''GenericApplication'',
+                ''Container'', ''OCF'', ''Custom'', ''PostgreSQL'', ''FileShare'']'
           status:
             description: status is the observed state.
             properties:
@@ -3349,8 +3525,8 @@ spec:
                 type: string
               provisioned:
                 description: |-
-                  provisioned is true once a LoopbackDisk or a promotable resource has been online. From then on, missing data is never
-                  replaced with a new, empty disk or database.
+                  provisioned is true once the resource has been online. Before that, its failure does not move its group. From then on,
+                  missing data is never replaced with a new, empty disk or database.
                 type: boolean
               reason:
                 description: reason is a CamelCase identifier for the cause of the

@@ -569,8 +569,8 @@ spec:
                   properties:
                     deadlockTimeout:
                       description: |-
-                        deadlockTimeout is the time limit for any single start, stop or health check call; built-in default 5m. If a resource must
-                        leave a host and cannot be stopped, even by force, within this time, the host is reset.
+                        deadlockTimeout is the time limit for a health check; built-in default 5m, or longer if a probe's timeout needs that. If a
+                        resource must leave a host and cannot be stopped, even by force, within this time, the host is reset.
                       maxLength: 32
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       type: string
@@ -598,7 +598,7 @@ spec:
                     pendingTimeout:
                       description: |-
                         pendingTimeout is the maximum time between progress reports while the resource comes online or goes offline; built-in
-                        default 3m.
+                        default 3m, or deadlockTimeout if that is shorter.
                       maxLength: 32
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       type: string

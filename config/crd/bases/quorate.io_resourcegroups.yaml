@@ -655,7 +655,7 @@ spec:
                     attempts:
                       description: |-
                         attempts is the number of times that the group has left the node because of a missing precondition since it last stayed
-                        online.
+                        online. For any other failure, it is 1 once a retry has succeeded; the failure is dropped when the group stays online.
                       format: int32
                       minimum: 0
                       type: integer

@@ -247,6 +247,12 @@ func setting(r *lifecycle.Resource, k, v string) (err error) {
 		r.Timing.Restart.Policy = lifecycle.RestartPolicy(v)
 	case "threshold":
 		r.Timing.Restart.Threshold, err = strconv.Atoi(v)
+	case "backoff":
+		r.Timing.BackOff = v == "yes"
+	case "new":
+		r.NeverOnline = v == "yes"
+	case "unsupported":
+		r.Unsupported = v == "yes"
 	case "wanted":
 		r.Online = v == "online"
 	case "parameters":

@@ -123,7 +123,11 @@ func (w *World) act(a lifecycle.Action) {
 		return
 	case lifecycle.OpReserve, lifecycle.OpOnline, lifecycle.OpOffline, lifecycle.OpTerminate, lifecycle.OpAdopt:
 	}
-	w.say("%s %s", words[a.Op], name)
+	if a.Resumed {
+		w.say("resume %s %s", words[a.Op], name)
+	} else {
+		w.say("%s %s", words[a.Op], name)
+	}
 	w.check(a)
 	j := &job{Action: a, due: w.now}
 	if b := w.behaviours[words[a.Op]+" "+name]; b != nil {
@@ -194,6 +198,7 @@ func (w *World) settle() {
 func (w *World) finish(j *job) {
 	r := lifecycle.Result{UID: j.UID, Serial: j.Serial, Err: j.err}
 	r.Unmet, r.Network = unmet(j.err)
+	r.Resume = j.err == "starting"
 	if j.err == "paused" {
 		r.Paused, r.Unmet = true, model.PreconditionStorage
 	}

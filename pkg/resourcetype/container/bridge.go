@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"runtime"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/privatenet"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -246,7 +246,7 @@ func plugged(name string) error {
 
 // announcer opens a socket inside the container's network.
 func (c *cable) announcer(pid int) (a *ipaddress.Announcer, err error) {
-	err = inNetwork(pid, func() error {
+	err = proc.InNamespaceOf(pid, "net", func() error {
 		ifi, err := net.InterfaceByName(inside)
 		if err != nil {
 			return fmt.Errorf("checking the container's interface: %w", err)
@@ -268,39 +268,10 @@ func dialer(pid int) func(ctx context.Context, network, address string) (net.Con
 		if _, err := netip.ParseAddr(host); err != nil {
 			return nil, fmt.Errorf("the health check of a container with its own address must use an IP address, not the host name %q: %w", host, err)
 		}
-		err = inNetwork(pid, func() error {
+		err = proc.InNamespaceOf(pid, "net", func() error {
 			conn, err = (&net.Dialer{}).DialContext(ctx, network, address)
 			return err
 		})
 		return conn, err
 	}
-}
-
-// inNetwork runs f on a thread in the process's network namespace. A thread that cannot come back ends.
-func inNetwork(pid int, f func() error) error {
-	done := make(chan error, 1)
-	go func() {
-		runtime.LockOSThread()
-		done <- func() error {
-			own, err := netns.Get()
-			if err != nil {
-				return fmt.Errorf("finding this host's network: %w", err)
-			}
-			defer func() { _ = own.Close() }()
-			other, err := netns.GetFromPid(pid)
-			if err != nil {
-				return fmt.Errorf("finding the container's network: %w", err)
-			}
-			defer func() { _ = other.Close() }()
-			if err := netns.Set(other); err != nil {
-				return fmt.Errorf("entering the container's network: %w", err)
-			}
-			result := f()
-			if netns.Set(own) == nil {
-				runtime.UnlockOSThread()
-			}
-			return result
-		}()
-	}()
-	return <-done
 }

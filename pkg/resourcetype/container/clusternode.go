@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 
 	"github.com/containerd/containerd/v2/core/containers"
@@ -17,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/containerinit"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/watchdog"
 )
@@ -102,14 +102,14 @@ func refuseWatchdogs(_ context.Context, _ oci.Client, _ *containers.Container, s
 }
 
 // boot prepares the container while its first process waits for the start.
-func (n *clusterNode) boot(runDir string, r record) error {
-	if err := claimDevices(runDir, n.claims, r); err != nil {
+func (n *clusterNode) boot(ctx context.Context, runDir string, r record) error {
+	if err := claimDevices(ctx, runDir, n.claims, r); err != nil {
 		return err
 	}
 	if err := delegate(n.cgroup, r.PID); err != nil {
 		return fmt.Errorf("delegating the cgroup %s to the container: %w", n.cgroup, err)
 	}
-	return inMountNamespace(r.PID, func() error {
+	return proc.InNamespaceOf(r.PID, "mnt", func() error {
 		// The agent's write to the trigger fails at once, and it falls back to reboot(2).
 		if err := cover(watchdog.SysRq, ""); err != nil && !errors.Is(err, errNothingToCover) {
 			return err
@@ -158,36 +158,4 @@ func cover(target, content string) error {
 		return fmt.Errorf("replacing %s in the container: %w", target, err)
 	}
 	return nil
-}
-
-// inMountNamespace runs f on a thread in the mount namespace of a process. The thread ends afterwards.
-func inMountNamespace(pid int, f func() error) error {
-	done := make(chan error, 1)
-	go func() {
-		runtime.LockOSThread()
-		if unix.Gettid() == unix.Getpid() {
-			// The main thread never ends, and /proc/self describes it. Holding it forces the next attempt onto another thread.
-			defer runtime.UnlockOSThread()
-			done <- inMountNamespace(pid, f)
-			return
-		}
-		if err := enterMountNamespace(pid); err != nil {
-			done <- fmt.Errorf("entering the container's mount namespace: %w", err)
-			return
-		}
-		done <- f()
-	}()
-	return <-done
-}
-
-func enterMountNamespace(pid int) error {
-	ns, err := os.Open(fmt.Sprintf("/proc/%d/ns/mnt", pid))
-	if err != nil {
-		return err
-	}
-	defer func() { _ = ns.Close() }()
-	if err := unix.Unshare(unix.CLONE_FS); err != nil {
-		return err
-	}
-	return unix.Setns(int(ns.Fd()), unix.CLONE_NEWNS)
 }

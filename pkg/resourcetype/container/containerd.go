@@ -20,6 +20,8 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/grpc/codes"
 	grpcstatus "google.golang.org/grpc/status"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -76,10 +78,8 @@ func (d *daemon) Answers(ctx context.Context) error {
 		if conn, ok := client.Conn().(interface{ ResetConnectBackoff() }); ok {
 			conn.ResetConnectBackoff()
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, knockPause) != nil {
 			return err
-		case <-time.After(knockPause):
 		}
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/pidfd"
@@ -39,6 +40,12 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	defer t.hold(s.record.ID)()
+	if inst.Resumed && s.record.Started {
+		if process, err := hold(s.record); err == nil {
+			defer process.Close()
+			return s.settled(ctx, s.ready(ctx, process))
+		}
+	}
 	if err := s.clear(ctx); err != nil {
 		return err
 	}
@@ -50,10 +57,15 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := inst.Save(s.record); err != nil {
 		return err
 	}
-	if err := s.run(ctx); err != nil {
-		return errors.Join(err, t.end(context.WithoutCancel(ctx), inst, s.record, s.cg, tidyCalm))
+	return s.settled(ctx, s.run(ctx))
+}
+
+// settled removes a container whose start has failed with err. An exiting agent leaves it to the next one.
+func (s *start) settled(ctx context.Context, err error) error {
+	if err == nil || proc.Detached(ctx) {
+		return err
 	}
-	return nil
+	return errors.Join(err, s.t.end(context.WithoutCancel(ctx), s.inst, s.record, s.cg, tidyCalm))
 }
 
 // clear removes what an interrupted start, or an earlier life of this host, has left: there is never more than one instance.
@@ -199,7 +211,7 @@ func (s *start) place(ctx context.Context, pid int) error {
 		return err
 	}
 	if s.plan.node != nil {
-		if err := s.plan.node.boot(s.inst.RunDir, s.record); err != nil {
+		if err := s.plan.node.boot(ctx, s.inst.RunDir, s.record); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/distribution/reference"
 	"golang.org/x/sys/unix"
@@ -45,6 +46,9 @@ func params(spec json.RawMessage) (*v1alpha1.Container, error) {
 	if p.Stop != nil && p.Stop.Signal != "" && unix.SignalNum(p.Stop.Signal) == 0 {
 		return nil, fmt.Errorf("container.stop.signal: unknown signal %s", p.Stop.Signal)
 	}
+	if h := s.Health; h != nil && p.LooksAlive == nil && p.IsAlive == nil {
+		p.LooksAlive, p.IsAlive = h.LooksAlive, h.IsAlive
+	}
 	return p, nil
 }
 
@@ -73,6 +77,8 @@ type record struct {
 	Started bool `json:"started,omitempty"`
 	// StopSignal is the image's own.
 	StopSignal unix.Signal `json:"stopSignal,omitempty"`
+	// SignalledAt is resourcetype.GracefulStop's.
+	SignalledAt time.Duration `json:"signalledAt,omitempty"`
 	// Link is the host's end of the cable of a container with an address of its own.
 	Link string `json:"link,omitempty"`
 	// Private is the host's address in the network of a Private container.

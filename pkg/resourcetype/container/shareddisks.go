@@ -14,6 +14,7 @@ import (
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/blockdev"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/model"
@@ -152,16 +153,19 @@ type deviceClaim struct{ id, path string }
 
 // claimDevices gives shared devices to one container of the host. A disk tells hosts apart, not containers, so two containers of one
 // host could not fence each other. A claim is a file with the container's record, and expires with the container's first process.
-func claimDevices(runDir string, claims []deviceClaim, r record) error {
+func claimDevices(ctx context.Context, runDir string, claims []deviceClaim, r record) error {
 	if len(claims) == 0 {
 		return nil
 	}
 	dir := filepath.Join(runDir, "shared-devices")
-	lock, err := lockDirectory(dir)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return fmt.Errorf("claiming the shared devices: %w", err)
+	}
+	unlock, err := durable.LockDir(ctx, dir)
 	if err != nil {
 		return fmt.Errorf("claiming the shared devices: %w", err)
 	}
-	defer func() { _ = unix.Flock(int(lock.Fd()), unix.LOCK_UN); _ = lock.Close() }()
+	defer unlock()
 	raw, err := json.Marshal(r)
 	if err != nil {
 		return err
@@ -177,20 +181,6 @@ func claimDevices(runDir string, claims []deviceClaim, r record) error {
 		}
 	}
 	return nil
-}
-
-func lockDirectory(path string) (*os.File, error) {
-	if err := os.MkdirAll(path, 0o700); err != nil {
-		return nil, err
-	}
-	dir, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX); err != nil {
-		return nil, errors.Join(err, dir.Close())
-	}
-	return dir, nil
 }
 
 // liveClaimant returns the ID of the running container that a claim names, or "". A container whose claim was not written completely

@@ -115,14 +115,16 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if p, err := params(inst.Spec); err == nil {
 		stop = p.Stop
 	}
-	if proc, err := hold(r); err == nil {
-		graceful, cancel, signal := inst.Grace(ctx, stop, cmp.Or(r.StopSignal, defaultStopSignal))
-		inst.Report("waiting for the container to exit after %s", unix.SignalName(signal))
-		if proc.Signal(signal) == nil {
-			_ = proc.Wait(graceful) // what does not end is killed
+	if process, err := hold(r); err == nil {
+		defer process.Close()
+		graceful := resourcetype.GracefulStop{Stop: stop, Signal: cmp.Or(r.StopSignal, defaultStopSignal), SignalledAt: r.SignalledAt}
+		graceful.Record = func(at time.Duration) error {
+			r.SignalledAt = at
+			return inst.Save(r)
 		}
-		cancel()
-		proc.Close()
+		if err := graceful.Await(ctx, inst, process); err != nil {
+			return err
+		}
 	}
 	return t.end(ctx, inst, r, cg, tidyCalm)
 }

@@ -3,13 +3,11 @@ package genericapplication
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/probing"
@@ -42,26 +40,15 @@ func probeExec(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.Gen
 	if err != nil {
 		return fmt.Errorf("health check %s: %w", probe.Command[0], err)
 	}
-	dir, err := birthplace(p, cg).Open()
-	if err != nil {
-		return err
-	}
-	defer func() { _ = dir.Close() }()
 	env, err := probeEnvironment(ctx, inst, p, who, &r)
 	if err != nil {
 		return err
 	}
 	var output probing.Output
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = env, p.WorkingDir, &output, &output
-	if cmd.Dir == "" {
-		cmd.Dir = "/"
-	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, UseCgroupFD: true, CgroupFD: int(dir.Fd())}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	// Descendants that keep the output open do not hold the check up.
-	cmd.WaitDelay = 100 * time.Millisecond
-	if err := cmd.Run(); err != nil {
+	err = proc.Run(ctx, proc.Command{
+		Path: argv[0], Args: argv[1:], Env: env, CleanEnv: true, Dir: p.WorkingDir, Stdout: &output, Stderr: &output, Cgroup: birthplace(p, cg),
+	})
+	if err != nil {
 		return fmt.Errorf("health check %s: %w: %s", probe.Command[0], err, output.String())
 	}
 	return nil

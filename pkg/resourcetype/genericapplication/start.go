@@ -6,19 +6,17 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/probing"
 )
-
-const defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // start starts the process inside its cgroup, with its own session and its output in a file or the journal.
 func (t *Type) start(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, cg *cgroup.Cgroup) (*pidfd.Process, error) {
@@ -45,31 +43,24 @@ func (t *Type) start(inst *resourcetype.Instance, p *v1alpha1.GenericApplication
 		return nil, err
 	}
 	defer func() { _ = out.Close() }()
-	dir, err := birthplace(p, cg).Open()
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = dir.Close() }()
-	argv := slices.Concat(toJournal(inst, p), underLimits(doors), withOpenFiles(p), newVirtualServer(inst, p, who), who.become(), p.Command)
-	cmd := &exec.Cmd{
-		Path: argv[0], Args: argv, Env: env, Dir: cmp.Or(p.WorkingDir, "/"), Stdout: out, Stderr: out,
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true, UseCgroupFD: true, CgroupFD: int(dir.Fd())},
-	}
+	argv := slices.Concat(withStatusFile(inst, p), toJournal(inst, p), underLimits(doors), withOpenFiles(p), newVirtualServer(inst, p, who),
+		who.become(), p.Command)
 	if err := inst.MayStart(); err != nil {
 		return nil, fmt.Errorf("not starting %s: %w", p.Command[0], err)
 	}
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("starting %s: %w%s", p.Command[0], err, missing(err, cmd.Dir))
+	child, err := proc.Start(proc.Command{
+		Path: argv[0], Args: argv[1:], Env: env, CleanEnv: true, Dir: p.WorkingDir, Stdout: out, Stderr: out, Cgroup: birthplace(p, cg),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("starting %s: %w%s", p.Command[0], err, missing(err, cmp.Or(p.WorkingDir, "/")))
 	}
-	// The agent is spared when memory runs out, what it starts is not. A child that has ended already needs nothing.
-	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", cmd.Process.Pid), []byte("0"), 0)
 	// Before the child can be reaped, while its id is still its own.
-	proc, err := pidfd.Open(cmd.Process.Pid)
-	t.exits.watch(cmd.Process)
+	process, err := pidfd.Open(child.Pid)
+	t.exits.watch(child)
 	if err != nil {
 		return nil, fmt.Errorf("watching the process: %w", err)
 	}
-	return proc, nil
+	return process, nil
 }
 
 // programIsThere is asked before the start: the programs that prepare the process, and become it one after the other, do not say what to do.
@@ -122,7 +113,7 @@ func inVirtualServer(inst *resourcetype.Instance, p *v1alpha1.GenericApplication
 // environment is what the process sees of its user and the cluster, then what the spec adds. Nothing is inherited from the agent.
 func environment(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account) ([]string, error) {
 	env, err := inst.EnvironmentWith(p.Env)
-	return slices.Concat([]string{defaultPath}, who.env, env), err
+	return slices.Concat([]string{probing.Path}, who.env, env), err
 }
 
 // interface guards.

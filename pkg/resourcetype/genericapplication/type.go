@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -44,11 +45,14 @@ type record struct {
 	StartTime uint64 `json:"startTime,omitempty"`
 	// Done says that a OneShot has ended well.
 	Done bool `json:"done,omitempty"`
+	// SignalledAt is resourcetype.GracefulStop's.
+	SignalledAt time.Duration `json:"signalledAt,omitempty"`
 }
 
 func params(inst *resourcetype.Instance) (*v1alpha1.GenericApplication, error) {
 	var spec struct { // the rest of a ResourceSpec is read by others; this is read in each health check
 		GenericApplication *v1alpha1.GenericApplication `json:"genericApplication"`
+		Health             *v1alpha1.Health             `json:"health"`
 	}
 	if err := json.Unmarshal(inst.Spec, &spec); err != nil {
 		return nil, fmt.Errorf("reading the spec of %s: %w", inst.Resource, err)
@@ -57,6 +61,7 @@ func params(inst *resourcetype.Instance) (*v1alpha1.GenericApplication, error) {
 	if p == nil || len(p.Command) == 0 {
 		return nil, fmt.Errorf("the spec of %s has no genericApplication.command", inst.Resource)
 	}
+	p.Health = cmp.Or(p.Health, spec.Health)
 	return p, nil
 }
 
@@ -86,48 +91,61 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
+	if !inst.Resumed || r.PID == 0 {
+		return t.startAndAwait(ctx, inst, p, cg, r)
+	}
+	process, err := openProcess(cg, r)
+	switch {
+	case err == nil:
+		defer process.Close()
+		return t.settled(ctx, inst, p, r, t.await(ctx, inst, p, process))
+	case p.Mode == v1alpha1.ApplicationOneShot: // it has ended between the agents, and must not run twice
+		return t.settled(ctx, inst, p, r, recordedResult(inst, r.PID))
+	}
+	return t.startAndAwait(ctx, inst, p, cg, r)
+}
+
+func (t *Type) startAndAwait(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.GenericApplication, cg *cgroup.Cgroup, r record) error {
 	// What an interrupted start has left must go first: there is never more than one instance.
 	if err := cg.Kill(ctx); err != nil {
 		return fmt.Errorf("cleaning up after an earlier start: %w", err)
 	}
-	r.PID, r.StartTime, r.Done = 0, 0, false
+	r = record{Cgroup: r.Cgroup}
 	if err := inst.Save(r); err != nil {
 		return err
 	}
-	proc, err := t.start(inst, p, cg)
+	process, err := t.start(inst, p, cg)
 	if err != nil {
 		return errors.Join(err, cg.Kill(ctx))
 	}
-	defer proc.Close()
-	r.PID, r.StartTime = proc.PID, proc.StartTime
+	defer process.Close()
+	r.PID, r.StartTime = process.PID, process.StartTime
 	if err := inst.Save(r); err != nil {
 		return errors.Join(err, cg.Kill(ctx))
 	}
-	inst.Report("process %d started", proc.PID)
-	if p.Mode == v1alpha1.ApplicationOneShot {
-		err = t.finish(ctx, inst, proc)
-		r.Done = err == nil
-	} else {
-		err = t.ready(ctx, inst, p, proc)
-	}
-	if err != nil {
-		return errors.Join(fmt.Errorf("%w%s%s", err, starved(p, cg), lastOutput(inst, p)), cg.Kill(context.WithoutCancel(ctx)))
-	}
-	if r.Done {
-		return inst.Save(r)
-	}
-	return nil
+	return t.settled(ctx, inst, p, r, t.await(ctx, inst, p, process))
 }
 
-// finish waits for a OneShot's end.
-func (t *Type) finish(ctx context.Context, inst *resourcetype.Instance, proc *pidfd.Process) error {
-	inst.Report("waiting for process %d to finish", proc.PID)
-	if err := proc.Wait(ctx); err != nil {
-		return err
+// await waits until a Daemon serves or a OneShot has finished.
+func (t *Type) await(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.GenericApplication, process *pidfd.Process) error {
+	inst.Report("process %d started", process.PID)
+	if p.Mode == v1alpha1.ApplicationOneShot {
+		return t.finish(ctx, inst, process)
 	}
-	status, known := t.exits.take(ctx, proc.PID)
-	if !known || !status.Exited() || status.ExitStatus() != 0 {
-		return fmt.Errorf("process %d %s", proc.PID, describe(status, known))
+	return t.ready(ctx, inst, p, process)
+}
+
+// settled completes a start whose wait has ended with err.
+func (t *Type) settled(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.GenericApplication, r record, err error) error {
+	cg := cgroup.At(r.Cgroup)
+	switch {
+	case proc.Detached(ctx):
+		return context.Cause(ctx)
+	case err != nil:
+		return errors.Join(fmt.Errorf("%w%s%s", err, starved(p, cg), lastOutput(inst, p)), cg.Kill(context.WithoutCancel(ctx)))
+	case p.Mode == v1alpha1.ApplicationOneShot:
+		r.Done = true
+		return inst.Save(r)
 	}
 	return nil
 }
@@ -156,31 +174,28 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if p, err := params(inst); err == nil {
 		stop = p.Stop
 	}
-	graceful, cancel, signal := inst.Grace(ctx, stop, unix.SIGTERM)
-	t.ask(graceful, inst, cg, r, signal)
-	cancel()
+	var target resourcetype.Stoppable = everyProcess{cg}
+	if process, err := openProcess(cg, r); err == nil {
+		defer process.Close()
+		target = process
+	}
+	graceful := resourcetype.GracefulStop{Stop: stop, Signal: unix.SIGTERM, SignalledAt: r.SignalledAt, Record: func(at time.Duration) error {
+		r.SignalledAt = at
+		return inst.Save(r)
+	}}
+	if err := graceful.Await(ctx, inst, target); err != nil {
+		return err
+	}
 	if err := cg.Kill(ctx); err != nil {
 		return fmt.Errorf("stopping %s: %w", inst.Resource, err)
 	}
 	return nil
 }
 
-// ask sends the signal to the main process and waits for its end; without one, to all. Whatever goes wrong here is made good by the
-// kill that follows.
-func (t *Type) ask(ctx context.Context, inst *resourcetype.Instance, cg *cgroup.Cgroup, r record, signal unix.Signal) {
-	proc, err := openProcess(cg, r)
-	if err != nil {
-		if err := cg.Signal(signal); err == nil {
-			_ = cg.WaitEmpty(ctx)
-		}
-		return
-	}
-	defer proc.Close()
-	inst.Report("waiting for process %d to exit after %s", proc.PID, unix.SignalName(signal))
-	if err := proc.Signal(signal); err == nil {
-		_ = proc.Wait(ctx)
-	}
-}
+// everyProcess stands in for a main process that is gone.
+type everyProcess struct{ *cgroup.Cgroup }
+
+func (e everyProcess) Wait(ctx context.Context) error { return e.WaitEmpty(ctx) }
 
 // Terminate kills the whole cgroup.
 func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error {
@@ -200,12 +215,12 @@ func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) erro
 	return t.check(ctx, inst, false, func(h *v1alpha1.Health) *v1alpha1.Probe { return h.LooksAlive })
 }
 
-// IsAlive says that the process runs and that its thorough check, if it has one, passes. It keeps the log from growing for ever.
+// IsAlive says that the process runs and that its thorough check, else the quick one, passes. It keeps the log from growing for ever.
 func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := outlog.Bound(outlog.Path(inst)); err != nil {
 		inst.Log.Info("Failed to truncate the application's log", "resource", inst.Resource.String(), "reason", err.Error())
 	}
-	return t.check(ctx, inst, true, func(h *v1alpha1.Health) *v1alpha1.Probe { return h.IsAlive })
+	return t.check(ctx, inst, true, readiness)
 }
 
 func (t *Type) check(ctx context.Context, inst *resourcetype.Instance, thorough bool, which func(*v1alpha1.Health) *v1alpha1.Probe) error {

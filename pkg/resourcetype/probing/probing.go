@@ -21,6 +21,10 @@ const (
 	PollFast = 5 * time.Millisecond
 	// PollExec is how often it is asked by a command.
 	PollExec = 50 * time.Millisecond
+	// pollSlowest is the longest interval; the interval grows with the length of the start.
+	pollSlowest = time.Second
+	// Path is the search path of workloads and their probes.
+	Path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 )
 
 // Dial makes a connection in the network of what is checked.
@@ -59,18 +63,21 @@ func Await(
 	default:
 		interval = PollFast
 	}
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
+	began := time.Now()
 	for {
 		if check != nil {
-			if last = run(checking, check); last == nil && checking.Err() == nil {
+			failure := run(checking, check)
+			if failure == nil && checking.Err() == nil {
 				return false, nil, nil
+			}
+			if checking.Err() == nil || last == nil { // a cancelled check says less than the one before it
+				last = failure
 			}
 		}
 		select {
 		case err := <-exited:
 			return err == nil, err, last
-		case <-tick.C:
+		case <-time.After(max(interval, min(time.Since(began)/50, pollSlowest))):
 			if check == nil {
 				return false, nil, nil
 			}

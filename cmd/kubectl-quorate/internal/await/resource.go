@@ -34,6 +34,8 @@ func DescribeResource(r *v1alpha1.Resource, group string) (text string, there bo
 		return accepted.Reason + ": " + accepted.Message, false
 	case snapshot.HeldByOther(r):
 		return fmt.Sprintf("%s in group %s on %s", st.State, st.GroupName, cmp.Or(st.Node, "no node")), false
+	case snapshot.NotApplicable(r) && !snapshot.Moving(r):
+		return "Offline: " + st.Message, true
 	case snapshot.Moving(r):
 		return "offline, waiting for group " + group, false
 	case len(st.Members) > 0:

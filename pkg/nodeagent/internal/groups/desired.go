@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // maxFailToken bounds a token of a simulated failure, which is kept in the run state.
@@ -91,6 +92,7 @@ func desiredOf(g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment, s *groupContex
 		})
 	}
 	d.Departing = slices.ContainsFunc(s.left, snapshot.HeldByOther)
+	recordsProvisioned := s.cluster.Status.FunctionalLevel >= version.Level3 && !snapshot.Balanced(g)
 	for _, r := range s.resources {
 		if snapshot.Departed(r, g) {
 			d.Departing = true
@@ -103,6 +105,7 @@ func desiredOf(g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment, s *groupContex
 		if err != nil {
 			return d, err
 		}
+		resource.NeverOnline = recordsProvisioned && !r.Status.Provisioned
 		d.Resources = append(d.Resources, resource)
 	}
 	slices.SortFunc(d.Resources, func(a, b monitor.ResourceDesired) int {
@@ -138,6 +141,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources),
 		Checkpoints: s.checkpoints[r.Identity()], Provisioned: r.Status.Provisioned,
 	}
+	out.Unsupported = unsupportedOn(r, s.node)
 	out.Created = max(0, r.CreationTimestamp.Unix())
 	if r.Spec.NetworkName != nil || r.Spec.FileShare != nil {
 		out.Addresses = snapshot.AddressesOf(r, s.resources)
@@ -163,6 +167,14 @@ func mayRunOn(r *v1alpha1.Resource, node string) bool {
 	}
 	started := func(m v1alpha1.ResourceMember) bool { return m.Node == node && m.State != v1alpha1.ResourceOffline }
 	return started(v1alpha1.ResourceMember{Node: r.Status.Node, State: r.Status.State}) || slices.ContainsFunc(r.Status.Members, started)
+}
+
+// unsupportedOn reports whether the node is known to lack what the resource needs.
+func unsupportedOn(r *v1alpha1.Resource, node *v1alpha1.Node) bool {
+	if address := r.Spec.IPAddress; address != nil {
+		return !slices.ContainsFunc(node.Spec.Addresses, func(a v1alpha1.NodeAddress) bool { return a.Network == address.Network })
+	}
+	return false
 }
 
 // failTokenOf is the simulated failure that the annotation asks of this node; a token longer than a name is nobody's.

@@ -13,9 +13,8 @@ func provisioned(w *apicache.Reader, r *v1alpha1.Resource, before, now *v1alpha1
 	if r.Status.Provisioned || before.Provisioned {
 		return true
 	}
-	createsData := r.Spec.LoopbackDisk != nil || r.Spec.Promotable()
 	wasOnline := before.OnlineSince != nil || now.OnlineSince != nil
-	if !createsData || !wasOnline {
+	if !wasOnline {
 		return false
 	}
 	g, err := w.Group(kube.Key{Namespace: r.Namespace, Name: r.Spec.GroupName})

@@ -1,0 +1,57 @@
+package monitor
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/quorate/quorate/pkg/model"
+)
+
+// probedGroup gives the application the field health.
+func probedGroup(health string) GroupDesired {
+	d := desired(1, true)
+	d.Resources[2].Spec = json.RawMessage(`{"type":"App","p":{"v":1},"health":` + health + `}`)
+	return d
+}
+
+func appSays(state model.ResourceState, text string) func(GroupReport) bool {
+	return func(r GroupReport) bool {
+		return r.Resources[2].State == state && strings.Contains(r.Resources[2].Message, text)
+	}
+}
+
+func TestOnlineMeansThatTheProbePasses(t *testing.T) {
+	var status atomic.Int32
+	status.Store(http.StatusServiceUnavailable)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(int(status.Load())) }))
+	defer server.Close()
+	b := newBed(t)
+	b.apply(probedGroup(fmt.Sprintf(`{"looksAlive":{"http":{"port":%d}}}`, server.Listener.Addr().(*net.TCPAddr).Port)))
+	b.eventually("waiting for the probe", appSays(model.ResourceOnlinePending, "health probe"))
+	status.Store(http.StatusOK)
+	b.eventually("online", isOnline)
+	status.Store(http.StatusInternalServerError)
+	b.eventually("restarted", func(r GroupReport) bool { return r.Resources[2].Restarts > 0 && !isOnline(r) })
+	status.Store(http.StatusOK)
+	b.eventually("online again", isOnline)
+}
+
+func TestAddingAProbeRestartsNothing(t *testing.T) {
+	b := newBed(t)
+	b.online()
+	b.apply(probedGroup(`{"isAlive":{"exec":{"command":["/bin/sh","-c","touch ` + b.dir + `/$QUORATE_RESOURCE"]}}}`))
+	b.eventually("probed", func(GroupReport) bool {
+		_, err := os.Stat(b.dir + "/app")
+		return err == nil
+	})
+	if _, starts := b.host.count("app"); starts != 1 {
+		t.Errorf("it was started %d times", starts)
+	}
+}
