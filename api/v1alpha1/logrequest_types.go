@@ -36,7 +36,7 @@ type LogRequestList struct {
 }
 
 // LogRequestSpec selects the output.
-// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="spec is immutable"
+// +kubebuilder:validation:XValidation:rule="self.resourceName == oldSelf.resourceName && self.nodeName == oldSelf.nodeName && self.tailLines == oldSelf.tailLines",message="resourceName, nodeName and tailLines are immutable"
 type LogRequestSpec struct {
 	// resourceName is the name of a Resource in the request's namespace.
 	// +required

@@ -89,8 +89,9 @@ spec:
             - tailLines
             type: object
             x-kubernetes-validations:
-            - message: spec is immutable
-              rule: self == oldSelf
+            - message: resourceName, nodeName and tailLines are immutable
+              rule: self.resourceName == oldSelf.resourceName && self.nodeName ==
+                oldSelf.nodeName && self.tailLines == oldSelf.tailLines
           status:
             description: status is the agent's answer.
             properties:
