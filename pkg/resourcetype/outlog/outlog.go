@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -46,6 +47,18 @@ func Open(path string) (*os.File, error) {
 		return nil, fmt.Errorf("opening the application's log: %w", err)
 	}
 	return f, nil
+}
+
+// Append adds what a tool has printed to an instance's log, below a line with the time and the command. Lost output fails no operation.
+func Append(inst *resourcetype.Instance, command, output string) {
+	f, err := Open(Path(inst))
+	if err == nil {
+		_, err = fmt.Fprintf(f, "%s %s\n%s\n", time.Now().UTC().Format(time.RFC3339), command, strings.TrimSuffix(output, "\n"))
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
+		inst.Log.Info("Failed to add a tool's output to the resource's log", "command", command, "reason", err.Error())
+	}
 }
 
 // Bound moves what is in a log that is too large to a second file. The process has the file open, so it is copied and cut; what
