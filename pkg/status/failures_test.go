@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/policy"
 )
 
 func TestLongOutageKeepsApplicationFailures(t *testing.T) {
@@ -35,6 +36,18 @@ func TestBackoffEndsAfterAStableTime(t *testing.T) {
 		}}
 		if got := Group(&GroupFacts{Group: g, Model: &model.Group{}, Now: now}).Failures[0].Attempts; got != c.want {
 			t.Errorf("%s for %s: %d attempts, want %d", c.state, c.lasted, got, c.want)
+		}
+	}
+}
+
+// A group that fails again soon after a successful retry must not get its failovers back.
+func TestRecoveredGroupRegainsItsThresholdOnceStable(t *testing.T) {
+	for lasted, want := range map[time.Duration]int{time.Minute: 1, 2 * time.Minute: 0} {
+		g := &v1alpha1.ResourceGroup{Status: v1alpha1.ResourceGroupStatus{Failures: []v1alpha1.GroupFailure{{Kind: v1alpha1.FailureResourceFailed}}}}
+		g.Status = Group(&GroupFacts{Group: g, Model: &model.Group{}, Decision: &policy.Decision{Kind: policy.Recover, ResetWhenStable: true}, Now: now})
+		g.Status.State, g.Status.Since = v1alpha1.GroupOnline, second(now)
+		if got := Group(&GroupFacts{Group: g, Model: &model.Group{}, Now: now.Add(lasted)}).Failures; len(got) != want {
+			t.Errorf("after %s: %+v, want %d failures", lasted, got, want)
 		}
 	}
 }

@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/proc"
-	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/probing"
 )
@@ -40,7 +38,7 @@ func probeExec(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.Gen
 	if err != nil {
 		return fmt.Errorf("health check %s: %w", probe.Command[0], err)
 	}
-	env, err := probeEnvironment(ctx, inst, p, who, &r)
+	env, err := probeEnvironment(inst, p, who, &r)
 	if err != nil {
 		return err
 	}
@@ -54,23 +52,12 @@ func probeExec(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.Gen
 	return nil
 }
 
-// probeEnvironment is the process's own: what came from Secrets is taken from there, since only a start is told it. Without a process those
-// variables are left out.
-func probeEnvironment(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account, r *record) ([]string, error) {
+// probeEnvironment is the environment with which the process was started. Values from Secrets that are lost are left out.
+func probeEnvironment(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, who account, r *record) ([]string, error) {
 	if !slices.ContainsFunc(p.Env, func(v v1alpha1.EnvVar) bool { return v.ValueFrom != nil }) {
 		return environment(inst, p, who)
 	}
-	known := map[string]string{}
-	if started, err := pidfd.StartTime(r.PID); r.PID != 0 && err == nil && started == r.StartTime {
-		raw, err := processEnvironment(ctx, r.PID)
-		if err != nil {
-			return nil, fmt.Errorf("reading the environment of the process: %w", err)
-		}
-		for entry := range strings.SplitSeq(string(raw), "\x00") {
-			name, value, _ := strings.Cut(entry, "=")
-			known[name] = value
-		}
-	}
+	known := keptVariables(inst, r)
 	own, some := *inst, *p
 	own.Variables = known
 	some.Env = slices.DeleteFunc(slices.Clone(p.Env), func(v v1alpha1.EnvVar) bool {

@@ -28,7 +28,7 @@ func (t *Type) start(inst *resourcetype.Instance, p *v1alpha1.GenericApplication
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(journalRuns(p), programIsThere(p)); err != nil {
+	if err := cmp.Or(journalRuns(p), programIsThere(p), keepVariables(inst)); err != nil {
 		return nil, err
 	}
 	if err := cg.Create(); err != nil {

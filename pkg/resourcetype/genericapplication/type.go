@@ -189,6 +189,7 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := cg.Kill(ctx); err != nil {
 		return fmt.Errorf("stopping %s: %w", inst.Resource, err)
 	}
+	forgetVariables(inst)
 	return nil
 }
 
@@ -206,6 +207,7 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	if err := cg.Kill(ctx); err != nil {
 		return fmt.Errorf("killing %s: %w", inst.Resource, err)
 	}
+	forgetVariables(inst)
 	return nil
 }
 

@@ -73,7 +73,7 @@ func (d *draft) addGroup(mode v1alpha1.GroupMode) {
 		case modeOf(g) != mode:
 			d.fail("group", "group %s has mode %s, and this wizard needs mode %s", name, modeOf(g), mode)
 		case g.Spec.DesiredState != v1alpha1.DesiredOffline:
-			d.prepare("The new resources start at once. If one keeps failing, the whole group " + name + " fails over, so prepare the hosts first.")
+			d.prepare("The new resources start at once in group " + name + ", so prepare the hosts first.")
 		}
 		return
 	}
