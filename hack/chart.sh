@@ -13,7 +13,7 @@ rm -f "$chart"/crds/*.yaml
 
 # Helm installs what is in crds/ before anything else, and never again. templates/crds.yaml upgrades it: for that the CRDs say whose they are.
 for file in config/crd/bases/*.yaml; do
-	sed 's#^metadata:$#&\n  labels: {app.kubernetes.io/managed-by: Helm}\n  annotations: {helm.sh/resource-policy: keep, meta.helm.sh/release-name: quorate, meta.helm.sh/release-namespace: quorate-system}#' \
+	sed 's#^  annotations: {#  labels: {app.kubernetes.io/managed-by: Helm}\n&helm.sh/resource-policy: keep, meta.helm.sh/release-name: quorate, meta.helm.sh/release-namespace: quorate-system, #' \
 		"$file" >"$chart/crds/$(basename "$file")"
 done
 
@@ -55,8 +55,10 @@ arguments() {
 		END { if (!found) { print "hack/chart.sh: no args to add to" >"/dev/stderr"; exit 1 } }'
 }
 
-# keep: what a removal of the release leaves where it is, so that the agents go on and the hosts keep what runs.
-keep() { sed 's#^metadata:$#&\n  annotations: {helm.sh/resource-policy: keep}#'; }
+# keep: what a removal of the release, or a prune by Flux or Argo CD, leaves where it is, so that the agents go on and the hosts keep what runs.
+keep() {
+	sed 's#^metadata:$#&\n  annotations: {helm.sh/resource-policy: keep, kustomize.toolkit.fluxcd.io/prune: disabled, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}#'
+}
 
 # only VALUE: the whole file is there where the value is true.
 only() { printf '{{- if %s }}\n' "$1"; cat; printf '{{- end }}\n'; }

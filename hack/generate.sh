@@ -21,6 +21,8 @@ rm -f config/crd/bases/*.yaml
 # controller-gen's pattern for quantities admits exponents that Go cannot parse (1e0.5) or needs hours for (1e-999999999). No marker
 # reaches the values of a map, and a CEL rule over them exceeds the cost limit, so the pattern is narrowed here.
 sed -i -E 's/^( *)(pattern: .*\[numkMGTPE\]\|\(\[eE\]).*$/\1maxLength: 64\n\1\2(\\+|-)?[0-9]{1,2}))?$/' config/crd/bases/*.yaml
+# Deleting a CRD deletes all its objects, so Flux and Argo CD must never prune one.
+sed -i 's#^metadata:$#&\n  annotations: {kustomize.toolkit.fluxcd.io/prune: disabled, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}#' config/crd/bases/*.yaml
 
 # controller-gen puts apply configurations below a directory named for the parent of the API package, which would be
 # api/applyconfiguration/api/v1alpha1. They are moved up, so that their path does not say "api" twice.

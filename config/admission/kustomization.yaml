@@ -13,3 +13,4 @@ resources:
 - data_loss.yaml
 - force_quorum.yaml
 - storage_test.yaml
+- deletion_protection.yaml

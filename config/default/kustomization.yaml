@@ -6,3 +6,9 @@ resources:
 - ../manager
 - ../agent
 - ../webhook
+# Flux and Argo CD must not prune what the running groups need. The CRDs and the namespace have these annotations in their own files.
+patches:
+- path: keep.yaml
+  target: {kind: "DaemonSet|ValidatingAdmissionPolicy|ValidatingAdmissionPolicyBinding"}
+- path: keep.yaml
+  target: {kind: "ServiceAccount|Role|RoleBinding|ClusterRole|ClusterRoleBinding", name: "quorate-(agent|heartbeat-key|fencing-secrets|witness-secrets)"}

@@ -83,6 +83,7 @@ func AsLastAccepted(g *v1alpha1.ResourceGroup) *v1alpha1.ResourceGroup {
 	c := *g
 	c.Spec = g.Status.Accepted.Spec
 	c.Spec.DesiredState, c.Spec.Maintenance = g.Spec.DesiredState, g.Spec.Maintenance
+	c.Spec.DeletionProtection = g.Spec.DeletionProtection
 	return &c
 }
 

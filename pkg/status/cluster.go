@@ -37,6 +37,7 @@ func Cluster(o *snapshot.Objects, now time.Time) *v1alpha1.ClusterStatus {
 		}
 	}
 	st.Access = access(o)
+	st.ProtectedNamespaces = protectedNamespaces(o.Groups)
 	clusterConditions(st, o, now)
 	autonomyCondition(st, o, now)
 	return st

@@ -57,6 +57,7 @@ func ResourceConditions(f *ResourceFacts) []metav1.Condition {
 	resourceFallback(f, set)
 	nameConditions(f, set)
 	discardCondition(f.Resource, set)
+	protectionCondition(f.Group, set)
 	return list
 }
 

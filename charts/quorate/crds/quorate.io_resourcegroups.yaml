@@ -3,7 +3,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   labels: {app.kubernetes.io/managed-by: Helm}
-  annotations: {helm.sh/resource-policy: keep, meta.helm.sh/release-name: quorate, meta.helm.sh/release-namespace: quorate-system}
+  annotations: {helm.sh/resource-policy: keep, meta.helm.sh/release-name: quorate, meta.helm.sh/release-namespace: quorate-system, kustomize.toolkit.fluxcd.io/prune: disabled, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
   name: resourcegroups.quorate.io
 spec:
   group: quorate.io

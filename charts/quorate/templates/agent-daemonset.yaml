@@ -5,7 +5,7 @@
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {helm.sh/resource-policy: keep, kustomize.toolkit.fluxcd.io/prune: disabled, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
   name: quorate-agent
   namespace: quorate-system
   labels: {app.kubernetes.io/name: quorate-agent, app.kubernetes.io/part-of: quorate}

@@ -1,4 +1,4 @@
-{{- $keep := dict "helm.sh/resource-policy" "keep" }}
+{{- $keep := dict "helm.sh/resource-policy" "keep" "kustomize.toolkit.fluxcd.io/prune" "disabled" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" }}
 {{- $name := .Values.cluster.name }}
 {{- $secret := .Values.cluster.heartbeatKeySecret }}
 {{- if .Values.cluster.create }}

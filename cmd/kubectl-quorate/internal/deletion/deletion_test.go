@@ -103,10 +103,11 @@ func TestOrder(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	for want, change := range map[string]func(*snapshot.Objects){
-		"cluster east is in maintenance": func(o *snapshot.Objects) { o.Cluster.Spec.Maintenance = true },
-		"group db is in maintenance":     func(o *snapshot.Objects) { o.Groups[0].Spec.Maintenance = true },
-		"node node-a is in maintenance":  func(o *snapshot.Objects) { o.Nodes[0].Spec.Maintenance = true },
-		"has no res/disk":                func(o *snapshot.Objects) { o.Resources = o.Resources[1:] },
+		"cluster east is in maintenance":   func(o *snapshot.Objects) { o.Cluster.Spec.Maintenance = true },
+		"group db is in maintenance":       func(o *snapshot.Objects) { o.Groups[0].Spec.Maintenance = true },
+		"node node-a is in maintenance":    func(o *snapshot.Objects) { o.Nodes[0].Spec.Maintenance = true },
+		"group db has deletion protection": func(o *snapshot.Objects) { o.Groups[0].Spec.DeletionProtection = true },
+		"has no res/disk":                  func(o *snapshot.Objects) { o.Resources = o.Resources[1:] },
 	} {
 		o := objects()
 		change(o)

@@ -145,6 +145,9 @@ func checkDeletable(o *snapshot.Objects, group *v1alpha1.ResourceGroup, v *verte
 	if snapshot.IsCore(v.object, o.Name) {
 		return fmt.Errorf("%s is managed by Cluster %s: remove spec.access from the Cluster instead", v, o.Name)
 	}
+	if group != nil && group.Spec.DeletionProtection && group.DeletionTimestamp == nil {
+		return fmt.Errorf("%s cannot be deleted while group %s has deletion protection: set its spec.deletionProtection to false first", v, group.Name)
+	}
 	if len(nodes) == 0 {
 		return nil
 	}
