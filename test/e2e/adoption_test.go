@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"encoding/base64"
 	"fmt"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // keptKey is the key of the group's name: %[1]s is the secret. It goes after the group, which needs it to take its name out of DNS.
@@ -97,8 +97,8 @@ const (
 )
 
 // signs are what would differ if a resource had been touched, for each type by its own.
-func signs(t *testing.T, ctx context.Context, host string, mark func() string) map[string]string {
-	t.Helper()
+func signs(c *e2etest.Test, host string, mark func() string) map[string]string {
+	c.Helper()
 	found := map[string]string{"NetworkName": mark()}
 	for what, script := range map[string]string{
 		"LoopbackDisk":       `awk '$5 == "/srv/quorate/kept" {print $1, $3}' /proc/self/mountinfo`, // a new mount has a new id
@@ -107,15 +107,14 @@ func signs(t *testing.T, ctx context.Context, host string, mark func() string) m
 		once:                 `cat /srv/quorate/kept/runs`,
 		"OCF":                `pgrep -f '[q]uorate-visits.*10.77.2.109'`,
 	} {
-		out, err := theLab.Exec(ctx, host, "sh", "-c", script)
-		if out = strings.Join(strings.Fields(out), " "); err != nil || out == "" {
-			t.Fatalf("%s on %s: %q, %v", what, host, out, err)
+		out := strings.Join(strings.Fields(c.Host(host).Run(script)), " ")
+		if out == "" {
+			c.Fatalf("%s on %s has no sign", what, host)
 		}
 		found[what] = out
 	}
 	for _, name := range []string{"kept-disk", "kept-ip", "kept-ip6", "kept-name", "kept-once", "kept-web", "kept-ocf"} {
-		r, err := cluster.Resource(ctx, name)
-		must(t, err)
+		r := c.Resource(name)
 		found[name] = fmt.Sprintf("%s at epoch %d since %s, %d restarts", r.Status.State, r.Status.Epoch, r.Status.OnlineSince, r.Status.Restarts)
 	}
 	return found
@@ -123,20 +122,12 @@ func signs(t *testing.T, ctx context.Context, host string, mark func() string) m
 
 // patient gives agents four seconds to come back, whatever else the machine does: what this test looks at is what they take over. With the second that
 // hosts have by default the same is done by TestAgentKilledUnderLoad.
-func patient(t *testing.T, ctx context.Context) {
-	t.Helper()
-	set := func(ctx context.Context, threshold int32) {
-		var c v1alpha1.Cluster
-		must(t, cluster.Get(ctx, client.ObjectKey{Name: "demo"}, &c))
-		before := c.DeepCopy()
-		c.Spec.Heartbeat.Threshold = new(threshold)
-		must(t, cluster.Patch(ctx, &c, client.MergeFrom(before)))
-	}
-	set(ctx, 16)
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), recovery)
-		defer cancel()
-		set(ctx, v1alpha1.DefaultHeartbeatThreshold)
+func patient(c *e2etest.Test) {
+	c.Helper()
+	const threshold = `{"spec": {"heartbeat": {"threshold": %d}}}`
+	c.Patch(c.DemoCluster(), fmt.Sprintf(threshold, 16))
+	c.Defer(func(c *e2etest.Test) {
+		c.Patch(c.DemoCluster(), fmt.Sprintf(threshold, v1alpha1.DefaultHeartbeatThreshold))
 		time.Sleep(5 * time.Second) // promises that were made for longer have run out
 	})
 	time.Sleep(5 * time.Second)
@@ -145,40 +136,36 @@ func patient(t *testing.T, ctx context.Context) {
 // The agent of a host with one resource of every type dies, and is replaced, again and again under the load of outside clients: no request of theirs
 // is lost, no name is missing for a moment, and every mount, address, process and record is the one that was there. After a power cut nothing is taken over.
 func TestEverythingIsAdopted(t *testing.T) {
-	ctx := begin(t)
+	c := bed.Begin(t)
 	const home = "node-c"
-	patient(t, ctx)
+	patient(c)
 	secret := base64.StdEncoding.EncodeToString([]byte("the secret of the lab's zone"))
-	b := nameServer(t, ctx, secret)
+	b := nameServer(c, secret)
 	key := beside.Objects(t, fmt.Sprintf(keptKey, secret))[0]
-	must(t, cluster.Create(ctx, key))
-	t.Cleanup(func() { // whoever may delete it may not look whether it is there
-		ctx, cancel := context.WithTimeout(context.Background(), recovery)
-		defer cancel()
-		must(t, client.IgnoreNotFound(cluster.Delete(ctx, key)))
+	c.Must(c.Cluster.Create(c.Ctx, key))
+	c.Defer(func(c *e2etest.Test) { // whoever may delete it may not look whether it is there
+		c.Must(client.IgnoreNotFound(c.Cluster.Delete(c.Ctx, key)))
 	})
-	beside.Create(t, ctx, cluster, fmt.Sprintf(kept, b.Address), func(ctx context.Context) {
-		nothingLeft(t, ctx, "10.77.2.109", "/srv/quorate/kept", hosts...)
-		nothingLeft(t, ctx, "fd77:2::109", "/srv/quorate/kept", hosts...)
+	c.Create(fmt.Sprintf(kept, b.Address), func(c *e2etest.Test) {
+		nothingLeft(c, "10.77.2.109", "/srv/quorate/kept", hosts...)
+		nothingLeft(c, "fd77:2::109", "/srv/quorate/kept", hosts...)
 	})
-	must(t, cluster.WaitOnline(ctx, recovery, "kept", home))
+	c.AwaitOnline("kept", home)
 	const name = "kept.example.org."
-	says(t, ctx, b, name, dns.TypeA, "10.77.2.109")
-	says(t, ctx, b, name, dns.TypeAAAA, "fd77:2::109")
+	says(c, b, name, dns.TypeA, "10.77.2.109")
+	says(c, b, name, dns.TypeAAAA, "fd77:2::109")
 	mark := func() string {
 		got, err := b.Ask("_quorate."+name, dns.TypeTXT)
-		must(t, err)
+		c.Must(err)
 		return fmt.Sprint(got)
 	}
-	before := signs(t, ctx, home, mark)
-	web := site{group: "kept", url: "http://[fd77:2::109]/", address: "fd77:2::109", home: home}
-	ocf := site{group: "kept (OCF)", url: "http://10.77.2.109/", address: "10.77.2.109", home: home}
-	webProbe, ocfProbe, missed := probe(t, ctx, web), probe(t, ctx, ocf), watchName(t, b, name)
+	before := signs(c, home, mark)
+	web := site{Group: "kept", URL: "http://[fd77:2::109]/", Address: "fd77:2::109", Home: home}
+	ocf := site{Group: "kept (OCF)", URL: "http://10.77.2.109/", Address: "10.77.2.109", Home: home}
+	webProbe, ocfProbe, missed := c.Watch(web), c.Watch(ocf), watchName(t, b, name)
 	for i, signal := range []string{"-9", "-9", "-TERM", "-9", "-TERM", "-9"} {
 		time.Sleep(time.Second + time.Duration(i)*137*time.Millisecond)
-		if out, err := theLab.Exec(ctx, home, "pkill", signal, "-f", "quorate-agent run"); err != nil {
-			t.Fatalf("ending the agent: %v: %s", err, out)
-		}
+		c.Host(home).Exec("pkill", signal, "-f", "quorate-agent run")
 	}
 	time.Sleep(7 * time.Second) // longer than any owner waits before it removes what it had in DNS, and than every quick check
 	quiet(t, web, webProbe)
@@ -186,27 +173,23 @@ func TestEverythingIsAdopted(t *testing.T) {
 	if n := missed(); n > 0 {
 		t.Errorf("%d times a client was told that there is no such name", n)
 	}
-	for what, now := range signs(t, ctx, home, mark) {
+	for what, now := range signs(c, home, mark) {
 		if now != before[what] {
 			t.Errorf("%s: %s before, %s after", what, before[what], now)
 		}
 	}
 
-	group, err := cluster.Group(ctx, "kept")
-	must(t, err)
+	group := c.Group("kept")
 	epoch := group.Status.Assignment.Epoch
-	_, err = theLab.Kill(ctx, home)
-	must(t, err)
-	must(t, theLab.Start(ctx, home))
-	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, home))
-	must(t, cluster.WaitGroup(ctx, recovery, "kept", "online anew", func(g *v1alpha1.ResourceGroup) bool {
+	c.PowerCut(home)
+	c.Rejoin(home)
+	c.AwaitGroup("kept", "online anew", func(g *v1alpha1.ResourceGroup) bool {
 		return g.Status.State == v1alpha1.GroupOnline && g.Status.Assignment.Epoch > epoch
-	}))
-	group, err = cluster.Group(ctx, "kept")
-	must(t, err)
-	marked(t, ctx, b, "kept")
-	nothingLeft(t, ctx, "10.77.2.109", "/srv/quorate/kept", others(group.Status.Assignment.Node)...)
-	after := signs(t, ctx, group.Status.Assignment.Node, mark)
+	})
+	group = c.Group("kept")
+	marked(c, b, "kept")
+	nothingLeft(c, "10.77.2.109", "/srv/quorate/kept", c.Others(group.Status.Assignment.Node)...)
+	after := signs(c, group.Status.Assignment.Node, mark)
 	if want := before[once] + " ran"; after[once] != want {
 		t.Errorf("what runs once has run %q, want %q", after[once], want)
 	}

@@ -16,39 +16,32 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/test/auditor"
-	"github.com/quorate/quorate/test/observe"
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
-// do runs a shell command on a host.
-func do(t *testing.T, ctx context.Context, host, script string) {
-	t.Helper()
-	if out, err := theLab.Exec(ctx, host, "sh", "-c", script); err != nil {
-		t.Fatalf("on %s: %s: %v: %s", host, script, err, out)
-	}
-}
-
 // path is a host's way to a disk, as a program on that host has it.
-func path(t *testing.T, host, disk string) reservation.Device {
-	t.Helper()
-	pid, err := theLab.PID(host)
-	must(t, err)
+func path(c *e2etest.Test, host, disk string) reservation.Device {
+	c.Helper()
+	pid, err := c.PID(host)
+	c.Must(err)
 	device, err := reservation.OpenFile(fmt.Sprintf("/proc/%d/root%s", pid, disk), host)
-	must(t, err)
+	c.Must(err)
 	return device
 }
 
 // The live audit finds each kind of violation that is planted, all at once, with evidence; and the cluster's own findings are gone
 // when they are taken away.
 func TestAuditFindsWhatIsPlanted(t *testing.T) {
-	ctx := beginUnwatched(t)
-	must(t, cluster.WaitNodes(ctx, recovery, "Up", hosts...))
-	plant(t, ctx)
-	beside, err := auditor.Start(ctx, theLab, auditor.Options{Interval: 250 * time.Millisecond})
-	must(t, err)
-	defer beside.Stop()
+	c := bed.BeginUnaudited(t, "it plants violations")
+	c.AwaitUp(hosts...)
+	plant(c)
+	watcher, err := auditor.Start(c.Ctx, c.Lab, auditor.Options{Interval: 250 * time.Millisecond})
+	c.Must(err)
+	defer watcher.Stop()
 	wanted := map[string]func(audit.Finding) bool{
 		"a second address, as clients see it": func(f audit.Finding) bool {
-			return f.Invariant == "S1" && strings.Contains(f.Message, "2 machines answer for address "+shop.address)
+			return f.Invariant == "S1" && strings.Contains(f.Message, "2 machines answer for address "+shop.Address)
 		},
 		"a second address, as hosts have it": func(f audit.Finding) bool {
 			return f.Invariant == "S1" && f.Object == "Resource demo/shop-ip" && strings.Contains(f.Message, "node-c")
@@ -66,9 +59,9 @@ func TestAuditFindsWhatIsPlanted(t *testing.T) {
 			return f.Invariant == "S9" && f.Object == "Resource demo/spare-app" && strings.Contains(f.Message, "which Quorate has not started")
 		},
 	}
-	must(t, observe.Wait(ctx, 30*time.Second, "everything that was planted is found", func(context.Context) (bool, string, error) {
+	c.Within(30*time.Second).Await("everything that was planted is found", func(context.Context) (bool, string, error) {
 		var missing []string
-		verdict := beside.Verdict()
+		verdict := watcher.Verdict()
 		for name, is := range wanted {
 			found := false
 			for _, f := range verdict.Findings {
@@ -79,8 +72,8 @@ func TestAuditFindsWhatIsPlanted(t *testing.T) {
 			}
 		}
 		return len(missing) == 0, "not found: " + strings.Join(missing, ", "), nil
-	}))
-	testCommands(t, ctx)
+	})
+	testCommands(c)
 }
 
 // spare is a group that is wanted Offline, so that nobody minds what is done to its disk and its command.
@@ -88,107 +81,98 @@ var spare = strings.ReplaceAll(strings.ReplaceAll(strings.ReplaceAll(extra, "ext
 	"spec: {clusterName: demo,", "spec: {clusterName: demo, desiredState: Offline,")
 
 // plant breaks what the audit should find, and mends it at the test's end.
-func plant(t *testing.T, ctx context.Context) {
-	t.Helper()
-	mend := func(host, script string) {
-		t.Cleanup(func() {
-			if _, err := theLab.Exec(context.Background(), host, "sh", "-c", script); err != nil {
-				t.Errorf("mending %s: %v", host, err)
-			}
-		})
+func plant(c *e2etest.Test) {
+	c.Helper()
+	mend := func(host, script string) { c.Defer(func(c *e2etest.Test) { c.Host(host).Run(script) }) }
+	for _, object := range beside.Objects(c.T, strings.ReplaceAll(spare, "disk-3.img", "disk-5.img")) {
+		c.Must(c.Cluster.Create(c.Ctx, object))
+		c.Defer(func(c *e2etest.Test) { c.Must(c.Cluster.Delete(c.Ctx, object)) })
 	}
-	for _, object := range objects(t, strings.ReplaceAll(spare, "disk-3.img", "disk-5.img")) {
-		must(t, cluster.Create(ctx, object))
-		t.Cleanup(func() { must(t, cluster.Delete(context.Background(), object)) })
-	}
-	do(t, ctx, "node-c", "ip addr add "+shop.address+"/24 dev lan0")
-	mend("node-c", "ip addr del "+shop.address+"/24 dev lan0")
-	do(t, ctx, "node-a", "mkdir -p /srv/quorate/news && mount -t tmpfs tmpfs /srv/quorate/news")
+	c.Host("node-c").Run("ip addr add " + shop.Address + "/24 dev lan0")
+	mend("node-c", "ip addr del "+shop.Address+"/24 dev lan0")
+	c.Host("node-a").Run("mkdir -p /srv/quorate/news && mount -t tmpfs tmpfs /srv/quorate/news")
 	mend("node-a", "umount /srv/quorate/news")
-	do(t, ctx, "node-c", "mkdir -p /srv/quorate/nobody && mount -t tmpfs tmpfs /srv/quorate/nobody")
+	c.Host("node-c").Run("mkdir -p /srv/quorate/nobody && mount -t tmpfs tmpfs /srv/quorate/nobody")
 	mend("node-c", "umount /srv/quorate/nobody")
 	const foreign = reservation.Key(0x1122334455667788)
-	must(t, path(t, "node-b", "/array/disk-5.img").RegisterIgnore(ctx, foreign))
-	t.Cleanup(func() { must(t, path(t, "node-b", "/array/disk-5.img").RegisterIgnore(context.Background(), 0)) })
-	do(t, ctx, "node-b", "mkdir -p /srv/quorate/spare && ip addr add 10.77.2.104/32 dev lan0 && "+
+	c.Must(path(c, "node-b", "/array/disk-5.img").RegisterIgnore(c.Ctx, foreign))
+	c.Defer(func(c *e2etest.Test) { c.Must(path(c, "node-b", "/array/disk-5.img").RegisterIgnore(c.Ctx, 0)) })
+	c.Host("node-b").Run("mkdir -p /srv/quorate/spare && ip addr add 10.77.2.104/32 dev lan0 && " +
 		"setsid /opt/quorate/bin/quorate-visits --listen 10.77.2.104:80 --file /srv/quorate/spare/visits >/dev/null 2>&1 </dev/null &")
-	mend("node-b", "pkill -f '[q]uorate-visits.*10.77.2.104'; ip addr del 10.77.2.104/32 dev lan0; rm -rf /srv/quorate/spare")
+	mend("node-b", "pkill -f '[q]uorate-visits.*10.77.2.104' || true; ip addr del 10.77.2.104/32 dev lan0; rm -rf /srv/quorate/spare")
 }
 
 // testCommands runs the commands that people use, while there is something to find.
-func testCommands(t *testing.T, ctx context.Context) {
-	t.Run("kubectl quorate audit", func(t *testing.T) {
-		facts := filepath.Join(t.TempDir(), "node-c.json")
-		out, err := theLab.Exec(ctx, "node-c", "quorate-agent", "audit", "--local", "-o", "json", "--for", "1s")
-		must(t, err) // what a host alone can tell is in order there
+func testCommands(c *e2etest.Test) {
+	c.Step("kubectl quorate audit", func(c *e2etest.Test) {
+		facts := filepath.Join(c.TempDir(), "node-c.json")
+		out := c.Host("node-c").Exec("quorate-agent", "audit", "--local", "-o", "json", "--for", "1s") // what a host alone can tell is in order there
 		local, err := collect.ParseLocalReport([]byte(out))
-		must(t, err)
+		c.Must(err)
 		if local.Host.Node != "node-c" || local.Host.Lease == nil || len(local.Host.Mounts) == 0 {
-			t.Errorf("facts of node-c: %+v", local.Host)
+			c.Errorf("facts of node-c: %+v", local.Host)
 		}
-		must(t, os.WriteFile(facts, []byte(out), 0o600))
-		v, code := kubectlAudit(t, ctx, "--for", "7s", "--host-facts", facts)
+		c.Must(os.WriteFile(facts, []byte(out), 0o600))
+		v, code := kubectlAudit(c, "--for", "7s", "--host-facts", facts)
 		if code != 1 || v.Violations() == 0 || v.Seen[audit.SourceHosts] == 0 {
-			t.Errorf("exit code %d, verdict %+v: want the address on node-c to be found", code, v)
+			c.Errorf("exit code %d, verdict %+v: want the address on node-c to be found", code, v)
 		}
 	})
-	t.Run("the API alone", func(t *testing.T) {
-		v, code := kubectlAudit(t, ctx, "--for", "4s")
+	c.Step("the API alone", func(c *e2etest.Test) {
+		v, code := kubectlAudit(c, "--for", "4s")
 		if code != 0 || v.Violations() > 0 || v.Looks < 3 {
-			t.Errorf("exit code %d, verdict %+v: the API shows nothing of what is planted", code, v)
+			c.Errorf("exit code %d, verdict %+v: the API shows nothing of what is planted", code, v)
 		}
 	})
-	t.Run("no API", func(t *testing.T) {
-		if _, code := kubectlAudit(t, ctx, "--for", "1s", "--kubeconfig", "/does/not/exist"); code != 2 {
-			t.Errorf("exit code %d, want 2", code)
+	c.Step("no API", func(c *e2etest.Test) {
+		if _, code := kubectlAudit(c, "--for", "1s", "--kubeconfig", "/does/not/exist"); code != 2 {
+			c.Errorf("exit code %d, want 2", code)
 		}
 	})
 }
 
 // kubectlAudit runs the plugin as a person on this machine does.
-func kubectlAudit(t *testing.T, ctx context.Context, args ...string) (v *audit.Verdict, code int) {
-	t.Helper()
-	out, code := plugin(t, ctx, append([]string{"audit", "-o", report.JSON}, args...)...)
+func kubectlAudit(c *e2etest.Test, args ...string) (v *audit.Verdict, code int) {
+	c.Helper()
+	out, code := plugin(c, append([]string{"audit", "-o", report.JSON}, args...)...)
 	v = &audit.Verdict{}
 	if len(out) > 0 {
-		must(t, json.Unmarshal(out, v))
+		c.Must(json.Unmarshal(out, v))
 	}
 	return v, code
 }
 
 // A key of an earlier epoch is found in the moment before the disk's owner removes it, and one that returns is found again.
 func TestAuditFindsStaleKey(t *testing.T) {
-	ctx := beginUnwatched(t)
-	g, err := cluster.Group(ctx, shop.group)
-	must(t, err)
-	status, err := theLab.Status(ctx)
-	must(t, err)
+	c := bed.BeginUnaudited(t, "it plants a stale key")
+	g := c.Group(shop.Group)
+	status, err := c.Status(c.Ctx)
+	c.Must(err)
 	holder, err := reservation.ParseKey(status.Disks[0].Reservation.Holder)
-	must(t, err)
-	node, err := cluster.Node(ctx, "node-c")
-	must(t, err)
+	c.Must(err)
+	node := c.Node("node-c")
 	stale, err := reservation.NewKey(holder.Cluster(), model.NodeID(node.Status.ID), holder.Epoch()-1)
-	must(t, err)
-	device := path(t, "node-c", "/array/disk-1.img")
-	beside, err := auditor.Start(ctx, theLab, auditor.Options{Interval: 200 * time.Millisecond})
-	must(t, err)
-	defer beside.Stop()
-	must(t, observe.Wait(ctx, 30*time.Second, "the stale key is found", func(ctx context.Context) (bool, string, error) {
+	c.Must(err)
+	device := path(c, "node-c", "/array/disk-1.img")
+	watcher, err := auditor.Start(c.Ctx, c.Lab, auditor.Options{Interval: 200 * time.Millisecond})
+	c.Must(err)
+	defer watcher.Stop()
+	c.Within(30*time.Second).Await("the stale key is found", func(ctx context.Context) (bool, string, error) {
 		if err := device.RegisterIgnore(ctx, stale); err != nil {
 			return false, "", err
 		}
-		for _, f := range beside.Verdict().Findings {
+		for _, f := range watcher.Verdict().Findings {
 			if f.Invariant == "S2" && f.Object == "Resource demo/shop-disk" && strings.Contains(f.Message, "stale key") {
 				return true, "", nil
 			}
 		}
-		return false, beside.Verdict().Summary(), nil
-	}))
-	must(t, observe.Wait(ctx, 20*time.Second, "the owner removes it", func(ctx context.Context) (bool, string, error) {
-		status, err := theLab.Status(ctx)
+		return false, watcher.Verdict().Summary(), nil
+	})
+	c.Within(20*time.Second).Await("the owner removes it", func(ctx context.Context) (bool, string, error) {
+		status, err := c.Status(ctx)
 		return err == nil && len(status.Disks[0].Reservation.Keys) == 1, "", err
-	}))
-	if now, err := cluster.Group(ctx, shop.group); err != nil || now.Status.Assignment.Epoch != g.Status.Assignment.Epoch {
+	})
+	if now, err := c.Cluster.Group(c.Ctx, shop.Group); err != nil || now.Status.Assignment.Epoch != g.Status.Assignment.Epoch {
 		t.Errorf("the group has moved: %v", err)
 	}
 }

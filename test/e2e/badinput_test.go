@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype/container/containertest"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/observe"
 )
 
@@ -155,61 +155,55 @@ END
 chmod 755 /run/agents/bad/*
 mount --bind /run/agents /usr/lib/ocf/resource.d
 setsid /opt/quorate/bin/quorate-visits --listen :8190 --file /tmp/foreign >/dev/null 2>&1 </dev/null &`
-	unspoil = `
-pkill -f 'quorate-visits --listen :8190 --file /tmp/foreign'
+	unspoil = `set +e
+pkill -f '[q]uorate-visits --listen :8190 --file /tmp/foreign'
 umount /usr/lib/ocf/resource.d; umount /run/brim
 rm -rf /run/shelf /run/brim /run/agents /srv/quorate/bad-littered`
 	rival   = `ip addr add 10.77.2.160/24 dev lan0; ip addr add fd77:2::160/64 dev lan0 nodad`
-	unrival = `ip addr del 10.77.2.160/24 dev lan0; ip addr del fd77:2::160/64 dev lan0`
+	unrival = `set +e; ip addr del 10.77.2.160/24 dev lan0; ip addr del fd77:2::160/64 dev lan0`
 )
 
 // permitBad lets groups of the namespace demo use the files of spoil and systemd, until the end of the test.
-func permitBad(t *testing.T, ctx context.Context) {
-	t.Helper()
+func permitBad(c *e2etest.Test) {
+	c.Helper()
 	const name = "bad"
-	change := func(ctx context.Context, entries ...v1alpha1.AllowedResourceTypes) error {
-		var c v1alpha1.Cluster
-		if err := cluster.Get(ctx, client.ObjectKey{Name: "demo"}, &c); err != nil {
-			return err
-		}
-		before := c.DeepCopy()
-		c.Spec.AllowedResourceTypes = append(slices.DeleteFunc(c.Spec.AllowedResourceTypes,
-			func(a v1alpha1.AllowedResourceTypes) bool { return a.Name == name }), entries...)
-		return cluster.Patch(ctx, &c, client.MergeFrom(before))
+	change := func(c *e2etest.Test, entries ...v1alpha1.AllowedResourceTypes) {
+		demo := c.DemoCluster()
+		c.Edit(demo, func() {
+			demo.Spec.AllowedResourceTypes = append(slices.DeleteFunc(demo.Spec.AllowedResourceTypes,
+				func(a v1alpha1.AllowedResourceTypes) bool { return a.Name == name }), entries...)
+		})
 	}
-	must(t, change(ctx, v1alpha1.AllowedResourceTypes{
+	change(c, v1alpha1.AllowedResourceTypes{
 		Name: name, Namespaces: []string{"demo"}, Types: []string{string(v1alpha1.TypeLoopbackDisk), string(v1alpha1.TypeGenericService)},
 		MountRoots: []string{"/srv/quorate"}, Devices: []string{"/run/shelf/*", "/run/brim/*"},
-	}))
-	t.Cleanup(func() { must(t, change(context.Background())) })
+	})
+	c.Defer(func(c *e2etest.Test) { change(c) })
 }
 
 // traces is all that resources could leave on a host: processes, mounts, addresses, control groups, attached loop devices, records.
-func traces(t *testing.T, ctx context.Context, host string) []string {
-	t.Helper()
-	out, err := theLab.Exec(ctx, host, "sh", "-c", `
+func traces(c *e2etest.Test, host string) []string {
+	c.Helper()
+	out := c.Host(host).Run(`
 for p in /proc/[0-9]*; do
-  tr '\0' ' ' 2>/dev/null < $p/cmdline | grep -v -e "^sh -c" -e "^tr " -e "^grep " -e containerd -e "^quorate-agent monitor" | sed 's/^/process /'
+  tr '\0' ' ' 2>/dev/null < $p/cmdline | grep -v -e "^sh -ec" -e "^tr " -e "^grep " -e containerd -e "^quorate-agent monitor" | sed 's/^/process /'
 done
 awk '{print "mount", $5}' /proc/self/mountinfo
 ip -o addr | awk '{print "address", $2, $4}'
 find /sys/fs/cgroup/ -type d -path '*quorate*' | sed 's/^/control group /'
-losetup -a | grep -e shelf -e brim
+losetup -a | grep -e shelf -e brim || true
 ls /run/quorate/resources /run/quorate/groups`)
-	if err != nil {
-		t.Fatalf("looking at %s: %v: %s", host, err, out)
-	}
-	lines := strings.Split(strings.TrimSpace(out), "\n")
+	lines := strings.Split(out, "\n")
 	slices.Sort(lines)
 	return lines
 }
 
 // becomes waits until the resource is in the state, with a message that has the words, and returns the message and when the state began. A call that
 // took too long may say why a moment after it was given up.
-func becomes(t *testing.T, ctx context.Context, name string, state v1alpha1.ResourceState, says ...string) (message string, at time.Time) {
-	t.Helper()
-	if err := observe.Wait(ctx, badPatience, fmt.Sprintf("%s is %s and says %q", name, state, says), func(ctx context.Context) (bool, string, error) {
-		r, err := cluster.Resource(ctx, name)
+func becomes(c *e2etest.Test, name string, state v1alpha1.ResourceState, says ...string) (message string, at time.Time) {
+	c.Helper()
+	if err := observe.Wait(c.Ctx, badPatience, fmt.Sprintf("%s is %s and says %q", name, state, says), func(ctx context.Context) (bool, string, error) {
+		r, err := c.Cluster.Resource(ctx, name)
 		if err != nil {
 			return false, "", err
 		}
@@ -219,7 +213,7 @@ func becomes(t *testing.T, ctx context.Context, name string, state v1alpha1.Reso
 		message, at = r.Status.Message, r.Status.LastTransitionTime.Time
 		return !slices.ContainsFunc(says, func(word string) bool { return !strings.Contains(message, word) }), message, nil
 	}); err != nil {
-		t.Error(err)
+		c.Error(err)
 	}
 	return message, at
 }
@@ -227,53 +221,47 @@ func becomes(t *testing.T, ctx context.Context, name string, state v1alpha1.Reso
 // What cannot work on a host ends in Failed, in time, with a message that says what is wrong and what to do; when it is deleted, nothing of it is
 // left on the host.
 func TestBadInput(t *testing.T) {
-	ctx := begin(t)
-	nameServer(t, ctx, base64.StdEncoding.EncodeToString([]byte("nobody here has this key")))
-	beside.RunContainerd(t, ctx, theLab, badHost)
-	beside.ImportImage(t, ctx, theLab, badHost, beside.SaveImage(t, containertest.Box("quorate.test/some:1")))
-	t.Cleanup(func() { beside.StopContainerd(context.Background(), theLab, badHost) })
-	t.Cleanup(func() {
-		_, _ = theLab.Exec(context.Background(), badHost, "sh", "-c", unspoil)
-		_, _ = theLab.Exec(context.Background(), "client", "sh", "-c", unrival)
+	c := bed.Begin(t)
+	nameServer(c, base64.StdEncoding.EncodeToString([]byte("nobody here has this key")))
+	beside.RunContainerd(t, c.Ctx, c.Lab, badHost)
+	beside.ImportImage(t, c.Ctx, c.Lab, badHost, beside.SaveImage(t, containertest.Box("quorate.test/some:1")))
+	c.Defer(func(c *e2etest.Test) { beside.StopContainerd(c.Ctx, c.Lab, badHost) })
+	c.Defer(func(c *e2etest.Test) {
+		_, _ = c.Host(badHost).Try(unspoil)
+		_, _ = c.Host("client").Try(unrival)
 	})
-	shell(t, ctx, badHost, spoil)
-	shell(t, ctx, "client", rival)
-	permitBad(t, ctx)
-	before := traces(t, ctx, badHost)
+	c.Host(badHost).Run(spoil)
+	c.Host("client").Run(rival)
+	permitBad(c)
+	before := traces(c, badHost)
 
 	// The groups must be assigned before their resources exist. The manager does not assign a group to a node that has already reported its image
 	// as missing, and a resource that no agent has tried has no state.
 	groups, resources := badManifests()
-	beside.Create(t, ctx, cluster, groups, func(context.Context) {})
+	c.Create(groups)
 	for name := range badInput {
-		must(t, observe.Wait(ctx, recovery, "bad-"+name+" is assigned", func(ctx context.Context) (bool, string, error) {
-			g, err := cluster.Group(ctx, "bad-"+name)
-			if err != nil {
-				return false, "", err
-			}
-			return g.Status.Owner == badHost, observe.Describe(g), nil
-		}))
+		c.AwaitGroup("bad-"+name, "is assigned", func(g *v1alpha1.ResourceGroup) bool { return g.Status.Owner == badHost })
 	}
 	began := time.Now()
-	beside.Create(t, ctx, cluster, resources, func(context.Context) {})
+	c.Create(resources)
 	for name, bad := range badInput {
 		state := v1alpha1.ResourceFailed
 		if bad.says == nil {
 			state = v1alpha1.ResourceOnline
 		}
-		message, at := becomes(t, ctx, "bad-"+name, state, bad.says...)
+		message, at := becomes(c, "bad-"+name, state, bad.says...)
 		t.Logf("%-20s %5.1fs  %s", name, at.Sub(began).Seconds(), message)
 		if took := at.Sub(began); took > badPatience {
 			t.Errorf("%s is %s after %s only", name, state, took)
 		}
 		if bad.below != "" {
-			becomes(t, ctx, "bad-"+name+"-below", v1alpha1.ResourceOnline)
+			becomes(c, "bad-"+name+"-below", v1alpha1.ResourceOnline)
 		}
 	}
-	beside.Delete(t, ctx, cluster, groups+resources)
-	must(t, observe.Wait(ctx, recovery, "nothing is left on "+badHost, func(ctx context.Context) (bool, string, error) {
-		diff := cmp.Diff(before, traces(t, ctx, badHost))
+	c.Delete(groups + resources)
+	c.Await("nothing is left on "+badHost, func(ctx context.Context) (bool, string, error) {
+		diff := cmp.Diff(before, traces(c, badHost))
 		return diff == "", diff, nil
-	}))
+	})
 	t.Logf("all of it took %s", time.Since(began).Round(time.Second))
 }

@@ -18,8 +18,8 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/dnsupdate/dnsupdatetest"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // trade is a group with a name: %[1]s is the DNS server's address, %[2]s the key's secret. The lab lets agents read a Secret of this name.
@@ -64,57 +64,55 @@ spec:
 `
 
 // nameServer runs BIND on the clients' host.
-func nameServer(t *testing.T, ctx context.Context, secret string) *dnsupdatetest.BIND {
-	t.Helper()
-	out, err := theLab.Exec(ctx, lab.Client, "ip", "-o", "-4", "addr")
-	must(t, err)
+func nameServer(c *e2etest.Test, secret string) *dnsupdatetest.BIND {
+	c.Helper()
+	out := c.Host(lab.Client).Exec("ip", "-o", "-4", "addr")
 	i := strings.Index(out, "10.77.2.")
 	if i < 0 {
-		t.Fatalf("the clients' host has no address on the network lan:\n%s", out)
+		c.Fatalf("the clients' host has no address on the network lan:\n%s", out)
 	}
 	address, _, _ := strings.Cut(out[i:], "/")
-	pid, err := theLab.PID(lab.Client)
-	must(t, err)
-	b := dnsupdatetest.NewBIND(t, net.JoinHostPort(address, "53"), "trade-key", secret, "example.org", "2.77.10.in-addr.arpa")
+	pid, err := c.PID(lab.Client)
+	c.Must(err)
+	b := dnsupdatetest.NewBIND(c.T, net.JoinHostPort(address, "53"), "trade-key", secret, "example.org", "2.77.10.in-addr.arpa")
 	b.Prefix = []string{"nsenter", "--target", fmt.Sprint(pid), "--net", "--"}
 	b.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return theLab.Dial(ctx, lab.Client, network, address)
+		return c.Dial(ctx, lab.Client, network, address)
 	}
-	b.Start(t)
+	b.Start(c.T)
 	return b
 }
 
 // says waits until a name has these values and no others.
-func says(t *testing.T, ctx context.Context, b *dnsupdatetest.BIND, name string, rrtype uint16, want ...string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, 15*time.Second, fmt.Sprintf("%s %s is %v", name, dns.TypeToString[rrtype], want), func(context.Context) (bool, string, error) {
+func says(c *e2etest.Test, b *dnsupdatetest.BIND, name string, rrtype uint16, want ...string) {
+	c.Helper()
+	c.Within(15*time.Second).Await(fmt.Sprintf("%s %s is %v", name, dns.TypeToString[rrtype], want), func(context.Context) (bool, string, error) {
 		got, err := b.Ask(name, rrtype)
 		return err == nil && slices.Equal(got, want), fmt.Sprint(got, err), nil
-	}))
+	})
 }
 
 // marked waits until the name is the present owner's: the mark bears the epoch of the group's assignment.
-func marked(t *testing.T, ctx context.Context, b *dnsupdatetest.BIND, group string) {
-	t.Helper()
-	g, err := cluster.Group(ctx, group)
-	must(t, err)
+func marked(c *e2etest.Test, b *dnsupdatetest.BIND, group string) {
+	c.Helper()
+	g := c.Group(group)
 	want := fmt.Sprintf("%q", fmt.Sprintf("epoch=%d", g.Status.Assignment.Epoch))
-	must(t, observe.Wait(ctx, 15*time.Second, "the mark has "+want, func(context.Context) (bool, string, error) {
+	c.Within(15*time.Second).Await("the mark has "+want, func(context.Context) (bool, string, error) {
 		got, err := b.Ask("_quorate."+group+".example.org.", dns.TypeTXT)
 		return err == nil && strings.Contains(fmt.Sprint(got), want), fmt.Sprint(got, err), nil
-	}))
+	})
 }
 
 // leads waits until the Service of the name leads to these addresses.
-func leads(t *testing.T, ctx context.Context, want ...string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, 15*time.Second, fmt.Sprintf("the Service leads to %v", want), func(ctx context.Context) (bool, string, error) {
+func leads(c *e2etest.Test, want ...string) {
+	c.Helper()
+	c.Within(15*time.Second).Await(fmt.Sprintf("the Service leads to %v", want), func(ctx context.Context) (bool, string, error) {
 		var s corev1.Service
-		if err := cluster.Get(ctx, client.ObjectKey{Namespace: "demo", Name: "trade"}, &s); err != nil || len(s.Spec.Selector) > 0 {
+		if err := c.Cluster.Get(ctx, client.ObjectKey{Namespace: "demo", Name: "trade"}, &s); err != nil || len(s.Spec.Selector) > 0 {
 			return false, fmt.Sprintf("%v, selector %v", err, s.Spec.Selector), nil
 		}
 		var list discoveryv1.EndpointSliceList
-		if err := cluster.List(ctx, &list, client.InNamespace("demo"), client.MatchingLabels{discoveryv1.LabelServiceName: "trade"}); err != nil {
+		if err := c.Cluster.List(ctx, &list, client.InNamespace("demo"), client.MatchingLabels{discoveryv1.LabelServiceName: "trade"}); err != nil {
 			return false, "", err
 		}
 		var got []string
@@ -124,112 +122,96 @@ func leads(t *testing.T, ctx context.Context, want ...string) {
 			}
 		}
 		return slices.Equal(got, want), fmt.Sprint(got), nil
-	}))
+	})
 }
 
 // registered waits until the resource says so of its name, or says that it is not, with the words.
-func registered(t *testing.T, ctx context.Context, well bool, words string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, 15*time.Second, fmt.Sprintf("Registered is %t: %s", well, words), func(ctx context.Context) (bool, string, error) {
-		var r v1alpha1.Resource
-		if err := cluster.Get(ctx, client.ObjectKey{Namespace: "demo", Name: "trade-name"}, &r); err != nil {
-			return false, "", err
-		}
-		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ResourceConditionRegistered)
-		return c != nil && meta.IsStatusConditionTrue(r.Status.Conditions, c.Type) == well && strings.Contains(c.Message, words), fmt.Sprintf("%+v", c), nil
-	}))
+func registered(c *e2etest.Test, well bool, words string) {
+	c.Helper()
+	c.Within(15*time.Second).AwaitResource("trade-name", fmt.Sprintf("Registered is %t: %s", well, words), func(r *v1alpha1.Resource) bool {
+		condition := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ResourceConditionRegistered)
+		return condition != nil && meta.IsStatusConditionTrue(r.Status.Conditions, condition.Type) == well && strings.Contains(condition.Message, words)
+	})
 }
 
 // A name in a real BIND, which takes signed updates alone, follows its group over a move and a power cut, and at no moment does a client learn that
 // there is no such name. With the server dead the next power cut is no longer than the first. What is given up is gone.
 func TestNetworkName(t *testing.T) {
-	ctx := begin(t)
+	c := bed.Begin(t)
 	secret := base64.StdEncoding.EncodeToString([]byte("the secret of the lab's zone"))
-	b := nameServer(t, ctx, secret)
+	b := nameServer(c, secret)
 	const full, reverse = "trade.example.org.", "104.2.77.10.in-addr.arpa."
-	s := site{group: "trade", url: "http://10.77.2.104:8104/", address: "10.77.2.104", home: "node-c"}
-	all := objects(t, fmt.Sprintf(trade, b.Address, secret))
-	for _, object := range all {
-		must(t, cluster.Create(ctx, object))
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), recovery)
-		defer cancel()
+	s := site{Group: "trade", URL: "http://10.77.2.104:8104/", Address: "10.77.2.104", Home: "node-c"}
+	all := c.Apply(fmt.Sprintf(trade, b.Address, secret))
+	c.Defer(func(c *e2etest.Test) {
 		for _, object := range all[1:] {
-			must(t, client.IgnoreNotFound(cluster.Delete(ctx, object)))
+			c.Must(client.IgnoreNotFound(c.Cluster.Delete(c.Ctx, object)))
 		}
-		nothingLeft(t, ctx, s.address, "/none", hosts...)
+		nothingLeft(c, s.Address, "/none", hosts...)
 		if !t.Failed() { // the name is gone with the resource; for that the key is needed
-			says(t, ctx, b, full, dns.TypeA)
-			says(t, ctx, b, "_quorate."+full, dns.TypeTXT)
-			says(t, ctx, b, "105.2.77.10.in-addr.arpa.", dns.TypePTR)
-			err := cluster.Get(ctx, client.ObjectKey{Namespace: "demo", Name: "trade"}, &corev1.Service{})
+			says(c, b, full, dns.TypeA)
+			says(c, b, "_quorate."+full, dns.TypeTXT)
+			says(c, b, "105.2.77.10.in-addr.arpa.", dns.TypePTR)
+			err := c.Cluster.Get(c.Ctx, client.ObjectKey{Namespace: "demo", Name: "trade"}, &corev1.Service{})
 			if client.IgnoreNotFound(err) != nil || err == nil {
 				t.Errorf("the Service is left: %v", err)
 			}
 		}
 		for _, object := range all[:1] {
-			must(t, client.IgnoreNotFound(cluster.Delete(ctx, object)))
+			c.Must(client.IgnoreNotFound(c.Cluster.Delete(c.Ctx, object)))
 		}
 	})
-	must(t, cluster.WaitOnline(ctx, recovery, s.group, s.home))
-	says(t, ctx, b, full, dns.TypeA, "10.77.2.104")
-	says(t, ctx, b, reverse, dns.TypePTR, full)
-	leads(t, ctx, "10.77.2.104")
-	registered(t, ctx, true, "trade.example.org is registered in DNS by node-c")
-	if v := ask(t, ctx, s); v.Host != "trade" {
+	c.AwaitOnline(s.Group, s.Home)
+	says(c, b, full, dns.TypeA, "10.77.2.104")
+	says(c, b, reverse, dns.TypePTR, full)
+	leads(c, "10.77.2.104")
+	registered(c, true, "trade.example.org is registered in DNS by node-c")
+	if v := c.Ask(s); v.Host != "trade" {
 		t.Errorf("the process has the host name %q, want that of its network name", v.Host)
 	}
 
 	missed := watchName(t, b, full)
-	must(t, cluster.Move(ctx, recovery, s.group, "node-b"))
-	marked(t, ctx, b, s.group)
-	first := cut(t, ctx, s, "node-b")
-	marked(t, ctx, b, s.group)
-	leads(t, ctx, "10.77.2.104")
+	c.Move(s.Group, "node-b")
+	marked(c, b, s.Group)
+	first := cut(c, s, "node-b")
+	marked(c, b, s.Group)
+	leads(c, "10.77.2.104")
 	time.Sleep(6 * time.Second) // longer than any owner waits before it removes what it had
 	if n := missed(); n > 0 {
 		t.Errorf("%d times a client was told that there is no such name", n)
 	}
 
-	g, err := cluster.Group(ctx, s.group)
-	must(t, err)
+	g := c.Group(s.Group)
 	b.Stop()
-	second := cut(t, ctx, s, g.Status.Assignment.Node)
+	second := cut(c, s, g.Status.Assignment.Node)
 	t.Logf("clients waited %s with a DNS server, %s without", first, second)
 	if second > first+time.Second {
 		t.Errorf("the failover took %s with the DNS server dead, %s with it", second, first)
 	}
-	registered(t, ctx, false, "failed to update trade.example.org in DNS")
+	registered(c, false, "failed to update trade.example.org in DNS")
 	b.Start(t)
-	marked(t, ctx, b, s.group)
-	registered(t, ctx, true, "is registered in DNS")
+	marked(c, b, s.Group)
+	registered(c, true, "is registered in DNS")
 
-	var ip v1alpha1.Resource
-	must(t, cluster.Get(ctx, client.ObjectKey{Namespace: "demo", Name: "trade-ip"}, &ip))
-	before := ip.DeepCopy()
-	ip.Spec.IPAddress.Address = "10.77.2.105/24"
-	must(t, cluster.Patch(ctx, &ip, client.MergeFrom(before)))
-	says(t, ctx, b, full, dns.TypeA, "10.77.2.105")
-	says(t, ctx, b, reverse, dns.TypePTR)
-	says(t, ctx, b, "105.2.77.10.in-addr.arpa.", dns.TypePTR, full)
-	leads(t, ctx, "10.77.2.105")
+	c.Patch(c.Resource("trade-ip"), `{"spec": {"ipAddress": {"address": "10.77.2.105/24"}}}`)
+	says(c, b, full, dns.TypeA, "10.77.2.105")
+	says(c, b, reverse, dns.TypePTR)
+	says(c, b, "105.2.77.10.in-addr.arpa.", dns.TypePTR, full)
+	leads(c, "10.77.2.105")
 }
 
 // cut cuts the power of a host and starts it again when its group is online elsewhere. It returns how long clients waited.
-func cut(t *testing.T, ctx context.Context, s site, host string) time.Duration {
-	t.Helper()
-	p := probe(t, ctx, s)
-	_, err := theLab.Kill(ctx, host)
-	must(t, err)
-	movedFrom(t, ctx, s, host)
+func cut(c *e2etest.Test, s site, host string) time.Duration {
+	c.Helper()
+	p := c.Watch(s)
+	c.PowerCut(host)
+	movedFrom(c, s, host)
 	time.Sleep(500 * time.Millisecond)
-	report := stop(t, p)
+	report := stop(c.T, p)
 	if len(report.Outages) != 1 {
-		t.Fatalf("want one outage, got %+v", report.Outages)
+		c.Fatalf("want one outage, got %+v", report.Outages)
 	}
-	must(t, theLab.Start(ctx, host))
-	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, host))
+	c.Rejoin(host)
 	return report.Outages[0].Length
 }
 

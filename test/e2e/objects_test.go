@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -12,24 +11,23 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // everything is all objects of ours, by kind and name.
-func everything(t *testing.T, ctx context.Context) map[string]client.Object {
-	t.Helper()
+func everything(c *e2etest.Test) map[string]client.Object {
+	c.Helper()
 	all := map[string]client.Object{}
 	for _, list := range []client.ObjectList{
 		&v1alpha1.ClusterList{}, &v1alpha1.NodeList{}, &v1alpha1.QuorumConfigList{}, &v1alpha1.ResourceGroupList{}, &v1alpha1.ResourceList{},
 	} {
-		must(t, cluster.List(ctx, list))
-		must(t, meta.EachListItem(list, func(item runtime.Object) error {
+		c.Must(c.Cluster.List(c.Ctx, list))
+		c.Must(meta.EachListItem(list, func(item runtime.Object) error {
 			object, ok := item.(client.Object)
 			if !ok {
 				return fmt.Errorf("%T is no object", item)
@@ -43,60 +41,48 @@ func everything(t *testing.T, ctx context.Context) map[string]client.Object {
 }
 
 // settle waits until nothing is left to be written. What has changed is validated again up to five minutes later, unless somebody asks for it.
-func settle(t *testing.T, ctx context.Context) {
-	t.Helper()
-	atRest(t, ctx)
-	var c v1alpha1.Cluster
-	must(t, cluster.Get(ctx, client.ObjectKey{Name: "demo"}, &c))
-	before := c.DeepCopy()
-	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha1.ValidateAnnotation, "yes")
-	must(t, cluster.Patch(ctx, &c, client.MergeFrom(before)))
-	must(t, observe.Wait(ctx, recovery, "Cluster validated", func(ctx context.Context) (bool, string, error) {
-		err := cluster.Get(ctx, client.ObjectKey{Name: "demo"}, &c)
-		return !metav1.HasAnnotation(c.ObjectMeta, v1alpha1.ValidateAnnotation) && c.Status.Validation != nil, "the annotation is still there", err
-	}))
-	atRest(t, ctx)
+func settle(c *e2etest.Test) {
+	c.Helper()
+	atRest(c)
+	demo := c.DemoCluster()
+	c.Edit(demo, func() { metav1.SetMetaDataAnnotation(&demo.ObjectMeta, v1alpha1.ValidateAnnotation, "yes") })
+	c.AwaitCluster("Cluster validated", func(demo *v1alpha1.Cluster) bool {
+		return !metav1.HasAnnotation(demo.ObjectMeta, v1alpha1.ValidateAnnotation) && demo.Status.Validation != nil
+	})
+	atRest(c)
 }
 
 // atRest waits until all networks are Up and nothing has been written for a while: the states of links that earlier tests have cut are
 // damped, so they are written long after the links are whole again.
-func atRest(t *testing.T, ctx context.Context) {
-	t.Helper()
+func atRest(c *e2etest.Test) {
+	c.Helper()
 	const calm = 10 * time.Second
-	last, since := everything(t, ctx), time.Now()
+	last, since := everything(c), time.Now()
 	for begin := time.Now(); time.Since(since) < calm; time.Sleep(time.Second) {
-		now := everything(t, ctx)
+		now := everything(c)
 		written := cmp.Diff(last, now)
-		var c v1alpha1.Cluster
-		must(t, cluster.Get(ctx, client.ObjectKey{Name: "demo"}, &c))
-		if written != "" || !meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ClusterConditionNetworksUp) {
+		demo := c.DemoCluster()
+		if written != "" || !meta.IsStatusConditionTrue(demo.Status.Conditions, v1alpha1.ClusterConditionNetworksUp) {
 			last, since = now, time.Now()
 		}
 		if time.Since(begin) > 2*time.Minute {
-			t.Fatalf("something is written again and again while nothing happens; the last time:\n%s", written)
+			c.Fatalf("something is written again and again while nothing happens; the last time:\n%s", written)
 		}
 	}
 }
 
 // Manifests that are applied again change nothing, and an idle cluster writes nothing to any object of ours.
 func TestReapplyAndIdle(t *testing.T) {
-	ctx := begin(t)
-	apply := func() string {
-		command := exec.CommandContext(ctx, kubectl(t), "--kubeconfig", theLab.Kubeconfig(), "apply", "-R", "-f", samples)
-		out, err := command.CombinedOutput()
-		if err != nil {
-			t.Fatalf("kubectl apply: %v\n%s", err, out)
-		}
-		return string(out)
-	}
+	c := bed.Begin(t)
+	apply := func() string { return c.Kubectl("apply", "-R", "-f", samples) }
 	apply() // the lab applied them with another field manager: the first time, kubectl adds its annotation
-	settle(t, ctx)
-	before := everything(t, ctx)
+	settle(c)
+	before := everything(c)
 	if out := apply(); strings.Contains(out, "configured") || strings.Contains(out, "created") {
 		t.Errorf("applied again, the manifests change something:\n%s", out)
 	}
 	time.Sleep(6 * time.Second)
-	if written := cmp.Diff(before, everything(t, ctx)); written != "" {
+	if written := cmp.Diff(before, everything(c)); written != "" {
 		t.Errorf("something was written while nothing happened:\n%s", written)
 	}
 }
@@ -134,50 +120,38 @@ spec:
     command: [/opt/quorate/bin/quorate-visits, --listen, "10.77.2.103:80", --file, /srv/quorate/extra/visits]
 `
 
-var extraSite = site{group: "extra", url: "http://10.77.2.103/", address: "10.77.2.103", home: "node-c"}
-
-func objects(t *testing.T, manifests string) []*unstructured.Unstructured {
-	t.Helper()
-	return beside.Objects(t, manifests)
-}
+var extraSite = site{Group: "extra", URL: "http://10.77.2.103/", Address: "10.77.2.103", Home: "node-c"}
 
 // create makes a third group for a test that would leave traces on the samples' groups, such as failures that keep them from failing
 // back, and removes it at the end.
-func create(t *testing.T, ctx context.Context) {
-	t.Helper()
-	beside.Create(t, ctx, cluster, extra, func(ctx context.Context) { nothingLeft(t, ctx, extraSite.address, "/srv/quorate/extra", hosts...) })
-	must(t, cluster.WaitOnline(ctx, recovery, "extra", "node-c"))
-	ask(t, ctx, extraSite)
-}
-
-// gone waits until no object of the third group is left, and nothing of it on any host.
-func gone(t *testing.T, ctx context.Context) {
-	t.Helper()
-	for _, object := range objects(t, extra) {
-		must(t, observe.Wait(ctx, recovery, object.GetKind()+" "+object.GetName()+" gone", func(ctx context.Context) (bool, string, error) {
-			err := cluster.Get(ctx, client.ObjectKeyFromObject(object), object)
-			if apierrors.IsNotFound(err) {
-				return true, "", nil
-			}
-			return false, fmt.Sprint("finalizers ", object.GetFinalizers()), err
-		}))
-	}
-	nothingLeft(t, ctx, extraSite.address, "/srv/quorate/extra", hosts...)
+func create(c *e2etest.Test) {
+	c.Helper()
+	c.Create(extra, func(c *e2etest.Test) { nothingLeft(c, extraSite.Address, "/srv/quorate/extra", hosts...) })
+	c.AwaitOnline("extra", "node-c")
+	c.Ask(extraSite)
 }
 
 // Whatever the order in which a group and its resources are deleted, nothing is left of them: no object, process, mount, address.
 func TestDeletionInAnyOrder(t *testing.T) {
-	ctx := begin(t)
+	c := bed.Begin(t)
 	for name, order := range map[string][]int{
 		"group first": {0, 1, 2, 3}, "group last": {3, 2, 1, 0}, "disk first": {1, 0, 3, 2}, "address, group, rest": {2, 0, 3, 1},
 	} {
-		t.Run(name, func(t *testing.T) {
-			create(t, ctx)
-			all := objects(t, extra)
+		c.Step(name, func(c *e2etest.Test) {
+			create(c)
+			all := beside.Objects(c.T, extra)
 			for _, i := range order {
-				must(t, client.IgnoreNotFound(cluster.Delete(ctx, all[i])))
+				c.Must(client.IgnoreNotFound(c.Cluster.Delete(c.Ctx, all[i])))
 			}
-			gone(t, ctx)
+			c.Await("the objects are gone", func(ctx context.Context) (bool, string, error) {
+				for _, object := range all {
+					if err := c.Cluster.Get(ctx, client.ObjectKeyFromObject(object), object); !apierrors.IsNotFound(err) {
+						return false, fmt.Sprint(object.GetName(), " has the finalizers ", object.GetFinalizers()), err
+					}
+				}
+				return true, "", nil
+			})
+			nothingLeft(c, extraSite.Address, "/srv/quorate/extra", hosts...)
 		})
 	}
 }
@@ -185,58 +159,43 @@ func TestDeletionInAnyOrder(t *testing.T) {
 // What one object cannot show to be wrong is refused with Accepted=False, object and field named: it is not started, and nothing else
 // is disturbed.
 func TestBadObjects(t *testing.T) {
-	ctx := begin(t)
-	before := epochs(t, ctx)
+	c := bed.Begin(t)
+	before := epochs(c)
 	bad := strings.ReplaceAll(strings.ReplaceAll(extra, "extra", "wrong"), "[{name: wrong-disk}, {name: wrong-ip}]", "[{name: no-such-thing}]")
-	for _, object := range objects(t, bad) {
-		must(t, cluster.Create(ctx, object))
-		t.Cleanup(func() { _ = cluster.Delete(context.Background(), object) })
+	for _, object := range beside.Objects(t, bad) {
+		c.Must(c.Cluster.Create(c.Ctx, object))
+		c.Defer(func(c *e2etest.Test) { _ = c.Cluster.Delete(c.Ctx, object) })
 	}
-	must(t, observe.Wait(ctx, recovery, "the resource is not accepted", func(ctx context.Context) (bool, string, error) {
-		r, err := cluster.Resource(ctx, "wrong-app")
-		if err != nil {
-			return false, "", err
-		}
-		for _, c := range r.Status.Conditions {
-			if c.Type == "Accepted" && c.Status == "False" && strings.Contains(c.Message, "no-such-thing") {
-				return true, "", nil
+	c.AwaitResource("wrong-app", "the resource is not accepted", func(r *v1alpha1.Resource) bool {
+		for _, condition := range r.Status.Conditions {
+			if condition.Type == "Accepted" && condition.Status == "False" && strings.Contains(condition.Message, "no-such-thing") {
+				return true
 			}
 		}
-		return false, fmt.Sprintf("%+v", r.Status.Conditions), nil
-	}))
+		return false
+	})
 	time.Sleep(time.Second)
 	for _, host := range hosts {
-		if out, err := theLab.Exec(ctx, host, "pgrep", "-f", "quorate-visits.*/srv/quorate/wrong"); err == nil {
+		if out, err := c.Exec(c.Ctx, host, "pgrep", "-f", "quorate-visits.*/srv/quorate/wrong"); err == nil {
 			t.Errorf("the application runs on %s as process %s", host, out)
 		}
 	}
-	if after := epochs(t, ctx); after != before {
+	if after := epochs(c); after != before {
 		t.Errorf("others moved: %s before, %s after", before, after)
 	}
 }
 
 // A resource is deleted under a running group: what depends on it goes offline alone, and the rest of the group still fails over.
 func TestFailoverWithoutDependency(t *testing.T) {
-	ctx := begin(t)
-	create(t, ctx)
-	must(t, cluster.Delete(ctx, objects(t, extra)[2])) // the address, on which the application depends
-	must(t, observe.Wait(ctx, recovery, "the application is offline", func(ctx context.Context) (bool, string, error) {
-		app, err := cluster.Resource(ctx, "extra-app")
-		if err != nil {
-			return false, "", err
-		}
-		return app.Status.State == v1alpha1.ResourceOffline, string(app.Status.State), nil
-	}))
-	_, err := theLab.Kill(ctx, "node-c")
-	must(t, err)
-	must(t, observe.Wait(ctx, recovery, "the disk is online elsewhere", func(ctx context.Context) (bool, string, error) {
-		disk, err := cluster.Resource(ctx, "extra-disk")
-		if err != nil {
-			return false, "", err
-		}
-		state := fmt.Sprintf("%s on %s", disk.Status.State, disk.Status.Node)
-		return disk.Status.State == v1alpha1.ResourceOnline && disk.Status.Node != "node-c", state, nil
-	}))
-	must(t, theLab.Start(ctx, "node-c"))
-	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, "node-c"))
+	c := bed.Begin(t)
+	create(c)
+	c.Must(c.Cluster.Delete(c.Ctx, beside.Objects(t, extra)[2])) // the address, on which the application depends
+	c.AwaitResource("extra-app", "the application is offline", func(app *v1alpha1.Resource) bool {
+		return app.Status.State == v1alpha1.ResourceOffline
+	})
+	c.PowerCut("node-c")
+	c.AwaitResource("extra-disk", "the disk is online elsewhere", func(disk *v1alpha1.Resource) bool {
+		return disk.Status.State == v1alpha1.ResourceOnline && disk.Status.Node != "node-c"
+	})
+	c.Rejoin("node-c")
 }

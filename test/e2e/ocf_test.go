@@ -7,10 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // ledger is a group whose application an OCF agent of the package resource-agents runs.
@@ -51,11 +50,11 @@ spec:
 `
 
 // monitorProcess is the id of the one process on the host in which a resource's code runs by itself.
-func monitorProcess(t *testing.T, ctx context.Context, host string) string {
-	t.Helper()
-	out, err := theLab.Exec(ctx, host, "pgrep", "-f", "^quorate-agent monitor")
+func monitorProcess(c *e2etest.Test, host string) string {
+	c.Helper()
+	out, err := c.Exec(c.Ctx, host, "pgrep", "-f", "^quorate-agent monitor")
 	if pids := strings.Fields(out); err != nil || len(pids) != 1 {
-		t.Fatalf("the monitor processes of %s: %q, %v: want one", host, out, err)
+		c.Fatalf("the monitor processes of %s: %q, %v: want one", host, out, err)
 	}
 	return strings.TrimSpace(out)
 }
@@ -64,35 +63,30 @@ func monitorProcess(t *testing.T, ctx context.Context, host string) string {
 // of its host, and nobody notices; its process is killed and
 // it is there again; its host loses its power, and another one goes on with everything that was acknowledged.
 func TestOCFAgent(t *testing.T) {
-	ctx := begin(t)
-	s := site{group: "ledger", url: "http://10.77.2.103/", address: "10.77.2.103", home: "node-c"}
-	beside.Create(t, ctx, cluster, ledger, func(ctx context.Context) { nothingLeft(t, ctx, s.address, "/srv/quorate/ledger", hosts...) })
-	must(t, cluster.WaitOnline(ctx, recovery, s.group, s.home))
-	before, p := ask(t, ctx, s), probe(t, ctx, s)
+	c := bed.Begin(t)
+	s := site{Group: "ledger", URL: "http://10.77.2.103/", Address: "10.77.2.103", Home: "node-c"}
+	c.Create(ledger, func(c *e2etest.Test) { nothingLeft(c, s.Address, "/srv/quorate/ledger", hosts...) })
+	c.AwaitOnline(s.Group, s.Home)
+	before, p := c.Ask(s), c.Watch(s)
 
-	monitor := monitorProcess(t, ctx, s.home)
-	if _, err := theLab.Exec(ctx, s.home, "kill", "-9", monitor); err != nil {
-		t.Fatal(err)
-	}
+	monitor := monitorProcess(c, s.Home)
+	c.Host(s.Home).Exec("kill", "-9", monitor)
 	time.Sleep(time.Second)
-	if now := monitorProcess(t, ctx, s.home); now == monitor {
+	if now := monitorProcess(c, s.Home); now == monitor {
 		t.Errorf("the resource's monitor process %s was killed and is still there", now)
 	}
-	killAgent(t, ctx, s.home)
+	killAgent(c, s.Home)
 	time.Sleep(2 * time.Second)
-	if _, err := theLab.Exec(ctx, s.home, "pkill", "-9", "-f", "quorate-visits.*"+s.address); err != nil {
-		t.Fatal(err)
-	}
-	must(t, observe.Wait(ctx, recovery, "restarted in place", func(ctx context.Context) (bool, string, error) {
-		out, err := theLab.Exec(ctx, lab.Client, "curl", "-sS", "--max-time", "2", s.url)
-		var v visit
-		return err == nil && json.Unmarshal([]byte(out), &v) == nil && v.Host == s.home && v.PID != before.PID, out, nil
-	}))
-	must(t, cluster.WaitOnline(ctx, recovery, s.group, s.home))
+	c.Host(s.Home).Exec("pkill", "-9", "-f", "quorate-visits.*"+s.Address)
+	c.Await("restarted in place", func(ctx context.Context) (bool, string, error) {
+		out, err := c.Exec(ctx, lab.Client, "curl", "-sS", "--max-time", "2", s.URL)
+		var v beside.Visit
+		return err == nil && json.Unmarshal([]byte(out), &v) == nil && v.Host == s.Home && v.PID != before.PID, out, nil
+	})
+	c.AwaitOnline(s.Group, s.Home)
 	time.Sleep(time.Second)
-	_, err := theLab.Kill(ctx, s.home)
-	must(t, err)
-	movedFrom(t, ctx, s, s.home)
+	c.PowerCut(s.Home)
+	movedFrom(c, s, s.Home)
 	time.Sleep(time.Second)
 	report := stop(t, p)
 	if len(report.Outages) != 2 {
@@ -101,9 +95,8 @@ func TestOCFAgent(t *testing.T) {
 	for _, o := range report.Outages {
 		t.Logf("clients waited %s, from %s to %s", o.Length, o.HostBefore, o.HostAfter)
 	}
-	if after := ask(t, ctx, s); after.Count < before.Count+report.Good {
+	if after := c.Ask(s); after.Count < before.Count+report.Good {
 		t.Errorf("counted %d, then acknowledged %d, now at %d: acknowledged visits are lost", before.Count, report.Good, after.Count)
 	}
-	must(t, theLab.Start(ctx, s.home))
-	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, s.home))
+	c.Rejoin(s.Home)
 }

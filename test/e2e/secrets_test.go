@@ -1,14 +1,12 @@
 package e2e
 
 import (
-	"context"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // vaultPassword is in the Secret, and must not be anywhere that others read.
@@ -51,61 +49,47 @@ spec:
 // A variable has what its Secret says, after a power cut too. Before agents are let read it, they say so; and
 // nobody is told what is in it.
 func TestSecretVariables(t *testing.T) {
-	atLength(t)
-	ctx := begin(t)
-	beside.Create(t, ctx, cluster, vault, func(ctx context.Context) { nothingLeft(t, ctx, "10.77.2.109", "/no/mount", hosts...) })
-	must(t, observe.Wait(ctx, recovery, "node-b says that it cannot read the Secret", func(ctx context.Context) (bool, string, error) {
-		n, err := cluster.Node(ctx, "node-b")
-		if err != nil || n.Status.Agent == nil {
-			return false, "", err
-		}
+	e2etest.Long(t)
+	c := bed.Begin(t)
+	c.Create(vault, func(c *e2etest.Test) { nothingLeft(c, "10.77.2.109", "/no/mount", hosts...) })
+	c.AwaitNode("node-b", "says that it cannot read the Secret", func(n *v1alpha1.Node) bool {
 		text := ""
 		for _, p := range n.Status.Agent.Problems {
 			if p.Reason == v1alpha1.ProblemSecret && p.Object == "demo/vault" {
 				text = p.Message
 			}
 		}
-		return strings.Contains(text, "agents need a Role"), text, nil
-	}))
-	must(t, observe.Wait(ctx, recovery, "the resource says why it does not start", func(ctx context.Context) (bool, string, error) {
-		r, err := cluster.Resource(ctx, "vault-app")
-		if err != nil {
-			return false, "", err
-		}
-		return strings.Contains(r.Status.Message, "the variable PASSWORD comes from key password of the Secret demo/vault"), r.Status.Message, nil
-	}))
-	beside.Delete(t, ctx, cluster, vault)
+		return strings.Contains(text, "agents need a Role")
+	})
+	c.AwaitResource("vault-app", "the resource says why it does not start", func(r *v1alpha1.Resource) bool {
+		return strings.Contains(r.Status.Message, "the variable PASSWORD comes from key password of the Secret demo/vault")
+	})
+	c.Delete(vault)
 	secret := beside.Objects(t, vaultSecret)[0]
-	must(t, cluster.Create(ctx, secret))
-	t.Cleanup(func() { must(t, cluster.Delete(context.Background(), secret)) }) // whether it is gone, an operator may not see
-	for _, object := range beside.Objects(t, strings.ReplaceAll(vault, "{name: vault, key:", "{name: lab-tsig, key:")) {
-		must(t, cluster.Create(ctx, object))
-	}
-	must(t, cluster.WaitOnline(ctx, recovery, "vault", "node-c"))
+	c.Must(c.Cluster.Create(c.Ctx, secret))
+	c.Defer(func(c *e2etest.Test) { c.Must(c.Cluster.Delete(c.Ctx, secret)) }) // whether it is gone, an operator may not see
+	c.Apply(strings.ReplaceAll(vault, "{name: vault, key:", "{name: lab-tsig, key:"))
+	c.AwaitOnline("vault", "node-c")
 	has := func(host string) {
 		t.Helper()
-		if got := shell(t, ctx, host, "cat /run/vault"); got != vaultPassword {
+		if got := c.Host(host).Run("cat /run/vault"); got != vaultPassword {
 			t.Errorf("on %s the process has %q", host, got)
 		}
 	}
 	has("node-c")
 	// Every host that may own the group has read it ahead.
 	for _, host := range hosts {
-		eventually(t, ctx, host, "the Secret is known", "grep -q lab-tsig /var/lib/quorate/secrets.json && test $(stat -c %a /var/lib/quorate/secrets.json) = 600")
+		c.Host(host).Eventually("grep -q lab-tsig /var/lib/quorate/secrets.json && test $(stat -c %a /var/lib/quorate/secrets.json) = 600")
 	}
-	_, err := theLab.Kill(ctx, "node-c")
-	must(t, err)
-	g := movedFrom(t, ctx, site{group: "vault"}, "node-c")
+	c.PowerCut("node-c")
+	g := movedFrom(c, site{Group: "vault"}, "node-c")
 	has(g.Status.Assignment.Node)
-	must(t, theLab.Start(ctx, "node-c"))
-	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, "node-c"))
+	c.Rejoin("node-c")
 	for _, host := range hosts {
-		log, err := os.ReadFile(theLab.LogFile(host, "agent"))
-		must(t, err)
-		if strings.Contains(string(log), vaultPassword) {
+		if strings.Contains(c.ReadFile(c.LogFile(host, "agent")), vaultPassword) {
 			t.Errorf("the password is in the agent's log of %s", host)
 		}
-		if out := shell(t, ctx, host, "grep -rl "+vaultPassword+" /run/quorate || true"); out != "" {
+		if out := c.Host(host).Run("grep -rl " + vaultPassword + " /run/quorate || true"); out != "" {
 			t.Errorf("the password is in %s of %s", out, host)
 		}
 	}

@@ -1,14 +1,12 @@
 package e2e
 
 import (
-	"context"
 	"encoding/json"
 	"slices"
 	"testing"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // steered is what the commands that change things write for programs.
@@ -23,54 +21,43 @@ type steered struct {
 // An operator moves a group, empties a host and gives it back, each with one command. When a command has ended all is as it said beforehand, with
 // nothing to wait for, and no acknowledged visit is lost on the way.
 func TestSteeredByCommand(t *testing.T) {
-	ctx := begin(t)
-	t.Cleanup(func() { available(t, "node-a") })
-	count := ask(t, ctx, shop).Count
+	c := bed.Begin(t)
+	c.Defer(func(c *e2etest.Test) { drain(c, "node-a", v1alpha1.AvailabilityAvailable) })
+	count := c.Ask(shop).Count
 
-	steer(t, ctx, "move", "news", "node-c", "-n", "demo")
-	runsOn(t, ctx, news, "node-c")
+	steer(c, "move", "news", "node-c", "-n", "demo")
+	runsOn(c, news, "node-c")
 
-	there := steer(t, ctx, "drain", "node-a")
-	runsOn(t, ctx, shop, there.Follows.Placement["demo/"+shop.group])
-	if v := ask(t, ctx, shop); v.Count != count+1 {
+	there := steer(c, "drain", "node-a")
+	runsOn(c, shop, there.Follows.Placement["demo/"+shop.Group])
+	if v := c.Ask(shop); v.Count != count+1 {
 		t.Errorf("counted %d, and now %d: acknowledged visits are lost", count, v.Count)
 	}
-	nothingLeft(t, ctx, shop.address, "/srv/quorate/shop", "node-a")
+	nothingLeft(c, shop.Address, "/srv/quorate/shop", "node-a")
 
-	steer(t, ctx, "resume", "node-a")
-	runsOn(t, ctx, shop, shop.home)
-	if v := ask(t, ctx, shop); v.Count != count+2 {
+	steer(c, "resume", "node-a")
+	runsOn(c, shop, shop.Home)
+	if v := c.Ask(shop); v.Count != count+2 {
 		t.Errorf("counted %d, and now %d: acknowledged visits are lost", count+1, v.Count)
 	}
 }
 
 // steer runs a command that changes something and wants it to succeed.
-func steer(t *testing.T, ctx context.Context, args ...string) steered {
-	t.Helper()
-	out, code := plugin(t, ctx, slices.Concat(args, []string{"-o", "json"})...)
+func steer(c *e2etest.Test, args ...string) steered {
+	c.Helper()
+	out, code := plugin(c, slices.Concat(args, []string{"-o", "json"})...)
 	s := steered{}
 	if err := json.Unmarshal(out, &s); err != nil || code != 0 || !s.Done {
-		t.Fatalf("kubectl quorate %v: exit code %d, %v: %s", args, code, err, out)
+		c.Fatalf("kubectl quorate %v: exit code %d, %v: %s", args, code, err, out)
 	}
 	return s
 }
 
 // runsOn wants the group to be online on the node at this moment.
-func runsOn(t *testing.T, ctx context.Context, s site, node string) {
-	t.Helper()
-	g, err := cluster.Group(ctx, s.group)
-	must(t, err)
+func runsOn(c *e2etest.Test, s site, node string) {
+	c.Helper()
+	g := c.Group(s.Group)
 	if g.Status.State != v1alpha1.GroupOnline || g.Status.Assignment.Node != node {
-		t.Errorf("%s is %s on %s, want it Online on %s", s.group, g.Status.State, g.Status.Assignment.Node, node)
+		c.Errorf("%s is %s on %s, want it Online on %s", s.Group, g.Status.State, g.Status.Assignment.Node, node)
 	}
-}
-
-// available lets a node take groups again, whatever became of the test.
-func available(t *testing.T, name string) {
-	t.Helper()
-	n, err := cluster.Node(context.Background(), name)
-	must(t, err)
-	before := n.DeepCopy()
-	n.Spec.Availability = v1alpha1.AvailabilityAvailable
-	must(t, cluster.Patch(context.Background(), n, client.MergeFrom(before)))
 }

@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
@@ -10,56 +8,15 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
-
-// visit is an answer of the samples' application.
-type visit struct {
-	Count int    `json:"count"`
-	Host  string `json:"host"`
-	PID   int    `json:"pid"`
-}
-
-func ask(t *testing.T, ctx context.Context, s site) visit {
-	t.Helper()
-	v, err := request(ctx, s)
-	must(t, err)
-	return v
-}
-
-// request sends one request from the client host.
-func request(ctx context.Context, s site) (visit, error) {
-	var v visit
-	out, err := theLab.Exec(ctx, lab.Client, "curl", "-sS", "--max-time", "2", s.url)
-	if err != nil {
-		return v, fmt.Errorf("asking %s: %w: %s", s.url, err, out)
-	}
-	if err := json.Unmarshal([]byte(out), &v); err != nil {
-		return v, fmt.Errorf("answer of %s: %w: %s", s.url, err, out)
-	}
-	return v, nil
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func probe(t *testing.T, ctx context.Context, s site) *lab.Probe {
-	t.Helper()
-	p, err := theLab.Probe(ctx, lab.ProbeOptions{URL: s.url})
-	must(t, err)
-	must(t, p.Answered(ctx))
-	return p
-}
 
 func stop(t *testing.T, p *lab.Probe) *lab.ProbeReport {
 	t.Helper()
 	report, err := p.Stop()
-	must(t, err)
+	beside.Must(t, err)
 	if report.Good == 0 {
 		t.Fatal("the probe had no answer at all: it proves nothing")
 	}
@@ -70,7 +27,7 @@ func stop(t *testing.T, p *lab.Probe) *lab.ProbeReport {
 func quiet(t *testing.T, s site, p *lab.Probe) {
 	t.Helper()
 	for _, o := range stop(t, p).Outages {
-		t.Errorf("clients of %s waited %s (from %s to %s, at %s, %d requests failed: %v)", s.group, o.Length, o.HostBefore, o.HostAfter,
+		t.Errorf("clients of %s waited %s (from %s to %s, at %s, %d requests failed: %v)", s.Group, o.Length, o.HostBefore, o.HostAfter,
 			o.Start.Wall.Format("15:04:05.000"), o.Failed, o.Errors)
 	}
 }
@@ -80,83 +37,71 @@ const maxStall = 2 * time.Second
 
 // keepsRunning starts a client. The returned function checks that the same process served it throughout, and refused no request.
 // Unlike quiet, it does not judge the machine's speed.
-func keepsRunning(t *testing.T, ctx context.Context, s site) (check func()) {
-	t.Helper()
-	before, p := ask(t, ctx, s), probe(t, ctx, s)
+func keepsRunning(c *e2etest.Test, s site) (check func()) {
+	c.Helper()
+	before, p := c.Ask(s), c.Watch(s)
 	return func() {
-		t.Helper()
-		for _, o := range stop(t, p).Outages {
+		c.Helper()
+		for _, o := range stop(c.T, p).Outages {
 			if moved := o.Ended && o.HostBefore != o.HostAfter; moved || o.Failed != o.Errors["timeout"] || o.Length >= maxStall {
-				t.Errorf("clients of %s had an outage: %+v", s.group, o)
+				c.Errorf("clients of %s had an outage: %+v", s.Group, o)
 			} else {
-				t.Logf("answers of %s stalled for %s", s.group, o.Length)
+				c.Logf("answers of %s stalled for %s", s.Group, o.Length)
 			}
 		}
-		if after := ask(t, ctx, s); after.Host != before.Host || after.PID != before.PID {
-			t.Errorf("%s was restarted: %+v, then %+v", s.group, before, after)
-		}
+		c.WantSameProcess(before, c.Ask(s))
 	}
 }
 
 // movedFrom waits until the group is online on another node than from, by a failover that is recorded with its proofs.
-func movedFrom(t *testing.T, ctx context.Context, s site, from string) *v1alpha1.ResourceGroup {
-	t.Helper()
-	must(t, cluster.WaitGroup(ctx, recovery, s.group, "online elsewhere than on "+from, func(g *v1alpha1.ResourceGroup) bool {
+func movedFrom(c *e2etest.Test, s site, from string) *v1alpha1.ResourceGroup {
+	c.Helper()
+	c.AwaitGroup(s.Group, "online elsewhere than on "+from, func(g *v1alpha1.ResourceGroup) bool {
 		f := g.Status.LastFailover
 		return g.Status.State == v1alpha1.GroupOnline && g.Status.Assignment.Node != from && f != nil && f.Epoch == g.Status.Assignment.Epoch &&
 			f.Phases.Total != nil
-	}))
-	g, err := cluster.Group(ctx, s.group)
-	must(t, err)
+	})
+	g := c.Group(s.Group)
 	f := g.Status.LastFailover
 	if f.From != from || f.To != g.Status.Assignment.Node {
-		t.Errorf("lastFailover says %s to %s, the group went from %s to %s", f.From, f.To, from, g.Status.Assignment.Node)
+		c.Errorf("lastFailover says %s to %s, the group went from %s to %s", f.From, f.To, from, g.Status.Assignment.Node)
 	}
 	if len(f.Proofs) == 0 {
-		t.Error("a failover without proof")
+		c.Error("a failover without proof")
 	}
 	return g
 }
 
 // epochs are the assignments of both groups, as a text to compare.
-func epochs(t *testing.T, ctx context.Context) string {
-	t.Helper()
+func epochs(c *e2etest.Test) string {
+	c.Helper()
 	var all []string
 	for _, s := range []site{shop, news} {
-		g, err := cluster.Group(ctx, s.group)
-		must(t, err)
-		all = append(all, fmt.Sprintf("%s on %s at epoch %d", s.group, g.Status.Assignment.Node, g.Status.Assignment.Epoch))
+		g := c.Group(s.Group)
+		all = append(all, fmt.Sprintf("%s on %s at epoch %d", s.Group, g.Status.Assignment.Node, g.Status.Assignment.Epoch))
 	}
 	return strings.Join(all, ", ")
 }
 
-// footprint is what of a site is on a host: processes, mounts, addresses.
-func footprint(ctx context.Context, host, address, mount string) (string, error) {
-	script := fmt.Sprintf(`pgrep -f '[q]uorate-visits.*%[1]s' | sed 's/^/process /'
-awk '$2 == "%[2]s" {print "mount " $2}' /proc/self/mounts
-ip -o addr | awk '$4 ~ "^%[1]s/" {print "address " $4}'`, address, mount)
-	out, err := theLab.Exec(ctx, host, "sh", "-c", script)
-	return strings.TrimSpace(out), err
-}
-
 // nothingLeft waits until nothing of the address and mount is on any of the hosts.
-func nothingLeft(t *testing.T, ctx context.Context, address, mount string, on ...string) {
-	t.Helper()
+func nothingLeft(c *e2etest.Test, address, mount string, on ...string) {
+	c.Helper()
+	script := fmt.Sprintf(`left=$(pgrep -f '[q]uorate-visits.*%[1]s' | sed 's/^/process /'
+awk '$2 == "%[2]s" {print "mount " $2}' /proc/self/mounts
+ip -o addr | awk '$4 ~ "^%[1]s/" {print "address " $4}')
+echo "$left"; test -z "$left"`, address, mount)
 	for _, host := range on {
-		must(t, observe.Wait(ctx, 20*time.Second, "nothing of "+mount+" left on "+host, func(ctx context.Context) (bool, string, error) {
-			out, err := footprint(ctx, host, address, mount)
-			return err == nil && out == "", out, err
-		}))
+		c.Within(20 * time.Second).Host(host).Eventually(script)
 	}
 }
 
 // oneInstance wants exactly one process of the site on all hosts, and returns its pid on its host.
-func oneInstance(t *testing.T, ctx context.Context, s site) (string, int) {
-	t.Helper()
+func oneInstance(c *e2etest.Test, s site) (string, int) {
+	c.Helper()
 	var where []string
 	pid := 0
 	for _, host := range hosts {
-		out, err := theLab.Exec(ctx, host, "pgrep", "-f", "quorate-visits.*"+s.address)
+		out, err := c.Exec(c.Ctx, host, "pgrep", "-f", "quorate-visits.*"+s.Address)
 		if err != nil {
 			continue // pgrep found none
 		}
@@ -166,17 +111,7 @@ func oneInstance(t *testing.T, ctx context.Context, s site) (string, int) {
 		}
 	}
 	if len(where) != 1 {
-		t.Fatalf("%s has %d processes, on %v: want one", s.group, len(where), where)
+		c.Fatalf("%s has %d processes, on %v: want one", s.Group, len(where), where)
 	}
 	return where[0], pid
-}
-
-func others(host string) []string {
-	var rest []string
-	for _, h := range hosts {
-		if h != host {
-			rest = append(rest, h)
-		}
-	}
-	return rest
 }

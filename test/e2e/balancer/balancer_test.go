@@ -6,27 +6,25 @@ import (
 	"testing"
 	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/balance"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/crowd"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // TestMisfortunes: whatever happens to the members, nobody is answered twice, everybody is answered, and the clients of the others notice nothing.
 func TestMisfortunes(t *testing.T) {
-	ctx := begin(t)
+	c := bed.Begin(t)
 	start := watch(t)
-	share(t, ctx, v1alpha1.BalancerUnicast)
+	share(c, v1alpha1.BalancerUnicast)
 	start.come()
-	start.while(ctx, time.Second)
+	start.while(c.Ctx, time.Second)
 	start.leave()
 	for _, tc := range []struct {
 		name string
 		// happens returns the hosts whose own clients may notice.
-		happens func(t *testing.T, ctx context.Context, c *clients) []string
+		happens func(c *e2etest.Test, cl *clients) []string
 	}{
 		{"a host dies and returns", dies},
 		{"a member is suspended and resumed", suspended},
@@ -38,60 +36,58 @@ func TestMisfortunes(t *testing.T) {
 		{"a member does not hear another one", oneWay},
 		{"a host is drained", drained},
 	} {
-		t.Run(tc.name, func(t *testing.T) {
-			c := watch(t)
-			c.come()
-			concerned := tc.happens(t, ctx, c)
-			serving(t, ctx, hosts...)
-			c.while(ctx, 500*time.Millisecond)
-			c.leave(concerned...)
+		c.Step(tc.name, func(c *e2etest.Test) {
+			cl := watch(c.T)
+			cl.come()
+			concerned := tc.happens(c, cl)
+			serving(c, c.Hosts...)
+			cl.while(c.Ctx, 500*time.Millisecond)
+			cl.leave(concerned...)
 		})
 	}
-	t.Run("clients come by a router", func(t *testing.T) { behindRouter(t, ctx, v1alpha1.BalancerUnicast) })
-	t.Run("rules that are gone are seen", control)
+	c.Step("clients come by a router", func(c *e2etest.Test) { behindRouter(c, v1alpha1.BalancerUnicast) })
+	c.Step("rules that are gone are seen", control)
 }
 
-func dies(t *testing.T, ctx context.Context, _ *clients) []string {
-	_, err := theLab.Kill(ctx, "node-b")
-	must(t, err)
-	serving(t, ctx, "node-a", "node-c")
-	must(t, theLab.Start(ctx, "node-b"))
+func dies(c *e2etest.Test, _ *clients) []string {
+	c.PowerCut("node-b")
+	serving(c, "node-a", "node-c")
+	c.PowerOn("node-b")
 	return []string{"node-b"}
 }
 
-func firewallReloaded(t *testing.T, ctx context.Context, c *clients) []string {
+func firewallReloaded(c *e2etest.Test, cl *clients) []string {
 	for _, script := range []string{
 		"nft flush ruleset", "{ echo flush ruleset; nft list ruleset; } >/tmp/saved; nft -f /tmp/saved", "nft flush ruleset",
 		"nft list tables | grep -v pinned | grep -q quorate-share",
 	} {
-		_, err := theLab.Exec(ctx, "node-b", "sh", "-ec", script)
-		must(t, err)
-		c.while(ctx, 500*time.Millisecond)
+		c.Host("node-b").Run(script)
+		cl.while(c.Ctx, 500*time.Millisecond)
 	}
 	return nil
 }
 
-func suspended(t *testing.T, ctx context.Context, _ *clients) []string {
+func suspended(c *e2etest.Test, _ *clients) []string {
 	suspend := func(on bool) func(*v1alpha1.NetworkLoadBalancer) {
 		return func(b *v1alpha1.NetworkLoadBalancer) {
 			b.Members = []v1alpha1.BalancerMember{{RuleMember: v1alpha1.RuleMember{Node: "node-a"}, Suspended: on}}
 		}
 	}
-	alter(t, ctx, suspend(true))
-	serving(t, ctx, "node-b", "node-c")
-	alter(t, ctx, suspend(false))
+	alter(c, suspend(true))
+	serving(c, "node-b", "node-c")
+	alter(c, suspend(false))
 	return nil
 }
 
-func weights(t *testing.T, ctx context.Context, c *clients) []string {
+func weights(c *e2etest.Test, cl *clients) []string {
 	for _, w := range []map[string]int32{{"node-a": 100, "node-b": 50, "node-c": 10}, {"node-a": 10, "node-b": 80, "node-c": 100}, {"node-a": 0}} {
-		weigh(t, ctx, w)
+		weigh(c, w)
 	}
 	// The clients fall into the buckets evenly.
 	heavy := map[string]int32{"node-a": 10, "node-b": 30, "node-c": 60}
-	weigh(t, ctx, heavy)
+	weigh(c, heavy)
 	visits := people.Come(crowd.From(nobodyYet), 1500, patience, services()[0], services()[2])
-	c.while(ctx, time.Second)
+	cl.while(c.Ctx, time.Second)
 	by, all := map[string]int{}, 0
 	for _, v := range visits.Stop() {
 		by[v.Host]++
@@ -99,27 +95,27 @@ func weights(t *testing.T, ctx context.Context, c *clients) []string {
 	}
 	for host, weight := range heavy {
 		if got := 100 * by[host] / all; got < int(weight)-6 || got > int(weight)+6 {
-			t.Errorf("%s has %d %% of %d clients: its weight is %d of 100", host, got, all, weight)
+			c.Errorf("%s has %d %% of %d clients: its weight is %d of 100", host, got, all, weight)
 		}
 	}
-	weigh(t, ctx, nil)
+	weigh(c, nil)
 	return nil
 }
 
 // weigh gives the members weights, and waits until they answer what these say; a host that is not named has the default.
-func weigh(t *testing.T, ctx context.Context, weights map[string]int32) {
-	t.Helper()
-	alter(t, ctx, func(b *v1alpha1.NetworkLoadBalancer) {
+func weigh(c *e2etest.Test, weights map[string]int32) {
+	c.Helper()
+	alter(c, func(b *v1alpha1.NetworkLoadBalancer) {
 		b.Members = nil
 		for host, weight := range weights {
 			b.Members = append(b.Members, v1alpha1.BalancerMember{RuleMember: v1alpha1.RuleMember{Node: host, Weight: &weight}})
 		}
 	})
-	shares(t, ctx, weights)
+	shares(c, weights)
 }
 
-func shares(t *testing.T, ctx context.Context, weights map[string]int32) {
-	t.Helper()
+func shares(c *e2etest.Test, weights map[string]int32) {
+	c.Helper()
 	weightOf := func(host string) int32 {
 		if w, set := weights[host]; set {
 			return w
@@ -127,23 +123,23 @@ func shares(t *testing.T, ctx context.Context, weights map[string]int32) {
 		return balance.DefaultWeight
 	}
 	sum := int32(0)
-	for _, host := range hosts {
+	for _, host := range c.Hosts {
 		sum += weightOf(host)
 	}
 	for _, name := range []string{"front-4", "front-6"} {
-		must(t, observe.Wait(ctx, recovery, name+" is shared by weight", func(ctx context.Context) (bool, string, error) {
+		c.Await(name+" is shared by weight", func(ctx context.Context) (bool, string, error) {
 			buckets, err := sharesOf(ctx, name)
-			for _, host := range hosts {
+			for _, host := range c.Hosts {
 				if got, want := buckets[host], balance.Buckets*weightOf(host)/sum; err != nil || got < want || got > want+1 {
 					return false, fmt.Sprint(buckets), err
 				}
 			}
 			return true, "", nil
-		}))
+		})
 	}
 }
 
-func rules(t *testing.T, ctx context.Context, c *clients) []string {
+func rules(c *e2etest.Test, cl *clients) []string {
 	for _, how := range []func(b *v1alpha1.NetworkLoadBalancer){
 		func(b *v1alpha1.NetworkLoadBalancer) { b.PortRules[0].Affinity = v1alpha1.AffinityNone },
 		func(b *v1alpha1.NetworkLoadBalancer) {
@@ -156,90 +152,84 @@ func rules(t *testing.T, ctx context.Context, c *clients) []string {
 			b.PortRules[1].Mode = v1alpha1.PortRuleSingle
 		},
 	} {
-		alter(t, ctx, how)
-		c.while(ctx, 700*time.Millisecond)
+		alter(c, how)
+		cl.while(c.Ctx, 700*time.Millisecond)
 	}
 	return nil
 }
 
-func unwell(t *testing.T, ctx context.Context, _ *clients) []string {
-	_, err := theLab.Exec(ctx, "node-b", "touch", crowd.Unwell)
-	must(t, err)
-	serving(t, ctx, "node-a", "node-c")
-	_, err = theLab.Exec(ctx, "node-b", "rm", crowd.Unwell)
-	must(t, err)
+func unwell(c *e2etest.Test, _ *clients) []string {
+	c.Host("node-b").Exec("touch", crowd.Unwell)
+	serving(c, "node-a", "node-c")
+	c.Host("node-b").Exec("rm", crowd.Unwell)
 	return []string{"node-b"}
 }
 
-func agentKilled(t *testing.T, ctx context.Context, c *clients) []string {
+func agentKilled(c *e2etest.Test, cl *clients) []string {
 	for range 2 {
-		must(t, theLab.KillProcess(ctx, "node-b", "agent"))
-		c.while(ctx, 1500*time.Millisecond)
+		c.Must(c.KillProcess(c.Ctx, "node-b", "agent"))
+		cl.while(c.Ctx, 1500*time.Millisecond)
 	}
 	return nil
 }
 
 // oneWay: of two hosts of which one does not hear the other, one leaves the cluster until it does.
-func oneWay(t *testing.T, ctx context.Context, c *clients) (left []string) {
+func oneWay(c *e2etest.Test, cl *clients) (left []string) {
 	lives := func() map[string]int64 {
 		of := map[string]int64{}
-		for _, host := range hosts {
-			n, err := cluster.Node(ctx, host)
-			must(t, err)
+		for _, host := range c.Hosts {
+			n := c.Node(host)
 			of[host] = n.Status.Generation
 		}
 		return of
 	}
 	before := lives()
 	cut := lab.Link{A: "node-a", B: "node-c", OneWay: true}
-	must(t, theLab.Cut(ctx, cut))
-	c.while(ctx, 4*time.Second)
-	must(t, theLab.Heal(ctx, cut))
-	serving(t, ctx, hosts...)
+	c.Must(c.Cut(c.Ctx, cut))
+	cl.while(c.Ctx, 4*time.Second)
+	c.Must(c.Heal(c.Ctx, cut))
+	serving(c, c.Hosts...)
 	for host, life := range lives() {
 		if life != before[host] {
 			left = append(left, host)
 		}
 	}
 	if len(left) > 1 {
-		t.Errorf("%v have left the cluster: one should", left)
+		c.Errorf("%v have left the cluster: one should", left)
 	}
 	return left
 }
 
 // drained: new clients are the others' at once, and those who are there may stay until drainTimeout.
-func drained(t *testing.T, ctx context.Context, c *clients) []string {
+func drained(c *e2etest.Test, cl *clients) []string {
 	available := func(a v1alpha1.Availability) {
-		n, err := cluster.Node(ctx, "node-a")
-		must(t, err)
-		before := n.DeepCopy()
-		n.Spec.Availability = a
-		must(t, cluster.Patch(ctx, n, client.MergeFrom(before)))
+		n := c.Node("node-a")
+		c.Edit(n, func() { n.Spec.Availability = a })
 	}
 	begun := time.Now()
 	available(v1alpha1.AvailabilityDrained)
-	serving(t, ctx, "node-b", "node-c")
+	serving(c, "node-b", "node-c")
 	others := time.Now()
 	var stayed []*crowd.Guest
-	for _, g := range c.guests {
+	for _, g := range cl.guests {
 		if g.Host == "node-a" {
 			stayed = append(stayed, g)
 		}
 	}
-	must(t, observe.Wait(ctx, recovery, "the clients of the drained host are cut", func(context.Context) (bool, string, error) {
+	c.Await("the clients of the drained host are cut", func(context.Context) (bool, string, error) {
 		there := 0
 		for _, g := range stayed {
 			if s := g.State(); s.Err == nil {
 				there++
 			} else if after := s.Ended.Sub(begun); after < drainTimeout {
-				t.Fatalf("%s, who was with the drained host, was cut %s after that: %v", g.Client, after, s.Err)
+				c.Fatalf("%s, who was with the drained host, was cut %s after that: %v", g.Client, after, s.Err)
 			}
 		}
 		return there == 0, fmt.Sprintf("%d of %d are there", there, len(stayed)), nil
-	}))
-	for _, v := range c.stream.Visits() {
+	})
+	for _, v := range cl.stream.Visits() {
 		if v.Host == "node-a" && v.Begun.After(others) {
-			t.Errorf("%s came at %s and was answered by the drained host", v.Client, v.Begun.Format("15:04:05.000"))
+			c.Errorf("%s came at %s and was answered by the drained host", v.Client, v.Begun.Format("15:04:05.000"))
 		}
 	}
 	available(v1alpha1.AvailabilityAvailable)
@@ -253,23 +243,20 @@ const bypass = `table ip bypass {
 }`
 
 // control bypasses the rules of one host, and wants double answers: else no test here proves anything.
-func control(t *testing.T) {
-	ctx := t.Context()
-	wire := watch(t)
-	_, err := theLab.Exec(ctx, "node-b", "nft", bypass)
-	must(t, err)
+func control(c *e2etest.Test) {
+	wire := watch(c.T)
+	c.Host("node-b").Exec("nft", bypass)
 	defer func() {
-		_, err := theLab.Exec(ctx, "node-b", "nft", "delete table ip bypass")
-		must(t, err)
+		c.Host("node-b").Exec("nft", "delete table ip bypass")
 	}()
 	stream := people.Come(crowd.From(nobodyYet), perSecond, time.Second, services()...)
-	wire.while(ctx, time.Second)
+	wire.while(c.Ctx, time.Second)
 	stream.Stop()
 	seen, err := wire.wire.Close()
 	wire.wire = nil
-	must(t, err)
+	c.Must(err)
 	if len(seen.Doubles) == 0 {
-		t.Error("without the rules of a host, no double answer was seen: this lab proves nothing")
+		c.Error("without the rules of a host, no double answer was seen: this lab proves nothing")
 	}
-	serving(t, ctx, hosts...)
+	serving(c, c.Hosts...)
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab/crowd"
 )
 
@@ -41,48 +42,48 @@ func services() []crowd.Service {
 func watch(t *testing.T) *clients {
 	t.Helper()
 	wire, err := people.Watch("lan0", macs)
-	must(t, err)
-	c := &clients{t: t, wire: wire}
+	beside.Must(t, err)
+	cl := &clients{t: t, wire: wire}
 	t.Cleanup(func() {
-		if c.wire != nil {
-			_, _ = c.wire.Close()
+		if cl.wire != nil {
+			_, _ = cl.wire.Close()
 		}
 	})
-	return c
+	return cl
 }
 
 // come lets clients ask, some of whom stay.
-func (c *clients) come() {
-	c.t.Helper()
+func (cl *clients) come() {
+	cl.t.Helper()
 	for i := range guests {
 		for _, ip := range []netip.Addr{shared4, shared6} {
 			g, err := people.Stay(nobodyYet+i, at(ip, web), patience)
-			must(c.t, err)
+			beside.Must(cl.t, err)
 			g.Talk()
-			c.guests = append(c.guests, g)
+			cl.guests = append(cl.guests, g)
 		}
 	}
-	c.stream = people.Come(crowd.From(nobodyYet+guests), perSecond, patience, services()...)
+	cl.stream = people.Come(crowd.From(nobodyYet+guests), perSecond, patience, services()...)
 	nobodyYet += 10_000
 }
 
 // while lets time pass, in which clients come.
-func (c *clients) while(ctx context.Context, d time.Duration) {
-	c.t.Helper()
+func (cl *clients) while(ctx context.Context, d time.Duration) {
+	cl.t.Helper()
 	select {
 	case <-ctx.Done():
-		c.t.Fatal(ctx.Err())
+		cl.t.Fatal(ctx.Err())
 	case <-time.After(d):
 	}
 }
 
 // leave ends it and judges: nobody was answered twice, everybody once, and who has stayed has noticed nothing, but for the clients of the hosts
 // that something has happened to. It returns the visits.
-func (c *clients) leave(concerned ...string) []crowd.Visit {
-	c.t.Helper()
-	visits := c.stream.Stop()
+func (cl *clients) leave(concerned ...string) []crowd.Visit {
+	cl.t.Helper()
+	visits := cl.stream.Stop()
 	noticed, disturbed := map[string]int{}, 0
-	for _, g := range c.guests {
+	for _, g := range cl.guests {
 		s := g.State()
 		g.Leave()
 		if slices.Contains(concerned, g.Host) {
@@ -95,14 +96,14 @@ func (c *clients) leave(concerned ...string) []crowd.Visit {
 			if disturbed++; disturbed > 5 {
 				continue
 			}
-			c.t.Errorf("%s, who was with %s all the time, has noticed it: %d segments were sent again, the longest wait was %s, and at %s: %v",
+			cl.t.Errorf("%s, who was with %s all the time, has noticed it: %d segments were sent again, the longest wait was %s, and at %s: %v",
 				g.Client, g.Host, s.Resent, s.Longest, s.Ended.Format("15:04:05.000"), s.Err)
 		}
 	}
 	if disturbed > 5 {
-		c.t.Errorf("%d clients who were with others all the time have noticed it", disturbed)
+		cl.t.Errorf("%d clients who were with others all the time have noticed it", disturbed)
 	}
-	seen := c.seen()
+	seen := cl.seen()
 	by, failed := map[string]int{}, 0
 	var longest crowd.Visit
 	for _, v := range visits {
@@ -116,37 +117,37 @@ func (c *clients) leave(concerned ...string) []crowd.Visit {
 		if host := seen.Host(v); slices.Contains(concerned, host) {
 			noticed[host]++
 		} else if failed++; failed < 5 {
-			c.t.Errorf("%s asked %s at %s and had no answer after %s (%q has taken the connection): %v",
+			cl.t.Errorf("%s asked %s at %s and had no answer after %s (%q has taken the connection): %v",
 				v.Client, v.Service, v.Begun.Format("15:04:05.000"), v.Took, host, v.Err)
 		}
 	}
 	if failed >= 5 {
-		c.t.Errorf("%d clients had no answer", failed)
+		cl.t.Errorf("%d clients had no answer", failed)
 	}
-	c.t.Logf("%d clients, answered by %s; the longest wait was %s, of %s at %s; clients of hosts that something has happened to: %v", len(visits), counts(by),
+	cl.t.Logf("%d clients, answered by %s; the longest wait was %s, of %s at %s; clients of hosts that something has happened to: %v", len(visits), counts(by),
 		longest.Took.Round(time.Millisecond), longest.Service, longest.Begun.Format("15:04:05.000"), noticed)
 	return visits
 }
 
 // seen ends the watch of the wire: there must be no double answer.
-func (c *clients) seen() *crowd.Seen {
-	c.t.Helper()
-	seen, err := c.wire.Close()
-	c.wire = nil
-	must(c.t, err)
+func (cl *clients) seen() *crowd.Seen {
+	cl.t.Helper()
+	seen, err := cl.wire.Close()
+	cl.wire = nil
+	beside.Must(cl.t, err)
 	if seen.Lost > 0 {
-		c.t.Errorf("%d answers were not looked at: this proves nothing", seen.Lost)
+		cl.t.Errorf("%d answers were not looked at: this proves nothing", seen.Lost)
 	}
 	for i, d := range seen.Doubles {
 		if i < 10 {
-			c.t.Error(d)
+			cl.t.Error(d)
 		}
 	}
 	if len(seen.Doubles) > 0 {
-		c.t.Errorf("%d questions were answered twice", len(seen.Doubles))
+		cl.t.Errorf("%d questions were answered twice", len(seen.Doubles))
 	}
 	if len(seen.Answers) == 0 {
-		c.t.Error("no answer was seen on the wire: this proves nothing")
+		cl.t.Error("no answer was seen on the wire: this proves nothing")
 	}
 	return &seen
 }

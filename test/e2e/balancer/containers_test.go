@@ -1,7 +1,6 @@
 package balancer
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -14,8 +13,8 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype/container/containertest"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab/crowd"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // containers is the sample, whose image the tests make themselves: with a web server of the same name.
@@ -29,7 +28,7 @@ const (
 func saveWebImage(t *testing.T) string {
 	t.Helper()
 	script := filepath.Join(t.TempDir(), "nginx")
-	must(t, os.WriteFile(script, []byte(webServer), 0o600))
+	beside.Must(t, os.WriteFile(script, []byte(webServer), 0o600))
 	image := containertest.Box(webImage)
 	image.Files["bin/nginx"] = script
 	image.Text = map[string]string{"usr/share/nginx/html/index.html": "nobody"}
@@ -38,38 +37,29 @@ func saveWebImage(t *testing.T) string {
 
 // TestContainers: the sample works as written, on one host and on two. Each container is a member, and the others take its clients when it fails.
 func TestContainers(t *testing.T) {
-	ctx := begin(t)
+	c := bed.Begin(t)
 	image := saveWebImage(t)
 	for _, host := range []string{"node-b", "node-c"} {
-		beside.RunContainerd(t, ctx, theLab, host)
+		beside.RunContainerd(t, c.Ctx, c.Lab, host)
 	}
-	manifests, err := os.ReadFile(containers)
-	must(t, err)
-	beside.ImportImage(t, ctx, theLab, "node-c", image)
-	beside.Create(t, ctx, cluster, string(manifests), func(ctx context.Context) { beside.StopContainerd(ctx, theLab, hosts...) })
-	answeredBy(t, ctx, "duo-1 on node-c", "duo-2 on node-c")
+	beside.ImportImage(t, c.Ctx, c.Lab, "node-c", image)
+	c.Create(c.ReadFile(containers), func(c *e2etest.Test) { beside.StopContainerd(c.Ctx, c.Lab, c.Hosts...) })
+	answeredBy(c, "duo-1 on node-c", "duo-2 on node-c")
 	// The private network's table is pinned, and a flush leaves it and the restored shared one.
-	_, err = theLab.Exec(ctx, "node-c", "nft", "flush", "ruleset")
-	must(t, err)
-	answeredBy(t, ctx, "duo-1 on node-c", "duo-2 on node-c")
-	_, err = theLab.Exec(ctx, "node-c", "sh", "-c", "test $(nft list tables | grep -c quorate-private) = 2")
-	must(t, err)
-	beside.ImportImage(t, ctx, theLab, "node-b", image)
-	answeredBy(t, ctx, "duo-1 on node-b", "duo-1 on node-c", "duo-2 on node-b", "duo-2 on node-c")
-	_, err = theLab.Kill(ctx, "node-c")
-	must(t, err)
-	answeredBy(t, ctx, "duo-1 on node-b", "duo-2 on node-b")
-	must(t, theLab.Start(ctx, "node-c"))
+	c.Host("node-c").Exec("nft", "flush", "ruleset")
+	answeredBy(c, "duo-1 on node-c", "duo-2 on node-c")
+	c.Host("node-c").Run("test $(nft list tables | grep -c quorate-private) = 2")
+	beside.ImportImage(t, c.Ctx, c.Lab, "node-b", image)
+	answeredBy(c, "duo-1 on node-b", "duo-1 on node-c", "duo-2 on node-b", "duo-2 on node-c")
+	c.PowerCut("node-c")
+	answeredBy(c, "duo-1 on node-b", "duo-2 on node-b")
+	c.PowerOn("node-c")
 }
 
 // answeredBy waits until these containers share the sample's address, and has clients ask them.
-func answeredBy(t *testing.T, ctx context.Context, want ...string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, recovery, fmt.Sprintf("the address is shared by %v", want), func(ctx context.Context) (bool, string, error) {
-		r, err := cluster.Resource(ctx, "duo-share")
-		if err != nil {
-			return false, "", err
-		}
+func answeredBy(c *e2etest.Test, want ...string) {
+	c.Helper()
+	c.AwaitResource("duo-share", fmt.Sprintf("the address is shared by %v", want), func(r *v1alpha1.Resource) bool {
 		var have []string
 		for _, m := range r.Status.Members {
 			if m.Balancer == nil || m.State != v1alpha1.ResourceOnline {
@@ -82,17 +72,17 @@ func answeredBy(t *testing.T, ctx context.Context, want ...string) {
 			}
 		}
 		slices.Sort(have)
-		return slices.Equal(have, want), fmt.Sprint(have), nil
-	}))
-	c := watch(t)
-	c.stream = people.Come(crowd.From(nobodyYet), perSecond, patience, crowd.Service{Address: netip.MustParseAddrPort("10.77.2.132:80"), Page: true})
+		return slices.Equal(have, want)
+	})
+	cl := watch(c.T)
+	cl.stream = people.Come(crowd.From(nobodyYet), perSecond, patience, crowd.Service{Address: netip.MustParseAddrPort("10.77.2.132:80"), Page: true})
 	nobodyYet += 10_000
-	c.while(ctx, time.Second)
+	cl.while(c.Ctx, time.Second)
 	by := map[string]bool{}
-	for _, v := range c.leave() {
+	for _, v := range cl.leave() {
 		by[v.Host] = true
 	}
 	if got := slices.Sorted(maps.Keys(by)); !slices.Equal(got, want) {
-		t.Errorf("answered by %q, want %q", got, want)
+		c.Errorf("answered by %q, want %q", got, want)
 	}
 }

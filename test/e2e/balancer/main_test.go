@@ -9,46 +9,35 @@ import (
 	"testing"
 	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/crowd"
-	"github.com/quorate/quorate/test/observe"
 )
-
-const recovery = beside.Recovery
 
 var (
-	bed     *beside.Bed
-	theLab  *lab.Lab
-	cluster *observe.Cluster
-	hosts   []string
-	people  *crowd.Crowd
-	macs    = map[string]string{}
-	must    = beside.Must
+	people *crowd.Crowd
+	macs   = map[string]string{}
 )
 
-func TestMain(m *testing.M) {
-	os.Exit(beside.Main(m, lab.Options{Name: "balancer", Hosts: 3}, "../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
-		bed, theLab, cluster, hosts = b, b.Lab, b.Cluster, b.Hosts
-		pid, err := theLab.PID(lab.Client)
+var bed = &e2etest.Suite{Options: lab.Options{Name: "balancer"}}
+
+func TestMain(m *testing.M) { os.Exit(bed.Main(m, openCrowd)) }
+
+func openCrowd(ctx context.Context) error {
+	pid, err := bed.PID(lab.Client)
+	if err != nil {
+		return err
+	}
+	for _, host := range bed.Hosts {
+		mac, err := bed.Exec(ctx, host, "cat", "/sys/class/net/lan0/address")
 		if err != nil {
 			return err
 		}
-		if people, err = crowd.Open(pid); err != nil {
-			return err
-		}
-		for _, host := range hosts {
-			mac, err := theLab.Exec(ctx, host, "cat", "/sys/class/net/lan0/address")
-			if err != nil {
-				return err
-			}
-			macs[strings.TrimSpace(mac)] = host
-		}
-		return cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, hosts...)
-	}))
+		macs[strings.TrimSpace(mac)] = host
+	}
+	people, err = crowd.Open(pid)
+	return err
 }
 
 // The addresses of the balancers, and their ports: 8200 is shared by all, 8201 has one member at a time, 8202 nobody answers, and no rule is
@@ -119,34 +108,16 @@ spec:
     - {name: closed, startPort: 8202, mode: Disabled}
 `
 
-// begin gives a test a time limit, and mends the lab when it ends. The live audit looks on from outside.
-func begin(t *testing.T) context.Context {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Minute)
-	t.Cleanup(func() {
-		if t.Failed() {
-			bed.Dump(t, beside.Site{Group: "front"})
-		}
-		if err := theLab.Repair(context.Background()); err != nil {
-			t.Errorf("repairing the lab: %v", err)
-		}
-		cancel()
-	})
-	must(t, cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, hosts...))
-	beside.Audit(t, theLab)
-	return ctx
-}
-
 // share creates the group in a mode, until the test ends, and waits until all hosts have it.
-func share(t *testing.T, ctx context.Context, mode v1alpha1.BalancerMode) {
-	t.Helper()
-	beside.Create(t, ctx, cluster, strings.ReplaceAll(front, "MODE", string(mode)), func(context.Context) {})
-	serving(t, ctx, hosts...)
+func share(c *e2etest.Test, mode v1alpha1.BalancerMode) {
+	c.Helper()
+	c.Create(strings.ReplaceAll(front, "MODE", string(mode)))
+	serving(c, c.Hosts...)
 }
 
 // sharesOf is how many of the 4096 buckets of the rule web each host answers, where the balancer is online.
 func sharesOf(ctx context.Context, name string) (map[string]int32, error) {
-	r, err := cluster.Resource(ctx, name)
+	r, err := bed.Cluster.Resource(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -165,10 +136,10 @@ func sharesOf(ctx context.Context, name string) (map[string]int32, error) {
 }
 
 // serving waits until these hosts answer, and no others.
-func serving(t *testing.T, ctx context.Context, want ...string) {
-	t.Helper()
+func serving(c *e2etest.Test, want ...string) {
+	c.Helper()
 	for _, name := range []string{"front-4", "front-6"} {
-		must(t, observe.Wait(ctx, recovery, fmt.Sprintf("%s is shared by %v", name, want), func(ctx context.Context) (bool, string, error) {
+		c.Await(fmt.Sprintf("%s is shared by %v", name, want), func(ctx context.Context) (bool, string, error) {
 			buckets, err := sharesOf(ctx, name)
 			sum := int32(0)
 			for _, host := range want {
@@ -178,18 +149,15 @@ func serving(t *testing.T, ctx context.Context, want ...string) {
 				sum += buckets[host]
 			}
 			return sum == 4096 && len(buckets) == len(want), fmt.Sprint(buckets), err
-		}))
+		})
 	}
 }
 
 // alter changes the two balancers.
-func alter(t *testing.T, ctx context.Context, how func(*v1alpha1.NetworkLoadBalancer)) {
-	t.Helper()
+func alter(c *e2etest.Test, how func(*v1alpha1.NetworkLoadBalancer)) {
+	c.Helper()
 	for _, name := range []string{"front-4", "front-6"} {
-		r, err := cluster.Resource(ctx, name)
-		must(t, err)
-		before := r.DeepCopy()
-		how(r.Spec.NetworkLoadBalancer)
-		must(t, cluster.Patch(ctx, r, client.MergeFrom(before)))
+		r := c.Resource(name)
+		c.Edit(r, func() { how(r.Spec.NetworkLoadBalancer) })
 	}
 }

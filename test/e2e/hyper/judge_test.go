@@ -1,11 +1,9 @@
 package hyper
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,27 +11,25 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
 
 // process is the id of the page's server on a host.
-func process(t *testing.T, ctx context.Context, b *beside.Bed, s beside.Site, host string) string {
-	t.Helper()
-	out, err := b.Exec(ctx, host, "pgrep", "-f", "[q]uorate-visits.*"+s.Address)
-	must(t, err)
-	return strings.TrimSpace(out)
+func process(c *e2etest.Test, s beside.Site, host string) string {
+	c.Helper()
+	return c.Host(host).Exec("pgrep", "-f", "[q]uorate-visits.*"+s.Address)
 }
 
 // failedOver wants the failover in the API as it happened: the assignment, its proofs, and an Event. It tells the phases.
-func failedOver(t *testing.T, ctx context.Context, b *beside.Bed, s beside.Site, lost, host string) {
-	t.Helper()
-	must(t, b.Cluster.WaitGroup(ctx, recovery, s.Group, "online on "+host+" with its failover", func(g *v1alpha1.ResourceGroup) bool {
+func failedOver(c *e2etest.Test, s beside.Site, lost, host string) {
+	c.Helper()
+	c.AwaitGroup(s.Group, "online on "+host+" with its failover", func(g *v1alpha1.ResourceGroup) bool {
 		f := g.Status.LastFailover
 		return g.Status.State == v1alpha1.GroupOnline && g.Status.Assignment.Node == host && f != nil && f.From == lost && f.To == host &&
 			f.Epoch == g.Status.Assignment.Epoch && f.Phases.Total != nil
-	}))
-	g, err := b.Cluster.Group(ctx, s.Group)
-	must(t, err)
+	})
+	g := c.Group(s.Group)
 	f := g.Status.LastFailover
 	want := map[string]v1alpha1.ProofType{
 		s.Group + "-disk": v1alpha1.ProofReservationPreempted, s.Group + "-ip": v1alpha1.ProofAddressLeaseExpired,
@@ -44,24 +40,24 @@ func failedOver(t *testing.T, ctx context.Context, b *beside.Bed, s beside.Site,
 		}
 	}
 	if len(want) > 0 {
-		t.Errorf("no proof for %v in %+v", want, f.Proofs)
+		c.Errorf("no proof for %v in %+v", want, f.Proofs)
 	}
 	told := func(e corev1.Event) bool {
 		return strings.Contains(e.Message, lost) && strings.Contains(e.Message, host)
 	}
-	if all := events(t, ctx, b, s); !slices.ContainsFunc(all, told) {
-		t.Errorf("no Event of the failover from %s to %s in %v", lost, host, lines(all))
+	if all := events(c, s); !slices.ContainsFunc(all, told) {
+		c.Errorf("no Event of the failover from %s to %s in %v", lost, host, lines(all))
 	}
 	p := f.Phases
-	t.Logf("%s from %s to %s at epoch %d: detect %s, decide %s, fence %s, online %s", s.Group, lost, host, f.Epoch, p.Detect.Duration,
+	c.Logf("%s from %s to %s at epoch %d: detect %s, decide %s, fence %s, online %s", s.Group, lost, host, f.Epoch, p.Detect.Duration,
 		p.Decide.Duration, p.Fence.Duration, p.Online.Duration)
 }
 
 // events are those of a group in the order of their own times.
-func events(t *testing.T, ctx context.Context, b *beside.Bed, s beside.Site) []corev1.Event {
-	t.Helper()
+func events(c *e2etest.Test, s beside.Site) []corev1.Event {
+	c.Helper()
 	list := &corev1.EventList{}
-	must(t, b.Cluster.List(ctx, list, client.InNamespace("demo")))
+	c.Must(c.Cluster.List(c.Ctx, list, client.InNamespace("demo")))
 	var all []corev1.Event
 	for _, e := range list.Items {
 		if e.InvolvedObject.Kind == "ResourceGroup" && e.InvolvedObject.Name == s.Group {
@@ -87,31 +83,30 @@ type clients struct {
 	before int
 }
 
-func watch(t *testing.T, ctx context.Context, b *beside.Bed, s beside.Site) *clients {
-	t.Helper()
-	return &clients{site: s, before: b.Visited(t, ctx, s).Count, probe: b.Watch(t, ctx, s)}
+func watch(c *e2etest.Test, s beside.Site) *clients {
+	c.Helper()
+	return &clients{site: s, before: c.Visited(s).Count, probe: c.Watch(s)}
 }
 
 // wentOver wants that the clients waited for one host to take over from the lost one, for a bounded time, and that nothing
 // acknowledged is lost. It returns how long they waited.
-func (c *clients) wentOver(t *testing.T, ctx context.Context, b *beside.Bed, lost, host string) (waited time.Duration) {
-	t.Helper()
-	r, err := c.probe.Stop()
-	must(t, err)
+func (cl *clients) wentOver(c *e2etest.Test, lost, host string) (waited time.Duration) {
+	c.Helper()
+	r, err := cl.probe.Stop()
+	c.Must(err)
 	if len(r.Outages) != 1 || r.Outages[0].HostBefore != lost || r.Outages[0].HostAfter != host {
-		t.Errorf("want one outage from %s to %s, got %+v", lost, host, r.Outages)
+		c.Errorf("want one outage from %s to %s, got %+v", lost, host, r.Outages)
 	}
 	for _, o := range r.Outages {
-		t.Logf("clients of %s waited %s", c.site.Group, o.Length)
+		c.Logf("clients of %s waited %s", cl.site.Group, o.Length)
 		if o.Length > bound || !o.Ended {
-			t.Errorf("clients of %s waited %s: %+v", c.site.Group, o.Length, o)
+			c.Errorf("clients of %s waited %s: %+v", cl.site.Group, o.Length, o)
 		}
 		waited = o.Length
 	}
-	v, err := b.Visit(ctx, c.site)
-	must(t, err)
-	if v.Host != host || v.Count < c.before+r.Good {
-		t.Errorf("%s counted %d and acknowledged %d more; now %s counts %d", c.site.Group, c.before, r.Good, v.Host, v.Count)
+	v := c.Ask(cl.site)
+	if v.Host != host || v.Count < cl.before+r.Good {
+		c.Errorf("%s counted %d and acknowledged %d more; now %s counts %d", cl.site.Group, cl.before, r.Good, v.Host, v.Count)
 	}
 	return waited
 }
@@ -120,20 +115,20 @@ func (c *clients) wentOver(t *testing.T, ctx context.Context, b *beside.Bed, los
 const pause = 8 * time.Second
 
 // quiet wants that the service was neither stopped nor started: the same host answers all the time, and refuses nobody.
-func (c *clients) quiet(t *testing.T) {
-	t.Helper()
-	r, err := c.probe.Stop()
-	must(t, err)
+func (cl *clients) quiet(c *e2etest.Test) {
+	c.Helper()
+	r, err := cl.probe.Stop()
+	c.Must(err)
 	for _, o := range r.Outages {
-		text := fmt.Sprintf("clients of %s waited %s (%d requests failed: %v), %s before, %s after", c.site.Group, o.Length, o.Failed, o.Errors,
+		text := fmt.Sprintf("clients of %s waited %s (%d requests failed: %v), %s before, %s after", cl.site.Group, o.Length, o.Failed, o.Errors,
 			o.HostBefore, o.HostAfter)
 		if o.HostBefore == o.HostAfter && o.Failed == o.Errors["timeout"] && o.Length < pause {
-			t.Logf("a busy machine: %s", text)
+			c.Logf("a busy machine: %s", text)
 			continue
 		}
-		t.Error(text)
+		c.Error(text)
 	}
 	if r.Good == 0 {
-		t.Errorf("the clients of %s had no answer: they prove nothing", c.site.Group)
+		c.Errorf("the clients of %s had no answer: they prove nothing", cl.site.Group)
 	}
 }

@@ -2,18 +2,15 @@ package hyper
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -24,63 +21,57 @@ const (
 	bound = 20 * time.Second
 )
 
-var (
-	bed        *beside.Bed
-	shop, news = beside.Shop, beside.News
-	must       = beside.Must
-)
+var shop, news = beside.Shop, beside.News
 
-func TestMain(m *testing.M) {
-	o := lab.Options{Name: "hyper", Hosts: 3, APIOnHosts: 3}
-	os.Exit(beside.Main(m, o, "../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
-		bed = b
-		if err := allow(ctx, b); err != nil {
-			return err
+var bed = &e2etest.Suite{Options: lab.Options{Name: "hyper", APIOnHosts: 3}, Sites: e2etest.Demo, Timeout: 8 * time.Minute, Prepare: prepare}
+
+func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
+
+// prepare waits until every API server is ready, no host follows a journal, and the groups have failed back by themselves.
+func prepare(c *e2etest.Test) {
+	c.Defer(func(c *e2etest.Test) {
+		c.RepairLab()
+		for _, host := range c.Hosts {
+			for _, process := range []string{"etcd", "kube-apiserver", "manager"} {
+				c.Must(c.StartProcess(c.Ctx, host, process))
+			}
 		}
-		return home(ctx)
-	}))
+	})
+	c.OnFailure(logJournals)
+	serving(c, c.Hosts...)
+	allow(c)
+	c.AwaitUp(c.Hosts...)
+	written(c, c.Hosts...)
+	for _, s := range e2etest.Demo {
+		c.AwaitOnline(s.Group, s.Home)
+	}
+}
+
+func logJournals(c *e2etest.Test) {
+	for _, host := range c.Hosts {
+		if s, err := observe.AgentStatus(c.Ctx, c, host); err == nil {
+			c.Logf("%s, view %s, follows the journal %q", host, s.View, s.Journal)
+		}
+	}
+	const journals = "jsonpath={.items[*].status.agent.journal} {.items[*].status.journalWritten}"
+	out, _ := c.TryKubectl("get", "qnode,qcl", "--request-timeout=10s", "-o", journals)
+	c.Log("the journals in the API, and what is written of them:", out)
 }
 
 // allow has the nodes of the running cluster decide themselves, and waits until each has its copy on disk.
-func allow(ctx context.Context, b *beside.Bed) error {
-	if err := b.Cluster.SetAutonomy(ctx, "demo", v1alpha1.AutonomyEnabled); err != nil {
-		return err
+func allow(c *e2etest.Test) {
+	c.Helper()
+	c.Must(c.Cluster.SetAutonomy(c.Ctx, "demo", v1alpha1.AutonomyEnabled))
+	for _, host := range c.Hosts {
+		c.Host(host).Eventually("ls /var/lib/quorate | grep journal.gz")
 	}
-	for _, host := range b.Hosts {
-		err := observe.Wait(ctx, recovery, host+" has a copy of the cluster's state", func(ctx context.Context) (bool, string, error) {
-			out, err := b.Exec(ctx, host, "ls", "/var/lib/quorate")
-			return err == nil && strings.Contains(out, "journal.gz"), out, nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// home waits until all is well: every API server ready, every group at home, and nobody goes by a journal.
-func home(ctx context.Context) error {
-	if err := serving(ctx, bed.Hosts...); err != nil {
-		return err
-	}
-	if err := bed.Cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, bed.Hosts...); err != nil {
-		return err
-	}
-	if err := written(ctx, bed.Hosts...); err != nil {
-		return err
-	}
-	for _, s := range []beside.Site{shop, news} { // they fail back by themselves
-		if err := bed.Cluster.WaitOnline(ctx, recovery, s.Group, s.Home); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // serving waits until the API servers on the hosts are ready.
-func serving(ctx context.Context, hosts ...string) error {
-	return observe.Wait(ctx, 2*recovery, "the API servers on "+strings.Join(hosts, ", ")+" are ready", func(ctx context.Context) (bool, string, error) {
-		servers, err := bed.APIServers(ctx)
+func serving(c *e2etest.Test, hosts ...string) {
+	c.Helper()
+	c.Within(2*recovery).Await("the API servers on "+strings.Join(hosts, ", ")+" are ready", func(ctx context.Context) (bool, string, error) {
+		servers, err := c.APIServers(ctx)
 		ready := 0
 		for _, s := range servers {
 			if s.Ready && strings.Contains(strings.Join(hosts, " "), s.Host) {
@@ -91,17 +82,16 @@ func serving(ctx context.Context, hosts ...string) error {
 	})
 }
 
-// written waits until the API server has the journals of the hosts, and none of them goes by one any more.
-func written(ctx context.Context, hosts ...string) error { return writtenIn(ctx, bed, hosts...) }
-
-func writtenIn(ctx context.Context, b *beside.Bed, hosts ...string) error {
-	return observe.Wait(ctx, recovery, "what was decided is written", func(ctx context.Context) (bool, string, error) {
+// written waits until the API server has the journals of the hosts, and none of them follows one any more.
+func written(c *e2etest.Test, hosts ...string) {
+	c.Helper()
+	c.Await("what was decided is written", func(ctx context.Context) (bool, string, error) {
 		for _, host := range hosts {
-			n, err := b.Cluster.Node(ctx, host)
+			n, err := c.Cluster.Node(ctx, host)
 			if err != nil {
 				return false, "", err
 			}
-			s, err := observe.AgentStatus(ctx, b, host)
+			s, err := observe.AgentStatus(ctx, c, host)
 			if err != nil {
 				return false, "", err
 			}
@@ -111,59 +101,4 @@ func writtenIn(ctx context.Context, b *beside.Bed, hosts ...string) error {
 		}
 		return true, "", nil
 	})
-}
-
-// deciding waits until the hosts go by the journal.
-func deciding(t *testing.T, ctx context.Context, b *beside.Bed, hosts ...string) {
-	t.Helper()
-	must(t, observe.WaitJournal(ctx, recovery, b, true, hosts...))
-}
-
-// dump tells what there was to see when a test failed.
-func dump(t *testing.T) {
-	t.Helper()
-	bed.Dump(t, shop, news)
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	for _, host := range bed.Hosts {
-		if s, err := observe.AgentStatus(ctx, bed, host); err == nil {
-			t.Logf("%s, view %s, goes by %q", host, s.View, s.Journal)
-		}
-		if n, err := bed.Cluster.Node(ctx, host); err == nil && n.Status.Agent != nil {
-			text, err := json.Marshal(n.Status.Agent.Journal)
-			t.Logf("the journal of %s in the API: %s (%v)", host, text, err)
-		}
-	}
-	c := &v1alpha1.Cluster{}
-	if err := bed.Cluster.Get(ctx, client.ObjectKey{Name: "demo"}, c); err == nil {
-		text, err := json.Marshal(c.Status.JournalWritten)
-		t.Logf("written of it: %s (%v)", text, err)
-	}
-}
-
-// begin starts a test from the healthy state, and brings that state back when it ends. A violation that the live audit finds fails the
-// test.
-func begin(t *testing.T) context.Context {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Minute)
-	t.Cleanup(func() {
-		if t.Failed() {
-			dump(t)
-		}
-		errs := []error{bed.Repair(context.Background())}
-		for _, host := range bed.Hosts {
-			for _, process := range []string{"etcd", "kube-apiserver", "manager"} {
-				errs = append(errs, bed.StartProcess(context.Background(), host, process))
-			}
-		}
-		if err := errors.Join(errs...); err != nil {
-			t.Errorf("repairing the lab: %v", err)
-		}
-		cancel()
-	})
-	if err := home(ctx); err != nil {
-		t.Fatalf("the lab is not healthy at the start of the test: %v", err)
-	}
-	beside.Audit(t, bed.Lab)
-	return ctx
 }

@@ -16,16 +16,13 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 const group = "front"
 
-var (
-	bed  *beside.Bed
-	must = beside.Must
-)
+var bed = &e2etest.Suite{Options: lab.Options{Name: "keepalived"}}
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
@@ -40,10 +37,8 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, "importing the configuration:", err)
 		return 1
 	}
-	return beside.Main(m, lab.Options{Name: "keepalived"}, dir, func(ctx context.Context, b *beside.Bed) error {
-		bed = b
-		return b.Cluster.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeUp, b.Hosts...)
-	})
+	bed.Samples = dir
+	return bed.Main(m)
 }
 
 // importTo writes the unchanged output of the import, after a Namespace.
@@ -62,14 +57,6 @@ func importTo(file string) error {
 	return os.WriteFile(file, append([]byte("apiVersion: v1\nkind: Namespace\nmetadata: {name: demo}\n---\n"), manifests...), 0o600)
 }
 
-func on(t *testing.T, ctx context.Context, hosts []string, command ...string) {
-	t.Helper()
-	for _, host := range hosts {
-		_, err := bed.Exec(ctx, host, command...)
-		must(t, err)
-	}
-}
-
 // holders returns the hosts that have one of the addresses, and whether each of them has both.
 func holders(ctx context.Context) (hosts []string, complete bool, err error) {
 	complete = true
@@ -86,59 +73,54 @@ func holders(ctx context.Context) (hosts []string, complete bool, err error) {
 }
 
 // heldBy waits until exactly these hosts have the addresses.
-func heldBy(t *testing.T, ctx context.Context, want ...string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, beside.Recovery, fmt.Sprint("the addresses are on ", want), func(ctx context.Context) (bool, string, error) {
+func heldBy(c *e2etest.Test, want ...string) {
+	c.Helper()
+	c.Await(fmt.Sprint("the addresses are on ", want), func(ctx context.Context) (bool, string, error) {
 		hosts, complete, err := holders(ctx)
 		return complete && slices.Equal(hosts, want), fmt.Sprint(hosts), err
-	}))
+	})
 	if len(want) > 0 {
-		on(t, ctx, []string{lab.Client}, "ping", "-c", "1", "-w", "10", "10.77.2.160")
+		c.Host(lab.Client).Exec("ping", "-c", "1", "-w", "10", "10.77.2.160")
 	}
 }
 
 // exhausted waits until the group has used up its failovers, and returns its owner.
-func exhausted(t *testing.T, ctx context.Context) (owner string) {
-	t.Helper()
-	must(t, bed.Cluster.WaitGroup(ctx, 2*beside.Recovery, group, "has used up its failovers", func(g *v1alpha1.ResourceGroup) bool {
+func exhausted(c *e2etest.Test) (owner string) {
+	c.Helper()
+	c.Within(2*beside.Recovery).AwaitGroup(group, "has used up its failovers", func(g *v1alpha1.ResourceGroup) bool {
 		owner = g.Status.Owner
-		return slices.ContainsFunc(g.Status.Conditions, func(c metav1.Condition) bool { return c.Reason == "FailoverThresholdExceeded" })
-	}))
+		return slices.ContainsFunc(g.Status.Conditions, func(condition metav1.Condition) bool { return condition.Reason == "FailoverThresholdExceeded" })
+	})
 	return owner
 }
 
 func TestImportedGroupFollowsItsChecks(t *testing.T) {
-	ctx := bed.Begin(t)
-	beside.Audit(t, bed.Lab)
-	heldBy(t, ctx)
-	online := exec.CommandContext(ctx, filepath.Join(os.Getenv("QUORATE_BIN"), "kubectl-quorate"), "online", group, "-n", "demo", "--kubeconfig", bed.Kubeconfig())
-	if out, err := online.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, group, "node-a"))
-	heldBy(t, ctx, "node-a")
+	c := bed.Begin(t)
+	heldBy(c)
+	c.Kubectl("quorate", "online", group, "-n", "demo")
+	c.AwaitOnline(group, "node-a")
+	heldBy(c, "node-a")
 
 	t.Log("The required check fails on the owner.")
 	began := time.Now()
-	on(t, ctx, []string{"node-a"}, "touch", "/run/service-down")
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, group, "node-b"))
+	c.Host("node-a").Exec("touch", "/run/service-down")
+	c.AwaitOnline(group, "node-b")
 	t.Logf("The group was online again after %s.", time.Since(began))
-	heldBy(t, ctx, "node-b")
-	roles, err := bed.Exec(ctx, "node-a", "cat", "/run/roles")
-	must(t, err)
-	if want := "INSTANCE front MASTER\nINSTANCE front BACKUP"; strings.TrimSpace(roles) != want {
+	heldBy(c, "node-b")
+	roles := c.Host("node-a").Exec("cat", "/run/roles")
+	if want := "INSTANCE front MASTER\nINSTANCE front BACKUP"; roles != want {
 		t.Errorf("the notify script of node-a got %q, want %q", roles, want)
 	}
 
 	t.Log("The required check fails on all hosts, and recovers on one.")
-	on(t, ctx, bed.Hosts, "touch", "/run/service-down")
-	heldBy(t, ctx)
-	on(t, ctx, []string{"node-a"}, "rm", "/run/service-down")
-	must(t, bed.Cluster.WaitOnline(ctx, 2*beside.Recovery, group, "node-a"))
-	heldBy(t, ctx, "node-a")
+	c.RunOnAll("touch /run/service-down")
+	heldBy(c)
+	c.Host("node-a").Exec("rm", "/run/service-down")
+	c.Within(2*beside.Recovery).AwaitOnline(group, "node-a")
+	heldBy(c, "node-a")
 
 	t.Log("The weighted check fails on all hosts. One host keeps the addresses.")
-	on(t, ctx, bed.Hosts, "rm", "-f", "/run/service-down")
-	on(t, ctx, bed.Hosts, "touch", "/run/upstream-down")
-	heldBy(t, ctx, exhausted(t, ctx))
+	c.RunOnAll("rm -f /run/service-down")
+	c.RunOnAll("touch /run/upstream-down")
+	heldBy(c, exhausted(c))
 }

@@ -1,11 +1,12 @@
 package migration
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -25,9 +26,7 @@ type scene struct {
 }
 
 func TestMigration(t *testing.T) {
-	if os.Getenv("QUORATE_TEST_FULL") == "" {
-		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
-	}
+	e2etest.Long(t)
 	l, r := start(t)
 	s := scene{r, watch(t, l)}
 	for _, phase := range []struct {
@@ -180,7 +179,7 @@ func (s scene) sharedHostFails(t *testing.T) {
 		t.Fatalf("shop runs on %s and www on %s, but both prefer node-a", host, other)
 	}
 	_, err := s.lab.Kill(t.Context(), host)
-	must(t, err)
+	beside.Must(t, err)
 	s.served(t, shop, quorate, host)
 	s.served(t, www, pacemaker, host)
 	s.run(t, pacemakerSettled+" && "+quorateSettled)
@@ -227,7 +226,7 @@ func (s scene) doubleRun(t *testing.T) {
 <rsc_location id="no-probe" rsc="www" node="`+s.served(t, www, quorate)+`" score="-INFINITY" resource-discovery="never"/>
 </constraints></configuration>
 EOF`)
-	s.await(t, www, "is answered by the second server", func(e evidence) bool {
+	s.awaitEvidence(t, www, "is answered by the second server", func(e evidence) bool {
 		return slices.ContainsFunc(e.answers, func(a answer) bool { return a.Host != e.answers[0].Host })
 	})
 	s.run(t, `ssh node-a 'crm_resource --resource www --meta --set-parameter target-role --parameter-value Stopped && crm_resource --wait'`)
@@ -238,7 +237,7 @@ EOF`)
 	owner := s.served(t, shop, quorate)
 	other := hosts[(slices.Index(hosts, owner)+1)%len(hosts)]
 	s.run(t, "ssh "+other+" mount -o loop,ro,noload /array/disk-1.img /srv/shop")
-	s.await(t, shop, "has a second mount", func(e evidence) bool { return len(e.current()) > shop.parts })
+	s.awaitEvidence(t, shop, "has a second mount", func(e evidence) bool { return len(e.current()) > shop.parts })
 	s.run(t, "ssh "+other+" umount /srv/shop")
 	s.served(t, shop, quorate)
 	s.requireViolations(t, shop, "both products", "second mount", "two hosts")
@@ -257,7 +256,7 @@ func (s scene) probe(t *testing.T) {
 	running := s.of(www).current()
 	process := running[slices.IndexFunc(running, func(p part) bool { return p.kind == "process" })]
 	s.run(t, `ssh node-a "cibadmin --delete --xml-text '<rsc_location id=\"no-probe\"/>' && crm_resource --wait"`)
-	s.await(t, www, "loses its process", func(e evidence) bool { return !slices.Contains(e.current(), process) })
+	s.awaitEvidence(t, www, "loses its process", func(e evidence) bool { return !slices.Contains(e.current(), process) })
 	s.run(t, `ssh node-a cibadmin --delete --xml-pipe <www.xml && ssh node-a crm_resource --wait`)
 	s.served(t, www, quorate)
 }
@@ -290,7 +289,7 @@ func (s scene) failover(t *testing.T) {
 		s.run(t, "kubectl quorate move shop "+host+" --yes")
 	}
 	_, err := s.lab.Kill(t.Context(), host)
-	must(t, err)
+	beside.Must(t, err)
 	for _, g := range groups {
 		s.served(t, g, quorate, host)
 		s.judge(t, g, quorate)

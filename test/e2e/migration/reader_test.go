@@ -12,19 +12,15 @@ import (
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/e2e/tutorial"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
 
-const (
-	guide   = "docs/how-to/migrate-from-pacemaker.md"
-	labName = "migration"
-)
-
-var must = beside.Must
+const guide = "docs/how-to/migrate-from-pacemaker.md"
 
 // prelude gives the session what the guide assumes, and helpers for the test's own commands.
 const prelude = `set -o pipefail
-ssh() { quorate-lab --name ` + labName + ` exec "$1" -- sh -c "${*:2}"; }
+ssh() { quorate-lab --name "$LAB" exec "$1" -- sh -c "${*:2}"; }
 eventually() { for _ in $(seq 240); do eval "$1" && return; sleep 0.5; done; return 1; }
 keys() { ssh node-a "python3 -c 'import os; print(os.getxattr(\"/array/disk-1.img\", \"user.quorate.pr\").decode())'"; }`
 
@@ -40,25 +36,20 @@ func start(t *testing.T) (*lab.Lab, *reader) {
 	t.Helper()
 	need.Test(t, need.Cluster)
 	root, err := filepath.Abs("../../..")
-	must(t, err)
+	beside.Must(t, err)
 	page, err := os.ReadFile(filepath.Join(root, guide))
-	must(t, err)
+	beside.Must(t, err)
 	bin := filepath.Join(root, "bin")
-	options := lab.Options{Name: labName, Cluster: "prod", Systemd: true, NoAgents: true, HostRoot: filepath.Join(bin, "stock-host-pacemaker")}
+	options := lab.Options{Name: "migration", Cluster: "prod", Systemd: true, HostRoot: filepath.Join(bin, "stock-host-pacemaker")}
 	if _, err := os.Stat(options.HostRoot); err != nil {
 		t.Fatalf("%v: run make test-migration", err)
 	}
-	l, err := lab.Up(t.Context(), options, nil)
-	must(t, err)
-	t.Cleanup(func() {
-		beside.KeepLogs(l)
-		must(t, l.Down(context.WithoutCancel(t.Context())))
-	})
+	l := e2etest.UpWithoutCluster(t, options)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 20*time.Minute)
 	t.Cleanup(cancel)
-	shell, err := tutorial.NewShell(ctx, t.TempDir(), "ROOT="+root, "KUBECONFIG="+l.AdminKubeconfig(),
+	shell, err := tutorial.NewShell(ctx, t.TempDir(), "ROOT="+root, "LAB="+l.Name(), "KUBECONFIG="+l.AdminKubeconfig(),
 		fmt.Sprintf("PATH=%s:%s:%s", bin, lab.ControlPlaneDir(), os.Getenv("PATH")))
-	must(t, err)
+	beside.Must(t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			out, _, _ := shell.Run("kubectl quorate status -o wide; ssh node-a crm_mon -1 --inactive; ssh node-b crm_mon -1 --inactive")
@@ -82,7 +73,7 @@ func (r *reader) try(t *testing.T, command string) (string, int) {
 	}
 	out, code, err := r.shell.Run(command)
 	t.Logf("%5.1fs  %s", time.Since(began).Seconds(), title)
-	must(t, err)
+	beside.Must(t, err)
 	return out, code
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -130,9 +131,9 @@ func (w *watcher) forget() {
 	}
 }
 
-func (w *watcher) await(t *testing.T, g group, what string, ok func(evidence) bool) {
+func (w *watcher) awaitEvidence(t *testing.T, g group, what string, ok func(evidence) bool) {
 	t.Helper()
-	must(t, observe.Wait(t.Context(), waitLimit, g.name+" "+what, func(context.Context) (bool, string, error) {
+	beside.Must(t, observe.Wait(t.Context(), waitLimit, g.name+" "+what, func(context.Context) (bool, string, error) {
 		e := w.of(g)
 		return ok(e), fmt.Sprint(e.current(), e.answers[max(0, len(e.answers)-1):]), nil
 	}))
@@ -144,7 +145,7 @@ func (w *watcher) served(t *testing.T, g group, by product, notOn ...string) str
 	t.Helper()
 	var host string
 	before := len(w.of(g).answers)
-	w.await(t, g, "is served by "+string(by), func(e evidence) bool {
+	w.awaitEvidence(t, g, "is served by "+string(by), func(e evidence) bool {
 		if len(e.answers) < before+2 {
 			return false
 		}

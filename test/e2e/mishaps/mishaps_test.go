@@ -7,6 +7,8 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // mishap is one fault, including the removal of its cause.
@@ -64,21 +66,14 @@ var catalogue = []mishap{
 	{name: "wrong command corrected", run: wrongCommand, starts: 1},
 }
 
-func long(t *testing.T) {
-	t.Helper()
-	if os.Getenv("QUORATE_TEST_FULL") == "" {
-		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
-	}
-}
-
 func TestEveryMishap(t *testing.T) {
-	db := startDatabase(t)
+	c, db := startDatabase(t)
 	for _, m := range catalogue {
-		passed := t.Run(m.name, func(t *testing.T) {
+		passed := c.Step(m.name, func(c *e2etest.Test) {
 			if !m.short {
-				long(t)
+				e2etest.Long(c.T)
 			}
-			db.survive(t, m, nil)
+			db.survive(c, m, nil)
 		})
 		if !passed {
 			return // The cluster's state is unknown, so later results would mislead.
@@ -87,7 +82,7 @@ func TestEveryMishap(t *testing.T) {
 }
 
 func TestRandomSequence(t *testing.T) {
-	long(t)
+	e2etest.Long(t)
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("QUORATE_MISHAP_SEED"), "1"), 10, 64)
 	if err != nil {
 		t.Fatalf("QUORATE_MISHAP_SEED must be a whole number, such as 7: %v", err)
@@ -101,9 +96,9 @@ func TestRandomSequence(t *testing.T) {
 			sequence = append(sequence, powerCut)
 		}
 	}
-	db := startDatabase(t)
+	c, db := startDatabase(t)
 	for i, m := range sequence {
-		if !t.Run(fmt.Sprintf("%02d %s", i+1, m.name), func(t *testing.T) { db.survive(t, m, random) }) {
+		if !c.Step(fmt.Sprintf("%02d %s", i+1, m.name), func(c *e2etest.Test) { db.survive(c, m, random) }) {
 			return
 		}
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func virtualIPDeleted(s *scene) {
-	s.sh(s.owner, "ip addr del "+virtualIP+"/32 dev lan0")
+	s.Host(s.owner).Run("ip addr del " + virtualIP + "/32 dev lan0")
 }
 
 // hostAddressesLost rolls out a client network configuration without addresses, and then takes it back.
@@ -20,25 +20,25 @@ func hostAddressesLost(s *scene) {
 
 // hostRouteDeleted leaves a host that receives its clients' packets but cannot answer them.
 func hostRouteDeleted(s *scene) {
-	s.sh(s.owner, "ip route del 10.77.2.0/24 dev lan0")
+	s.Host(s.owner).Run("ip route del 10.77.2.0/24 dev lan0")
 	s.servedElsewhere()
-	s.sh(s.owner, "networkctl reconfigure lan0")
+	s.Host(s.owner).Run("networkctl reconfigure lan0")
 }
 
 // virtualIPInUse has a machine outside the cluster answer for the address during a failover.
 func virtualIPInUse(s *scene) {
-	s.sh(lab.Client, "ip addr add "+virtualIP+"/32 dev lan0")
-	s.cutPower(s.owner)
+	s.Host(lab.Client).Run("ip addr add " + virtualIP + "/32 dev lan0")
+	s.PowerCut(s.owner)
 	s.statusNames("in use")
-	s.powerOn(s.owner)
+	s.PowerOn(s.owner)
 	time.Sleep(s.outage / 2)
-	s.sh(lab.Client, "ip addr del "+virtualIP+"/32 dev lan0")
+	s.Host(lab.Client).Run("ip addr del " + virtualIP + "/32 dev lan0")
 }
 
 // hangAfterFirewallReload needs the address guard: without it, the frozen host's kernel keeps answering ARP.
 func hangAfterFirewallReload(s *scene) {
-	s.sh(s.owner, "systemctl reload nftables; sleep 0.1")
-	must(s.t, s.Freeze(s.ctx, s.owner))
+	s.Host(s.owner).Run("systemctl reload nftables; sleep 0.1")
+	s.Must(s.Freeze(s.Ctx, s.owner))
 	s.servedElsewhere()
-	must(s.t, s.Thaw(s.ctx, s.owner))
+	s.Must(s.Thaw(s.Ctx, s.owner))
 }

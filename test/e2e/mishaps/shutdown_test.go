@@ -13,70 +13,67 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/overview"
-	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // keepsUnsyncedWrites runs stop, and checks that the file system was flushed.
 func (s *scene) keepsUnsyncedWrites(stop func()) {
-	s.t.Helper()
+	s.Helper()
 	token := rand.Text()
-	s.sh(s.owner, "echo "+token+" >>"+mountPath+"/unsynced")
+	s.Host(s.owner).Run("echo " + token + " >>" + mountPath + "/unsynced")
 	stop()
 	s.recovered()
-	if got := s.sh(s.currentOwner(), "tail -n 1 "+mountPath+"/unsynced"); got != token {
-		s.t.Errorf("an unsynced write was lost: got %q, want %q", got, token)
+	if got := s.Host(s.currentOwner()).Run("tail -n 1 " + mountPath + "/unsynced"); got != token {
+		s.Errorf("an unsynced write was lost: got %q, want %q", got, token)
 	}
 }
 
 // stopsCleanly runs stop, and checks that the file system was flushed and that PostgreSQL needed no crash recovery,
 // which empties unlogged tables.
 func (s *scene) stopsCleanly(stop func()) {
-	s.t.Helper()
+	s.Helper()
 	token := rand.Text()
 	s.sql(s.owner, "DROP TABLE IF EXISTS volatile; CREATE UNLOGGED TABLE volatile AS SELECT '"+token+"'")
 	s.keepsUnsyncedWrites(stop)
 	if got := s.sql(s.currentOwner(), "TABLE volatile"); got != token {
-		s.t.Errorf("PostgreSQL did not shut down cleanly: its unlogged table has %q, want %q", got, token)
+		s.Errorf("PostgreSQL did not shut down cleanly: its unlogged table has %q, want %q", got, token)
 	}
 }
 
-func standbyReboot(s *scene) { must(s.t, s.Reboot(s.ctx, s.standby)) }
+func standbyReboot(s *scene) { s.Must(s.Reboot(s.Ctx, s.standby)) }
 
 func ownerReboot(s *scene) {
 	s.stopsCleanly(func() {
-		must(s.t, s.Reboot(s.ctx, s.owner))
+		s.Must(s.Reboot(s.Ctx, s.owner))
 		s.servedElsewhere()
 	})
 }
 
 func ownerCordoned(s *scene) {
-	admin, err := observe.New(beside.AdminKubeconfig(s.t, s.Lab), "demo")
-	must(s.t, err)
+	admin := s.Admin()
 	cluster := &v1alpha1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
-	must(s.t, admin.Patch(s.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec": {"drainOnCordon": true}}`))))
+	s.Must(admin.Patch(s.Ctx, cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec": {"drainOnCordon": true}}`))))
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: s.owner}, Spec: corev1.NodeSpec{Unschedulable: true}}
 	s.stopsCleanly(func() {
-		must(s.t, admin.Create(s.ctx, node))
+		s.Must(admin.Create(s.Ctx, node))
 		s.servedElsewhere()
-		must(s.t, admin.Delete(s.ctx, node))
+		s.Must(admin.Delete(s.Ctx, node))
 	})
 }
 
 func agentStopped(s *scene) {
 	s.stopsCleanly(func() {
-		s.sh(s.owner, "systemctl stop quorate-agent")
+		s.Host(s.owner).Run("systemctl stop quorate-agent")
 		s.servedElsewhere()
-		s.sh(s.owner, "systemctl start quorate-agent")
+		s.Host(s.owner).Run("systemctl start quorate-agent")
 	})
 }
 
 // agentMisconfigured restarts the agent with a flag that it refuses, so that only the guardian is left.
 func agentMisconfigured(s *scene) {
 	s.keepsUnsyncedWrites(func() {
-		s.sh(s.owner, "echo QUORATE_ARGS=--tpyo >>/etc/default/quorate-agent; systemctl restart quorate-agent")
+		s.Host(s.owner).Run("echo QUORATE_ARGS=--tpyo >>/etc/default/quorate-agent; systemctl restart quorate-agent")
 		s.servedElsewhere()
-		s.sh(s.owner, "sed -i /tpyo/d /etc/default/quorate-agent")
+		s.Host(s.owner).Run("sed -i /tpyo/d /etc/default/quorate-agent")
 	})
 }
 
@@ -85,19 +82,19 @@ func allHostsShutDown(s *scene) {
 		var all sync.WaitGroup
 		errs := make([]error, len(s.Hosts))
 		for i, host := range s.Hosts {
-			all.Go(func() { errs[i] = s.PowerOff(s.ctx, host) })
+			all.Go(func() { errs[i] = s.PowerOff(s.Ctx, host) })
 		}
 		all.Wait()
-		must(s.t, errors.Join(errs...))
-		s.powerOn(s.Hosts...)
+		s.Must(errors.Join(errs...))
+		s.PowerOn(s.Hosts...)
 	})
 }
 
 // majorityLost cuts the power of both hosts that run a manager, so that no controller can update a status.
 func majorityLost(s *scene) {
-	s.cutPower(s.Hosts[:2]...)
+	s.PowerCut(s.Hosts[:2]...)
 	s.waitStatus(10*time.Second, "is no longer Healthy", func(health overview.Health, _ string) bool {
 		return health != overview.Healthy
 	})
-	s.powerOn(s.Hosts[:2]...)
+	s.PowerOn(s.Hosts[:2]...)
 }

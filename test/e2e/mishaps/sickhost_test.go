@@ -11,27 +11,27 @@ const stateDir = "/var/lib/quorate"
 
 // fill shrinks a tmpfs of the owner and fills it.
 func (s *scene) fill(dir string) {
-	s.t.Helper()
-	s.sh(s.owner, fmt.Sprintf(`mount -o remount,size=$(($(df -k --output=used %[1]s | tail -n 1) + 16384))k %[1]s
+	s.Helper()
+	s.Host(s.owner).Run(fmt.Sprintf(`mount -o remount,size=$(($(df -k --output=used %[1]s | tail -n 1) + 16384))k %[1]s
 		! head -c 64M /dev/zero >%[1]s/fill`, dir))
 }
 
 func (s *scene) whileFull(dir string, during func()) {
-	s.t.Helper()
-	size := s.sh(s.owner, "df -k --output=size "+dir+" | tail -n 1")
+	s.Helper()
+	size := s.Host(s.owner).Run("df -k --output=size " + dir + " | tail -n 1")
 	s.fill(dir)
 	during()
-	s.sh(s.owner, fmt.Sprintf("rm %[1]s/fill; mount -o remount,size=%[2]sk %[1]s", dir, size))
+	s.Host(s.owner).Run(fmt.Sprintf("rm %[1]s/fill; mount -o remount,size=%[2]sk %[1]s", dir, size))
 }
 
 // standbyDies makes quorum depend on the owner's vote in a new view.
 func (s *scene) standbyDies() {
-	s.t.Helper()
-	s.cutPower(s.standby)
-	must(s.t, s.Cluster.WaitNodes(s.ctx, recovery, v1alpha1.NodeDown, s.standby))
+	s.Helper()
+	s.PowerCut(s.standby)
+	s.AwaitNodes(v1alpha1.NodeDown, s.standby)
 	time.Sleep(reaction)
-	must(s.t, s.writer.WaitForRows(s.ctx, recovery))
-	s.powerOn(s.standby)
+	s.Must(s.writer.WaitForRows(s.Ctx, recovery))
+	s.PowerOn(s.standby)
 }
 
 func stateDiskFull(s *scene) {
@@ -50,16 +50,16 @@ func runDirectoryFull(s *scene) {
 
 // runStateDeleted is an administrator who frees space in the wrong place.
 func runStateDeleted(s *scene) {
-	s.sh(s.owner, "rm -rf /run/quorate/* || rm -rf /run/quorate/*") // the agent may write during the first attempt
+	s.Host(s.owner).Run("rm -rf /run/quorate/* || rm -rf /run/quorate/*") // the agent may write during the first attempt
 	s.statusNames(v1alpha1.ProblemRunStateDeleted)
-	s.sh(s.owner, "systemctl restart quorate-agent")
+	s.Host(s.owner).Run("systemctl restart quorate-agent")
 }
 
 func crashWhileFull(dir string) func(*scene) {
 	return func(s *scene) {
 		s.whileFull(dir, func() {
-			s.sh(s.owner, "pkill -KILL -x postgres")
-			must(s.t, s.writer.WaitForRows(s.ctx, recovery))
+			s.Host(s.owner).Run("pkill -KILL -x postgres")
+			s.Must(s.writer.WaitForRows(s.Ctx, recovery))
 		})
 	}
 }
@@ -70,18 +70,18 @@ func rebootWithFullRun(s *scene) {
 }
 
 func stateDiskReadOnly(s *scene) {
-	s.sh(s.owner, "mount --bind -o ro "+stateDir+" "+stateDir)
+	s.Host(s.owner).Run("mount --bind -o ro " + stateDir + " " + stateDir)
 	s.statusNames(v1alpha1.ProblemStateNotWritable)
-	s.sh(s.owner, "umount -l "+stateDir)
+	s.Host(s.owner).Run("umount -l " + stateDir)
 }
 
 // stateDiskStalls moves the state to an ext4 file system and freezes it, as a snapshot backup does.
 func stateDiskStalls(s *scene) {
 	// The agent is paused for the moment of each switch, so that none of its writes is left behind.
 	const paused = "d=" + stateDir + "; agent=$(systemctl show -P MainPID quorate-agent); kill -STOP $agent; %s; kill -CONT $agent"
-	s.sh(s.owner, "mkdir -p /mnt/state; mkfs.ext4 -qF /tmp/state.img 32M; mount -o loop /tmp/state.img /mnt/state")
-	s.sh(s.owner, fmt.Sprintf(paused, "cp -a $d/. /mnt/state; mount --bind /mnt/state $d")+"; fsfreeze -f /mnt/state")
-	defer s.sh(s.owner, "fsfreeze -u /mnt/state; sleep 1; "+fmt.Sprintf(paused, "umount -l $d; cp -a /mnt/state/. $d")+"; umount -l /mnt/state")
+	s.Host(s.owner).Run("mkdir -p /mnt/state; mkfs.ext4 -qF /tmp/state.img 32M; mount -o loop /tmp/state.img /mnt/state")
+	s.Host(s.owner).Run(fmt.Sprintf(paused, "cp -a $d/. /mnt/state; mount --bind /mnt/state $d") + "; fsfreeze -f /mnt/state")
+	defer s.Host(s.owner).Run("fsfreeze -u /mnt/state; sleep 1; " + fmt.Sprintf(paused, "umount -l $d; cp -a /mnt/state/. $d") + "; umount -l /mnt/state")
 	s.statusNames(v1alpha1.ProblemStateNotWritable)
 	s.standbyDies()
 }

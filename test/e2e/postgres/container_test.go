@@ -1,14 +1,14 @@
 package postgres
 
 import (
-	"context"
 	"fmt"
 	"strings"
-	"testing"
 
 	"github.com/quorate/quorate/pkg/resourcetype/container"
 	"github.com/quorate/quorate/pkg/resourcetype/container/containertest"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/e2e/internal/ledger"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 const (
@@ -19,32 +19,30 @@ const (
 )
 
 // imageFile is the image in a file.
-func imageFile(t *testing.T) string {
-	t.Helper()
-	made, err := containertest.PostgreSQL(t.Context(), image, programs(t))
-	must(t, err)
-	return beside.SaveImage(t, made)
+func imageFile(c *e2etest.Test) string {
+	c.Helper()
+	made, err := containertest.PostgreSQL(c.Ctx, image, ledger.Programs(c))
+	c.Must(err)
+	return beside.SaveImage(c.T, made)
 }
 
 // equip gives a host that was started what it needs beside Debian's packages: for a container, containerd and the image.
-func (v variant) equip(t *testing.T, ctx context.Context, host string) {
-	t.Helper()
+func (v variant) equip(c *e2etest.Test, host string) {
+	c.Helper()
 	if !v.boxed {
 		return
 	}
-	beside.RunContainerd(t, ctx, bed.Lab, host)
-	beside.ImportImage(t, ctx, bed.Lab, host, v.imageFile)
+	beside.RunContainerd(c.T, c.Ctx, c.Lab, host)
+	beside.ImportImage(c.T, c.Ctx, c.Lab, host, v.imageFile)
 }
 
 // container is the id of the server's container.
-func (v variant) container(t *testing.T, ctx context.Context, host string) string {
-	t.Helper()
-	out, err := bed.Exec(ctx, host, "ctr", "-n", container.Namespace, "containers", "ls", "-q",
+func (v variant) container(c *e2etest.Test, host string) string {
+	c.Helper()
+	id := c.Host(host).Exec("ctr", "-n", container.Namespace, "containers", "ls", "-q",
 		fmt.Sprintf("labels.%q==%s-postgres", "quorate.io/resource", v.group))
-	must(t, err)
-	id := strings.TrimSpace(out)
 	if id == "" || strings.Contains(id, "\n") {
-		t.Fatalf("the containers of %s on %s are %q", v.group, host, id)
+		c.Fatalf("the containers of %s on %s are %q", v.group, host, id)
 	}
 	return id
 }

@@ -8,10 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/e2e/internal/ledger"
-	"github.com/quorate/quorate/test/observe"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // PostgreSQL under the agent pgsql of resource-agents.
@@ -35,30 +34,32 @@ func TestPowerCutsContainer(t *testing.T) {
 	if !long {
 		t.Skip("the OCF variant is enough in `make test`: run `make test-postgres-failover`")
 	}
-	v := boxed
-	v.imageFile = imageFile(t)
-	powerCuts(t, v, n)
+	powerCuts(t, boxed, n)
 }
 
 // powerCuts cuts the power of the host that has the database again and again, under a client that writes.
 func powerCuts(t *testing.T, v variant, n int) {
-	ctx := begin(t, time.Duration(n)*recovery+2*recovery, v)
-	w := v.start(t, ctx, v.disk)
+	bed.Timeout = time.Duration(n+2) * recovery
+	c := bed.Begin(t)
+	if v.boxed {
+		v.imageFile = imageFile(c)
+	}
+	w := v.start(c, v.disk)
 	defer w.Stop()
 	var waited []time.Duration
 	for cut := range n {
-		took := v.cut(t, ctx, w, cut+1)
+		took := v.cut(c, w, cut+1)
 		waited = append(waited, took)
-		found, err := w.Check(ctx)
-		must(t, err)
+		found, err := w.Check(c.Ctx)
+		c.Must(err)
 		t.Logf("cut %d of %d: next acknowledged row after %s; %s", cut+1, n, took.Round(time.Millisecond), found)
 		if !found.Sound() {
 			t.Fatalf("after cut %d: %s", cut+1, found)
 		}
 	}
 	w.Stop()
-	found, err := w.Check(ctx)
-	must(t, err)
+	found, err := w.Check(c.Ctx)
+	c.Must(err)
 	if p := w.Progress(); len(p.Starts) != n+1 {
 		t.Errorf("%d cuts, and the server was started %d times: %v, errors %v", n, len(p.Starts), p.Starts, p.Errors)
 	}
@@ -73,25 +74,25 @@ func powerCuts(t *testing.T, v variant, n int) {
 
 // cut waits until rows are written, cuts the power of their host in the middle of it, and waits until others are. It returns how long the
 // client had to wait. The host is up again at the end.
-func (v variant) cut(t *testing.T, ctx context.Context, w *ledger.Writer, lives int) time.Duration {
-	t.Helper()
-	must(t, w.WaitForRows(ctx, recovery))
+func (v variant) cut(c *e2etest.Test, w *ledger.Writer, lives int) time.Duration {
+	c.Helper()
+	c.Must(w.WaitForRows(c.Ctx, recovery))
 	time.Sleep(rand.N(1500 * time.Millisecond)) // at any moment between two of the server's checkpoints, and of the file system's
-	owner := v.owner(t, ctx)
-	report, err := bed.Kill(ctx, owner)
-	must(t, err)
-	must(t, observe.Wait(ctx, recovery, "rows are acknowledged by another server", func(context.Context) (bool, string, error) {
+	owner := c.Owner(v.group)
+	report, err := c.Kill(c.Ctx, owner)
+	c.Must(err)
+	c.Await("rows are acknowledged by another server", func(context.Context) (bool, string, error) {
 		p := w.Progress()
 		return len(p.Starts) > lives, "errors so far:\n" + strings.Join(p.Errors, "\n"), nil
-	}))
+	})
 	// If the host also ran the leading manager, the hosts may decide first, and the API shows the new owner later.
-	must(t, observe.Wait(ctx, recovery, "the API shows another owner", func(ctx context.Context) (bool, string, error) {
-		now := v.owner(t, ctx)
+	c.Await("the API shows another owner", func(ctx context.Context) (bool, string, error) {
+		now := c.Owner(v.group)
 		return now != owner, "the group is on " + now + ", whose power was cut", nil
-	}))
-	must(t, bed.Start(ctx, owner))
-	v.equip(t, ctx, owner)
-	must(t, bed.Cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, bed.Hosts...))
+	})
+	c.PowerOn(owner)
+	v.equip(c, owner)
+	c.AwaitUp(c.Hosts...)
 	return w.Progress().Starts[lives].First.Sub(report.Cut.Wall)
 }
 
@@ -102,21 +103,21 @@ func TestCutLosesWithoutFsync(t *testing.T) {
 		t.Skip("run `make test-postgres-failover`")
 	}
 	v := process
-	ctx := begin(t, 4*recovery, v)
-	w := v.start(t, ctx, "disk-7.img")
+	bed.Timeout = 4 * recovery
+	c := bed.Begin(t)
+	w := v.start(c, "disk-7.img")
 	defer w.Stop()
-	v.sql(t, ctx, "ALTER SYSTEM SET fsync = off")
-	v.sql(t, ctx, "SELECT pg_reload_conf()")
-	must(t, observe.Wait(ctx, recovery, "fsync is off", func(ctx context.Context) (bool, string, error) {
-		value := v.sql(t, ctx, "SHOW fsync")
+	v.sql(c, "ALTER SYSTEM SET fsync = off")
+	v.sql(c, "SELECT pg_reload_conf()")
+	c.Await("fsync is off", func(ctx context.Context) (bool, string, error) {
+		value := v.sql(c, "SHOW fsync")
 		return value == "off", value, nil
-	}))
-	must(t, w.WaitForRows(ctx, recovery))
+	})
+	c.Must(w.WaitForRows(c.Ctx, recovery))
 	time.Sleep(time.Second)
-	_, err := bed.Kill(ctx, v.owner(t, ctx))
-	must(t, err)
+	c.PowerCut(c.Owner(v.group))
 	// A server that does not come up at all has lost them too.
-	waiting, cancel := context.WithTimeout(ctx, 20*time.Second)
+	waiting, cancel := context.WithTimeout(c.Ctx, 20*time.Second)
 	defer cancel()
 	for len(w.Progress().Starts) < 2 && waiting.Err() == nil {
 		time.Sleep(50 * time.Millisecond)
@@ -127,6 +128,6 @@ func TestCutLosesWithoutFsync(t *testing.T) {
 	if err == nil && len(found.Lost) == 0 {
 		t.Errorf("a power cut has lost nothing of what was not on the disk: %s", found)
 	}
-	must(t, bed.Repair(ctx))
-	must(t, bed.Home(ctx, beside.Shop, beside.News))
+	c.RepairLab()
+	c.Must(c.Home(c.Ctx, beside.Shop, beside.News))
 }

@@ -1,24 +1,18 @@
 package postgres
 
 import (
-	"context"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/jackc/pgx/v5"
-
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype/container"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/e2e/internal/ledger"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 const (
@@ -29,22 +23,11 @@ const (
 	diskSize = 512 << 20
 	// inSamples is where the samples look for the server.
 	inSamples = "/usr/lib/postgresql/15/bin"
-	installed = "/usr/lib/postgresql/*/bin"
-	password  = "for-the-test-alone"
 )
 
-var (
-	bed  *beside.Bed
-	must = beside.Must
-)
+var bed = &e2etest.Suite{Options: lab.Options{Name: "pg", DiskSize: diskSize}, Sites: e2etest.Demo}
 
-func TestMain(m *testing.M) {
-	o := lab.Options{Name: "pg", Hosts: 3, DiskSize: diskSize}
-	os.Exit(beside.Main(m, o, "../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
-		bed = b
-		return b.Home(ctx, beside.Shop, beside.News)
-	}))
-}
+func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
 // variant is a sample of PostgreSQL.
 type variant struct {
@@ -76,36 +59,15 @@ func cuts(t *testing.T) (n int, long bool) {
 	return n, true
 }
 
-// programs is the directory of the newest server that is installed on this machine, which the hosts share.
-func programs(t *testing.T) string {
-	t.Helper()
-	all, err := filepath.Glob(installed)
-	must(t, err)
-	best, newest := "", -1
-	for _, dir := range all {
-		if version, err := strconv.Atoi(filepath.Base(filepath.Dir(dir))); err == nil && version > newest {
-			if _, err := os.Stat(filepath.Join(dir, "postgres")); err == nil {
-				best, newest = dir, version
-			}
-		}
-	}
-	if best == "" {
-		t.Fatal("PostgreSQL is not installed: run `make setup`")
-	}
-	return best
-}
-
 func (v variant) directory() string { return "/srv/quorate/" + v.group }
 
 // start applies the sample, on a disk that nobody has used, waits until it is online, and gives the application a role and a table. All of it goes at the end.
-func (v variant) start(t *testing.T, ctx context.Context, disk string) *ledger.Writer {
-	t.Helper()
-	manifests, err := os.ReadFile(filepath.Join("../../../config/samples", v.sample))
-	must(t, err)
-	text := string(manifests)
+func (v variant) start(c *e2etest.Test, disk string) *ledger.Writer {
+	c.Helper()
+	text := c.ReadFile(filepath.Join("../../../config/samples", v.sample))
 	replace := func(old, with string) {
 		if !strings.Contains(text, old) {
-			t.Fatalf("%s does not name %s", v.sample, old)
+			c.Fatalf("%s does not name %s", v.sample, old)
 		}
 		text = strings.ReplaceAll(text, old, with)
 	}
@@ -113,85 +75,42 @@ func (v variant) start(t *testing.T, ctx context.Context, disk string) *ledger.W
 	if v.boxed {
 		replace(imageInSample, image)
 	} else {
-		replace(inSamples, programs(t))
+		replace(inSamples, ledger.Programs(c))
 	}
-	for _, host := range bed.Hosts {
-		v.equip(t, ctx, host)
+	for _, host := range c.Hosts {
+		v.equip(c, host)
 	}
-	beside.Create(t, ctx, bed.Cluster, text, func(ctx context.Context) { v.nothingLeft(t, ctx) })
-	must(t, bed.Cluster.WaitOnline(ctx, recovery, v.group, ""))
-	v.sql(t, ctx, fmt.Sprintf("CREATE ROLE app LOGIN PASSWORD '%s'; CREATE TABLE entries (n bigint NOT NULL); GRANT SELECT, INSERT ON entries TO app", password))
+	c.Create(text, func(c *e2etest.Test) { v.nothingLeft(c) })
+	c.AwaitOnline(v.group, "")
+	v.sql(c, ledger.Schema)
 	for _, setting := range []string{"fsync", "synchronous_commit", "full_page_writes", "data_checksums"} {
-		if value := v.sql(t, ctx, "SHOW "+setting); value != "on" {
-			t.Fatalf("%s is %q", setting, value)
+		if value := v.sql(c, "SHOW "+setting); value != "on" {
+			c.Fatalf("%s is %q", setting, value)
 		}
 	}
-	return ledger.Write(v.client(t), 0)
-}
-
-// client is how the application connects, from outside of the cluster.
-func (v variant) client(t *testing.T) *pgx.ConnConfig {
-	t.Helper()
-	config, err := ledger.Connection(func(ctx context.Context, network, address string) (net.Conn, error) {
-		return bed.Dial(ctx, lab.Client, network, address)
-	}, fmt.Sprintf("postgres://app:%s@%s:5432/postgres?sslmode=disable", password, v.address))
-	must(t, err)
-	return config
+	return ledger.Write(ledger.Connect(c, v.address), 0)
 }
 
 // sql has the database's administrator run a statement on the host that has the group.
-func (v variant) sql(t *testing.T, ctx context.Context, statement string) string {
-	t.Helper()
-	owner, query := v.owner(t, ctx), []string{"psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-c", statement}
-	as := []string{"env", "PATH=" + programs(t) + ":/usr/bin:/bin", "/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "env", "PGHOST=" + v.directory() + "/run"}
+func (v variant) sql(c *e2etest.Test, statement string) string {
+	c.Helper()
+	owner, query := c.Owner(v.group), []string{"psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-c", statement}
+	as := []string{"env", "PATH=" + ledger.Programs(c) + ":/usr/bin:/bin", "/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "env", "PGHOST=" + v.directory() + "/run"}
 	if v.boxed {
-		as = []string{"ctr", "-n", container.Namespace, "tasks", "exec", "--exec-id", "admin", v.container(t, ctx, owner)}
+		as = []string{"ctr", "-n", container.Namespace, "tasks", "exec", "--exec-id", "admin", v.container(c, owner)}
 	}
-	out, err := bed.Exec(ctx, owner, append(as, query...)...)
-	must(t, err)
-	return strings.TrimSpace(out)
-}
-
-func (v variant) owner(t *testing.T, ctx context.Context) string {
-	t.Helper()
-	g, err := bed.Cluster.Group(ctx, v.group)
-	must(t, err)
-	if g.Status.Assignment == nil {
-		t.Fatalf("%s is nowhere: %s", v.group, observe.Describe(g))
-	}
-	return g.Status.Assignment.Node
+	return c.Host(owner).Exec(append(as, query...)...)
 }
 
 // nothingLeft waits until nothing of the group is on any host: no server, mount or address.
-func (v variant) nothingLeft(t *testing.T, ctx context.Context) {
-	t.Helper()
+func (v variant) nothingLeft(c *e2etest.Test) {
+	c.Helper()
 	ours := "-f " + v.directory()
 	if v.boxed {
 		ours = "postgres" // whose command line names a directory of the container
 	}
 	script := fmt.Sprintf("! pgrep -u %[3]s %[4]s && ! grep -q %[1]s /proc/self/mounts && ! ip -o addr | grep -q %[2]s/", v.directory(), v.address, v.user, ours)
-	for _, host := range bed.Hosts {
-		must(t, observe.Wait(ctx, recovery, "nothing of "+v.group+" is left on "+host, func(ctx context.Context) (bool, string, error) {
-			out, err := bed.Exec(ctx, host, "sh", "-c", script)
-			return err == nil, out, nil
-		}))
+	for _, host := range c.Hosts {
+		c.Host(host).Eventually(script)
 	}
-}
-
-// begin starts a test from the healthy state, and brings that state back when it ends. The live audit looks on.
-func begin(t *testing.T, limit time.Duration, v variant) context.Context {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	t.Cleanup(cancel)
-	t.Cleanup(func() {
-		if t.Failed() {
-			bed.Dump(t, beside.Site{Group: v.group})
-		}
-		if err := bed.Repair(context.Background()); err != nil {
-			t.Errorf("repairing the lab: %v", err)
-		}
-	})
-	must(t, bed.Cluster.WaitNodes(ctx, recovery, v1alpha1.NodeUp, bed.Hosts...))
-	beside.Audit(t, bed.Lab)
-	return ctx
 }

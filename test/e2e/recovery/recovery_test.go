@@ -3,49 +3,33 @@ package recovery
 import (
 	"context"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // outage is long enough to spend the default failover threshold, if the failures counted.
 const outage = 15 * time.Second
 
-var (
-	must = beside.Must
-	shop = beside.Shop
-)
+var shop = beside.Shop
 
 // scene is one subtest on the shared lab. It begins with shop online on node-a.
 type scene struct {
-	*beside.Bed
-	t   *testing.T
-	ctx context.Context
+	*e2etest.Test
 }
 
 func TestRecovery(t *testing.T) {
-	need.Test(t, need.Cluster)
-	if os.Getenv("QUORATE_TEST_FULL") == "" {
-		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
-	}
-	bed, err := beside.NewBed(t.Context(), lab.Options{Name: "recovery"}, "../../../config/samples/demo")
-	if bed != nil {
-		t.Cleanup(func() { must(t, bed.Down(context.Background())) })
-	}
-	must(t, err)
-	for _, c := range []struct {
+	e2etest.Long(t)
+	bed := e2etest.Up(t, e2etest.Suite{Options: lab.Options{Name: "recovery"}, Sites: e2etest.Demo, Prepare: func(c *e2etest.Test) {
+		c.Forgive()
+		(&scene{c}).shows("status", "demo: Healthy") // a move is refused until the agents have seen the previous repair
+	}})
+	for _, tc := range []struct {
 		name string
 		run  func(*scene)
 	}{
@@ -54,18 +38,15 @@ func TestRecovery(t *testing.T) {
 		{"host addresses lost", hostAddressesLost}, {"address in use", addressInUse},
 		{"corrected spec", correctedSpec}, {"online retries", onlineRetries}, {"without API server", withoutAPIServer},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			s := &scene{Bed: bed, t: t, ctx: bed.Begin(t, shop)}
-			must(t, bed.Cluster.Forgive(s.ctx, beside.Recovery, bed.Hosts...))
-			s.shows("status", "demo: Healthy") // a move is refused until the agents have seen the previous repair
-			must(t, bed.Home(s.ctx, shop, beside.News))
-			before := bed.Visited(t, s.ctx, shop)
-			c.run(s)
-			must(t, bed.Cluster.WaitOnline(s.ctx, beside.Recovery, shop.Group, ""))
-			if after := bed.Visited(t, s.ctx, shop); after.Count <= before.Count {
+		t.Run(tc.name, func(t *testing.T) {
+			s := &scene{bed.Begin(t)}
+			before := s.Visited(shop)
+			tc.run(s)
+			s.AwaitOnline(shop.Group, "")
+			if after := s.Visited(shop); after.Count <= before.Count {
 				t.Errorf("the count went from %d to %d", before.Count, after.Count)
 			}
-			for _, f := range s.group().Status.Failures {
+			for _, f := range s.Group(shop.Group).Status.Failures {
 				if f.Kind == v1alpha1.FailureResourceFailed && f.Precondition == "" {
 					t.Errorf("a failure counts toward the threshold: %+v", f)
 				}
@@ -74,138 +55,105 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-func (s *scene) group() *v1alpha1.ResourceGroup {
-	g, err := s.Cluster.Group(s.ctx, shop.Group)
-	must(s.t, err)
-	return g
-}
-
-func (s *scene) sh(host, script string) string {
-	s.t.Helper()
-	out, err := s.Exec(s.ctx, host, "sh", "-c", script)
-	must(s.t, err)
-	return strings.TrimSpace(out)
-}
-
-func (s *scene) cli(args ...string) (string, error) {
-	cmd := exec.CommandContext(s.ctx, filepath.Join(os.Getenv("QUORATE_BIN"), "kubectl-quorate"), args...)
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+s.Kubeconfig())
-	out, err := cmd.CombinedOutput()
-	return string(out), err
-}
-
 // shows waits until the output of a command contains the text.
 func (s *scene) shows(command, text string) {
-	s.t.Helper()
-	must(s.t, observe.Wait(s.ctx, beside.Recovery, command+" shows "+text, func(context.Context) (bool, string, error) {
-		out, _ := s.cli(command) // findings make it exit with an error
+	s.Helper()
+	s.Await(command+" shows "+text, func(context.Context) (bool, string, error) {
+		out, _ := s.TryQuorate(command) // findings make it exit with an error
 		if !strings.Contains(strings.Join(strings.Fields(out), " "), text) {
 			time.Sleep(time.Second)
 			return false, out, nil
 		}
 		return true, out, nil
-	}))
+	})
 }
 
 func (s *scene) set(resource, op, path, value string) {
-	r, err := s.Cluster.Resource(s.ctx, resource)
-	must(s.t, err)
-	patch := fmt.Appendf(nil, `[{"op":%q,"path":%q,"value":%q}]`, op, path, value)
-	must(s.t, s.Cluster.Patch(s.ctx, r, client.RawPatch(types.JSONPatchType, patch)))
-}
-
-func (s *scene) move(host string) {
-	s.t.Helper()
-	must(s.t, s.Cluster.Move(s.ctx, beside.Recovery, shop.Group, host))
+	s.Patch(s.Resource(resource), fmt.Sprintf(`[{"op":%q,"path":%q,"value":%q}]`, op, path, value))
 }
 
 // returns waits until clients are served again.
 func (s *scene) returns() {
-	s.t.Helper()
+	s.Helper()
 	began := time.Now()
-	v := s.Visited(s.t, s.ctx, shop)
-	s.t.Logf("%s serves %s after the cause is gone", v.Host, time.Since(began).Round(100*time.Millisecond))
+	v := s.Visited(shop)
+	s.Logf("%s serves %s after the cause is gone", v.Host, time.Since(began).Round(100*time.Millisecond))
 }
 
 func (s *scene) startHolder() (pid string) {
-	return s.sh("node-a", "cd /srv/quorate/shop; setsid sleep 300 </dev/null >/dev/null 2>&1 & echo $!")
+	return s.Host("node-a").Run("cd /srv/quorate/shop; setsid sleep 300 </dev/null >/dev/null 2>&1 & echo $!")
 }
 
 func shellInMount(s *scene) {
 	pid := s.startHolder()
-	s.move("node-c")
-	s.sh("node-a", "! test -e /proc/"+pid+"/cwd")
-	_, err := s.Kill(s.ctx, "node-c")
-	must(s.t, err)
-	must(s.t, s.Cluster.WaitOnline(s.ctx, beside.Recovery, shop.Group, "node-a"))
+	s.Move(shop.Group, "node-c")
+	s.Host("node-a").Run("! test -e /proc/" + pid + "/cwd")
+	s.PowerCut("node-c")
+	s.AwaitOnline(shop.Group, "node-a")
 }
 
 func holderReported(s *scene) {
 	setPolicy := func(policy string) {
 		s.set("shop-disk", "add", "/spec/loopbackDisk/mountHolders", policy)
-		must(s.t, observe.Wait(s.ctx, beside.Recovery, "the agent has the edit", func(ctx context.Context) (bool, string, error) {
-			r, err := s.Cluster.Resource(ctx, "shop-disk")
-			return err == nil && r.Status.ObservedGeneration == r.Generation, "", err
-		}))
+		s.AwaitResource("shop-disk", "the agent has the edit", func(r *v1alpha1.Resource) bool {
+			return r.Status.ObservedGeneration == r.Generation
+		})
 	}
 	setPolicy("Report")
 	pid := s.startHolder()
-	s.move("node-c")
+	s.Move(shop.Group, "node-c")
 	s.shows("status", "process "+pid+" (sleep)")
 	s.shows("validate", "process "+pid+" (sleep)")
 	// With the default, the next start on the host ends the holder.
 	setPolicy("Kill")
-	s.move("node-a")
+	s.Move(shop.Group, "node-a")
 }
 
 func lateStorage(s *scene) {
+	s.PowerCut(s.Hosts...)
 	for _, host := range s.Hosts {
-		_, err := s.Kill(s.ctx, host)
-		must(s.t, err)
-	}
-	for _, host := range s.Hosts {
-		must(s.t, s.Start(s.ctx, host))
-		must(s.t, s.DiskFail(s.ctx, host, 0))
+		s.PowerOn(host)
+		s.Must(s.DiskFail(s.Ctx, host, 0))
 	}
 	time.Sleep(2 * outage)
 	s.shows("status", "input/output error")
 	for _, host := range s.Hosts {
-		must(s.t, s.DiskHeal(s.ctx, host, 0))
+		s.Must(s.DiskHeal(s.Ctx, host, 0))
 	}
 	s.returns()
 }
 
 // storageLostInUse also crashes the application, and gives the storage back to a single host that is not the first choice.
 func storageLostInUse(s *scene) {
-	pid := s.Visited(s.t, s.ctx, shop).PID
+	pid := s.Visited(shop).PID
 	for _, host := range s.Hosts {
-		must(s.t, s.DiskFail(s.ctx, host, 1))
+		s.Must(s.DiskFail(s.Ctx, host, 1))
 	}
-	s.sh("node-a", fmt.Sprintf("kill -9 %d || true", pid))
+	s.Host("node-a").Run(fmt.Sprintf("kill -9 %d || true", pid))
 	time.Sleep(outage)
-	must(s.t, s.DiskHeal(s.ctx, "node-b", 1))
+	s.Must(s.DiskHeal(s.Ctx, "node-b", 1))
 	s.returns()
 	for _, host := range s.Hosts {
-		must(s.t, s.DiskHeal(s.ctx, host, 1))
+		s.Must(s.DiskHeal(s.Ctx, host, 1))
 	}
 }
 
 func hostAddressesLost(s *scene) {
 	for _, host := range s.Hosts {
-		s.sh(host, "ip addr flush dev lan0 scope global")
+		s.Host(host).Run("ip addr flush dev lan0 scope global")
 	}
 	time.Sleep(outage)
 	for i, host := range s.Hosts {
-		s.sh(host, fmt.Sprintf("ip addr add 10.77.2.%[1]d/24 dev lan0; ip addr add fd77:2::%[1]d/64 dev lan0 nodad", 11+i))
+		s.Host(host).Run(fmt.Sprintf("ip addr add 10.77.2.%[1]d/24 dev lan0; ip addr add fd77:2::%[1]d/64 dev lan0 nodad", 11+i))
 	}
 	s.returns()
 }
 
 func addressInUse(s *scene) {
-	s.sh(lab.Client, "ip addr add "+shop.Address+"/32 dev lan0")
-	must(s.t, s.Cluster.Annotate(s.ctx, shop.Group, v1alpha1.MoveToAnnotation, "node-c"))
+	s.Host(lab.Client).Run("ip addr add " + shop.Address + "/32 dev lan0")
+	s.Must(s.Cluster.Annotate(s.Ctx, shop.Group, v1alpha1.MoveToAnnotation, "node-c"))
 	s.shows("status", "AddressInUse")
-	s.sh(lab.Client, "ip addr del "+shop.Address+"/32 dev lan0")
+	s.Host(lab.Client).Run("ip addr del " + shop.Address + "/32 dev lan0")
 	s.returns()
 }
 
@@ -216,38 +164,36 @@ const (
 
 func (s *scene) breakCommand(missing string) {
 	s.set("shop-web", "replace", commandPath, missing)
-	must(s.t, s.Cluster.WaitGroup(s.ctx, beside.Recovery, shop.Group, "given up", func(g *v1alpha1.ResourceGroup) bool {
+	s.AwaitGroup(shop.Group, "given up", func(g *v1alpha1.ResourceGroup) bool {
 		return g.Status.FailedSince != nil
-	}))
+	})
 }
 
 func correctedSpec(s *scene) {
 	s.breakCommand(binary + "-typo")
 	s.set("shop-web", "replace", commandPath, binary)
-	must(s.t, s.Cluster.WaitOnline(s.ctx, beside.Recovery, shop.Group, ""))
-	owner := s.group().Status.Owner
-	must(s.t, s.CableOut(s.ctx, owner, "lan", true))
-	s.Served(s.t, s.ctx, shop, owner)
-	must(s.t, s.CableOut(s.ctx, owner, "lan", false))
+	s.AwaitOnline(shop.Group, "")
+	owner := s.Group(shop.Group).Status.Owner
+	s.Must(s.CableOut(s.Ctx, owner, "lan", true))
+	s.Served(shop, owner)
+	s.Must(s.CableOut(s.Ctx, owner, "lan", false))
 }
 
 func onlineRetries(s *scene) {
 	s.breakCommand("/srv/installed-late")
 	s.shows("status", "kubectl quorate online shop -n demo")
 	for _, host := range s.Hosts {
-		s.sh(host, "ln -s "+binary+" /srv/installed-late")
+		s.Host(host).Run("ln -s " + binary + " /srv/installed-late")
 	}
-	if out, err := s.cli("online", "shop", "-n", "demo", "--timeout", beside.Recovery.String()); err != nil {
-		s.t.Errorf("online: %v\n%s", err, out)
-	}
+	s.Kubectl("quorate", "online", "shop", "-n", "demo", "--timeout", beside.Recovery.String())
 }
 
 func withoutAPIServer(s *scene) {
-	must(s.t, s.Cluster.SetAutonomy(s.ctx, "demo", v1alpha1.AutonomyEnabled))
-	s.move("node-c") // the agents see the new setting in the meantime
-	s.move("node-a")
-	must(s.t, s.StopAPI(s.ctx))
+	s.Must(s.Cluster.SetAutonomy(s.Ctx, "demo", v1alpha1.AutonomyEnabled))
+	s.Move(shop.Group, "node-c") // the agents see the new setting in the meantime
+	s.Move(shop.Group, "node-a")
+	s.Must(s.StopAPI(s.Ctx))
 	storageLostInUse(s)
-	must(s.t, s.StartAPI(s.ctx))
-	must(s.t, s.Cluster.WaitOnline(s.ctx, beside.Recovery, shop.Group, "node-b"))
+	s.Must(s.StartAPI(s.Ctx))
+	s.AwaitOnline(shop.Group, "node-b")
 }

@@ -4,20 +4,17 @@ package repair
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 const (
 	owner   = "node-a"
-	timeout = time.Minute
 	guarded = "nft list set arp quorate managed4 | grep -q 10.77.2.101 && nft list chain inet quorate in | grep -q drop"
 	// networkManager takes lan0 over from systemd-networkd.
 	networkManager = `printf '[keyfile]\nunmanaged-devices=*,except:interface-name:lan0\n[device]\nmatch-device=interface-name:lan0\nmanaged=1\n' \
@@ -51,67 +48,45 @@ func TestPinned(t *testing.T) {
 	bed := up(t)
 	survive(t, bed, true)
 	// A host that hangs right after a reload must still fall silent.
-	ctx := t.Context()
-	shell(t, bed, "systemctl kill --kill-whom=all --signal=STOP quorate-agent; nft flush ruleset")
-	beside.Must(t, bed.Freeze(ctx, owner))
-	bed.Served(t, ctx, shop, owner)
-	beside.Must(t, bed.Thaw(ctx, owner))
+	c := bed.BeginUnaudited(t, "with agent and guardian stopped, nothing ends the processes")
+	c.Host(owner).Run("systemctl kill --kill-whom=all --signal=STOP quorate-agent; nft flush ruleset")
+	c.Must(c.Freeze(c.Ctx, owner))
+	c.Served(shop, owner)
+	c.Must(c.Thaw(c.Ctx, owner))
 }
 
 func TestUnpinned(t *testing.T) { survive(t, up(t, "--unpinned-rules"), false) }
 
-func up(t *testing.T, agentArgs ...string) *beside.Bed {
+func up(t *testing.T, agentArgs ...string) *e2etest.Suite {
 	t.Helper()
-	need.Test(t, need.Cluster)
-	if os.Getenv("QUORATE_TEST_FULL") == "" {
-		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
-	}
-	bed, err := beside.NewBed(t.Context(), lab.Options{Name: "repair", Hosts: 3, Systemd: true, AgentArgs: agentArgs}, "../../../config/samples/demo")
-	if bed != nil {
-		t.Cleanup(func() {
-			if t.Failed() {
-				beside.KeepLogs(bed.Lab)
-			}
-			beside.Must(t, bed.Down(context.Background()))
-		})
-	}
-	beside.Must(t, err)
-	beside.Must(t, bed.Home(t.Context(), shop))
-	return bed
+	e2etest.Long(t)
+	return e2etest.Up(t, e2etest.Suite{Options: lab.Options{Name: "repair", Systemd: true, AgentArgs: agentArgs}, Sites: []beside.Site{shop}, Timeout: time.Hour})
 }
 
-func shell(t *testing.T, bed *beside.Bed, script string) {
-	t.Helper()
-	if out, err := bed.Exec(t.Context(), owner, "sh", "-ec", script); err != nil {
-		t.Fatalf("%s: %v: %s", script, err, out)
-	}
-}
-
-func survive(t *testing.T, bed *beside.Bed, pinned bool) {
-	t.Helper()
-	ctx := t.Context()
-	for _, m := range mishaps {
-		t.Run(m.name, func(t *testing.T) {
-			before := bed.Visited(t, ctx, shop)
-			if m.lossless {
-				defer beside.Quiet(t, bed.Watch(t, ctx, shop))
-			}
-			shell(t, bed, m.script)
-			time.Sleep(3 * time.Second) // an address that is taken for failed is restarted within this time
-			shell(t, bed, guarded)
-			if after := bed.Visited(t, ctx, shop); after.Host != owner || after.PID != before.PID {
-				t.Errorf("the application was restarted: %+v, then %+v", before, after)
-			}
+func survive(t *testing.T, bed *e2etest.Suite, pinned bool) {
+	t.Run("mishaps", func(t *testing.T) {
+		c := bed.Begin(t)
+		for _, m := range mishaps {
+			c.Step(m.name, func(c *e2etest.Test) {
+				before := c.Visited(shop)
+				if m.lossless {
+					defer beside.Quiet(c.T, c.Watch(shop))
+				}
+				c.Host(owner).Run(m.script)
+				time.Sleep(3 * time.Second) // an address that is taken for failed is restarted within this time
+				c.Host(owner).Run(guarded)
+				if after := c.Visited(shop); after.Host != owner || after.PID != before.PID {
+					c.Errorf("the application was restarted: %+v, then %+v", before, after)
+				}
+			})
+		}
+		c.Await("Events report the repairs", func(ctx context.Context) (bool, string, error) {
+			events, err := c.Cluster.Events(ctx, "Node", owner)
+			all := fmt.Sprint(events)
+			return strings.Contains(all, "FirewallRulesRestored") && strings.Contains(all, "AddressRestored"), all, err
 		})
-	}
-	beside.Must(t, observe.Wait(ctx, timeout, "Events report the repairs", func(ctx context.Context) (bool, string, error) {
-		events, err := bed.Cluster.Events(ctx, "Node", owner)
-		all := fmt.Sprint(events)
-		return strings.Contains(all, "FirewallRulesRestored") && strings.Contains(all, "AddressRestored"), all, err
-	}))
-	node, err := bed.Cluster.Node(ctx, owner)
-	beside.Must(t, err)
-	if got := node.Status.Agent.Guards.RulesPinned; got != pinned {
-		t.Errorf("rulesPinned = %v", got)
-	}
+		if got := c.Node(owner).Status.Agent.Guards.RulesPinned; got != pinned {
+			t.Errorf("rulesPinned = %v", got)
+		}
+	})
 }

@@ -3,7 +3,7 @@ package shutdown
 import (
 	"context"
 	_ "embed"
-	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -34,73 +34,58 @@ var (
 
 // scene is a test on a lab.
 type scene struct {
-	*beside.Bed
-	t *testing.T
+	*e2etest.Test
 }
 
 func newScene(t *testing.T, o lab.Options) *scene {
 	t.Helper()
-	need.Test(t, need.Cluster)
-	if os.Getenv("QUORATE_TEST_FULL") == "" {
-		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
-	}
+	e2etest.Long(t)
 	o.Name, o.Hosts, o.Systemd = "shutdown", 2, true
-	bed, err := beside.NewBed(t.Context(), o, "testdata/cluster")
-	if bed != nil {
-		t.Cleanup(func() {
-			code := 0
-			if beside.TakeDown(bed.Lab, &code); code != 0 {
-				t.Error("the lab was not taken down")
-			}
-		})
-	}
-	s := &scene{bed, t}
-	s.must(err)
-	for _, host := range s.Hosts {
-		s.sh(host, ledgerInstall)
-	}
-	for _, object := range beside.Objects(t, ledgerManifests) {
-		s.must(s.Cluster.Create(t.Context(), object))
-	}
+	samples, err := filepath.Abs("testdata/cluster")
+	beside.Must(t, err)
+	s := &scene{e2etest.Up(t, e2etest.Suite{Options: o, Samples: samples, Timeout: time.Hour}).Begin(t)}
+	s.RunOnAll(ledgerInstall)
+	s.Apply(ledgerManifests)
 	return s
 }
 
 // run runs a subtest that begins with the ledger on owner. Afterwards the cluster must become healthy by itself, the ledger's log must
 // read wantLog, and no exit may count toward quarantine.
-func (s *scene) run(name, owner, wantLog string, test func(context.Context, *scene)) {
-	passed := s.t.Run(name, func(t *testing.T) {
-		s := &scene{s.Bed, t}
-		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+func (s *scene) run(name, owner, wantLog string, test func(*scene)) {
+	passed := s.Step(name, func(c *e2etest.Test) {
+		var cancel context.CancelFunc
+		c.Ctx, cancel = context.WithTimeout(c.Ctx, 3*time.Minute)
 		defer cancel()
-		s.must(s.Home(ctx, beside.Shop, beside.News, beside.Site{Group: "ledger", Home: owner}))
-		s.logOnceStarted(ctx)
-		s.sh(owner, "rm -f /var/tmp/ledger-stopping; echo app-start >"+ledgerLog)
-		test(ctx, s)
-		s.wait(ctx, "both agents are in one view", func(ctx context.Context) (bool, string, error) {
+		s := &scene{c}
+		s.Must(s.Home(s.Ctx, beside.Shop, beside.News, beside.Site{Group: "ledger", Home: owner}))
+		s.logOnceStarted()
+		s.Host(owner).Run("rm -f /var/tmp/ledger-stopping; echo app-start >" + ledgerLog)
+		test(s)
+		s.Await("both agents are in one view", func(ctx context.Context) (bool, string, error) {
 			a, errA := observe.AgentStatus(ctx, s, nodeA)
 			b, errB := observe.AgentStatus(ctx, s, nodeB)
 			return errA == nil && errB == nil && a.Acting && b.Acting && a.View == b.View, "", nil
 		})
-		if got := strings.TrimSpace(strings.TrimPrefix(s.logOnceStarted(ctx), "app-start")); got != wantLog {
-			t.Errorf("the ledger logged %q, want %q", got, wantLog)
+		if got := strings.TrimSpace(strings.TrimPrefix(s.logOnceStarted(), "app-start")); got != wantLog {
+			s.Errorf("the ledger logged %q, want %q", got, wantLog)
 		}
-		s.must(s.Home(ctx, beside.Shop, beside.News))
+		s.Must(s.Home(s.Ctx, beside.Shop, beside.News))
 		for _, host := range s.Hosts {
-			n, err := s.Cluster.Node(ctx, host)
-			if s.must(err); len(n.Status.UngracefulExits) > 0 {
-				t.Errorf("%s has exits that count toward quarantine: %v", host, n.Status.UngracefulExits)
+			n := s.Node(host)
+			if len(n.Status.UngracefulExits) > 0 {
+				s.Errorf("%s has exits that count toward quarantine: %v", host, n.Status.UngracefulExits)
 			}
 		}
 	})
 	if !passed {
-		s.t.FailNow()
+		s.FailNow()
 	}
 }
 
 // logOnceStarted returns the ledger's log as soon as its application runs on some host.
-func (s *scene) logOnceStarted(ctx context.Context) (log string) {
-	s.t.Helper()
-	s.wait(ctx, "the ledger runs", func(ctx context.Context) (bool, string, error) {
+func (s *scene) logOnceStarted() (log string) {
+	s.Helper()
+	s.Await("the ledger runs", func(ctx context.Context) (bool, string, error) {
 		for _, host := range s.Hosts {
 			if out, err := s.Exec(ctx, host, "cat", ledgerLog); err == nil {
 				log = strings.Join(strings.Fields(out), " ")
@@ -112,52 +97,34 @@ func (s *scene) logOnceStarted(ctx context.Context) (log string) {
 }
 
 // movesTo checks that event moves the ledger to the survivor as a drain does, and that the survivor never loses quorum.
-func (s *scene) movesTo(ctx context.Context, survivor string, event func()) {
-	s.t.Helper()
-	s.keepsQuorum(ctx, survivor, event)
-	s.must(s.Cluster.WaitOnline(ctx, beside.Recovery, "ledger", survivor))
-	g, err := s.Cluster.Group(ctx, "ledger")
-	if s.must(err); g.Status.Assignment.Reason != "Drain" {
-		s.t.Errorf("the move was not planned: %s", observe.Describe(g))
+func (s *scene) movesTo(survivor string, event func()) {
+	s.Helper()
+	s.keepsQuorum(survivor, event)
+	s.AwaitOnline("ledger", survivor)
+	g := s.Group("ledger")
+	if g.Status.Assignment.Reason != "Drain" {
+		s.Errorf("the move was not planned: %s", observe.Describe(g))
 	}
 }
 
-func (s *scene) keepsQuorum(ctx context.Context, survivor string, event func()) {
-	s.t.Helper()
-	before, err := observe.AgentStatus(ctx, s, survivor)
-	s.must(err)
+func (s *scene) keepsQuorum(survivor string, event func()) {
+	s.Helper()
+	before := s.Agent(survivor)
 	event()
 	time.Sleep(2 * time.Second) // longer than the lease
-	after, err := observe.AgentStatus(ctx, s, survivor)
-	if s.must(err); after.Generation != before.Generation {
-		s.t.Errorf("%s lost quorum: generation %d became %d", survivor, before.Generation, after.Generation)
+	after := s.Agent(survivor)
+	if after.Generation != before.Generation {
+		s.Errorf("%s lost quorum: generation %d became %d", survivor, before.Generation, after.Generation)
 	}
 }
 
 func (s *scene) patchSpec(c client.Client, object client.Object, name, spec string) {
-	s.t.Helper()
+	s.Helper()
 	object.SetName(name)
-	s.must(c.Patch(s.t.Context(), object, client.RawPatch(types.MergePatchType, []byte(`{"spec":`+spec+`}`))))
+	s.Must(c.Patch(s.Ctx, object, client.RawPatch(types.MergePatchType, []byte(`{"spec":`+spec+`}`))))
 }
 
 func (s *scene) patchCluster(spec string) {
-	s.t.Helper()
+	s.Helper()
 	s.patchSpec(s.Cluster, &v1alpha1.Cluster{}, "demo", spec)
-}
-
-func (s *scene) sh(host, script string) {
-	s.t.Helper()
-	if out, err := s.Exec(s.t.Context(), host, "sh", "-ec", script); err != nil {
-		s.t.Fatalf("%s on %s: %v\n%s", script, host, err, out)
-	}
-}
-
-func (s *scene) wait(ctx context.Context, what string, done func(context.Context) (bool, string, error)) {
-	s.t.Helper()
-	s.must(observe.Wait(ctx, beside.Recovery, what, done))
-}
-
-func (s *scene) must(err error) {
-	s.t.Helper()
-	beside.Must(s.t, err)
 }

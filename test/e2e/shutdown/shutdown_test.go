@@ -1,7 +1,6 @@
 package shutdown
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"testing"
@@ -13,70 +12,69 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 const installPackage = "dpkg --install /opt/quorate/quorate-agent.deb"
 
 func TestPackage(t *testing.T) {
 	s := newScene(t, lab.Options{})
-	s.run("restart and upgrade", nodeA, "", func(ctx context.Context, s *scene) {
-		s.keepsQuorum(ctx, nodeA, func() { s.sh(nodeA, "systemctl restart quorate-agent quorate-shutdown") })
-		s.keepsQuorum(ctx, nodeA, func() { s.sh(nodeA, installPackage) })
+	s.run("restart and upgrade", nodeA, "", func(s *scene) {
+		s.keepsQuorum(nodeA, func() { s.Host(nodeA).Run("systemctl restart quorate-agent quorate-shutdown") })
+		s.keepsQuorum(nodeA, func() { s.Host(nodeA).Run(installPackage) })
 	})
 	s.run("reboot of the voter", nodeA, oneMove, reboot(nodeA, nodeB))
 	s.run("reboot of the other", nodeB, oneMove, reboot(nodeB, nodeA))
-	s.run("stop of the unit", nodeA, oneMove, func(ctx context.Context, s *scene) {
-		s.movesTo(ctx, nodeB, func() { s.sh(nodeA, "systemctl stop quorate-agent") })
-		s.sh(nodeA, "systemctl start quorate-agent")
+	s.run("stop of the unit", nodeA, oneMove, func(s *scene) {
+		s.movesTo(nodeB, func() { s.Host(nodeA).Run("systemctl stop quorate-agent") })
+		s.Host(nodeA).Run("systemctl start quorate-agent")
 	})
-	s.run("removal", nodeB, oneMove, func(ctx context.Context, s *scene) {
-		s.movesTo(ctx, nodeA, func() { s.sh(nodeB, "dpkg --remove quorate-agent") })
-		s.sh(nodeB, installPackage+"; systemctl start quorate-agent")
+	s.run("removal", nodeB, oneMove, func(s *scene) {
+		s.movesTo(nodeA, func() { s.Host(nodeB).Run("dpkg --remove quorate-agent") })
+		s.Host(nodeB).Run(installPackage + "; systemctl start quorate-agent")
 	})
-	s.run("agent killed during the shutdown", nodeA, oneMove, func(ctx context.Context, s *scene) {
-		s.sh(nodeA, `systemd-run -p DefaultDependencies=no sh -c 'until [ -e /var/tmp/ledger-stopping ]; do sleep 0.2; done
+	s.run("agent killed during the shutdown", nodeA, oneMove, func(s *scene) {
+		s.Host(nodeA).Run(`systemd-run -p DefaultDependencies=no sh -c 'until [ -e /var/tmp/ledger-stopping ]; do sleep 0.2; done
 systemctl kill --kill-who=main --signal=KILL quorate-agent && touch /var/tmp/agent-killed'`)
-		reboot(nodeA, nodeB)(ctx, s)
-		s.sh(nodeA, "rm /var/tmp/agent-killed")
+		reboot(nodeA, nodeB)(s)
+		s.Host(nodeA).Run("rm /var/tmp/agent-killed")
 	})
 	s.run("all hosts", nodeB, oneMove, powerOffAll)
 }
 
 func TestWithoutDrain(t *testing.T) {
 	s := newScene(t, lab.Options{})
-	s.run("maintenance", nodeA, oneMove, func(ctx context.Context, s *scene) {
+	s.run("maintenance", nodeA, oneMove, func(s *scene) {
 		s.patchCluster(`{"maintenance":true}`)
-		s.keepsQuorum(ctx, nodeB, func() { s.must(s.Reboot(ctx, nodeA)) })
+		s.keepsQuorum(nodeB, func() { s.Must(s.Reboot(s.Ctx, nodeA)) })
 		s.patchCluster(`{"maintenance":false}`)
 	})
-	s.run("API server down", nodeA, oneMove, func(ctx context.Context, s *scene) {
-		s.must(s.StopAPI(ctx))
-		s.keepsQuorum(ctx, nodeB, func() { s.must(s.Reboot(ctx, nodeA)) })
-		s.must(s.StartAPI(ctx))
+	s.run("API server down", nodeA, oneMove, func(s *scene) {
+		s.Must(s.StopAPI(s.Ctx))
+		s.keepsQuorum(nodeB, func() { s.Must(s.Reboot(s.Ctx, nodeA)) })
+		s.Must(s.StartAPI(s.Ctx))
 	})
-	s.run("autonomy", nodeA, oneMove, func(ctx context.Context, s *scene) {
-		s.must(s.Cluster.SetAutonomy(ctx, "demo", v1alpha1.AutonomyEnabled))
+	s.run("autonomy", nodeA, oneMove, func(s *scene) {
+		s.Must(s.Cluster.SetAutonomy(s.Ctx, "demo", v1alpha1.AutonomyEnabled))
 		time.Sleep(5 * time.Second) // the agents copy the cluster's objects
-		s.must(s.StopAPI(ctx))
-		s.keepsQuorum(ctx, nodeB, func() { s.must(s.PowerOff(ctx, nodeA)) })
-		s.logOnceStarted(ctx)
-		s.must(s.StartAPI(ctx))
-		s.must(s.Start(ctx, nodeA))
+		s.Must(s.StopAPI(s.Ctx))
+		s.keepsQuorum(nodeB, func() { s.Must(s.PowerOff(s.Ctx, nodeA)) })
+		s.logOnceStarted()
+		s.Must(s.StartAPI(s.Ctx))
+		s.PowerOn(nodeA)
 	})
 }
 
 func TestControlPlaneOnTheHost(t *testing.T) {
 	s := newScene(t, lab.Options{APIOnHosts: 1})
-	s.run("power off", nodeA, oneMove, func(ctx context.Context, s *scene) {
+	s.run("power off", nodeA, oneMove, func(s *scene) {
 		// The drop-in that docs/how-to/shutdown.md recommends, with the lab's unit names.
-		s.sh(nodeA, `mkdir -p /etc/systemd/system/quorate-shutdown.service.d
+		s.Host(nodeA).Run(`mkdir -p /etc/systemd/system/quorate-shutdown.service.d
 printf '[Unit]\nAfter=quorate-etcd.service quorate-kube-apiserver.service\n' >/etc/systemd/system/quorate-shutdown.service.d/api.conf
 systemctl daemon-reload`)
-		s.keepsQuorum(ctx, nodeB, func() { s.must(s.PowerOff(ctx, nodeA)) })
-		s.logOnceStarted(ctx)
-		s.Served(s.t, ctx, beside.Shop, nodeA)
-		s.must(s.Start(ctx, nodeA))
+		s.keepsQuorum(nodeB, func() { s.Must(s.PowerOff(s.Ctx, nodeA)) })
+		s.logOnceStarted()
+		s.Served(beside.Shop, nodeA)
+		s.PowerOn(nodeA)
 	})
 }
 
@@ -84,54 +82,51 @@ func TestKubernetes(t *testing.T) {
 	s := newScene(t, lab.Options{})
 	s.run("cordon", nodeA, oneMove, cordon)
 	// The DaemonSet's command replaces the package, as a service that systemd stops at the very beginning of the shutdown.
-	s.run("pod", nodeB, oneMove+" "+oneMove, func(ctx context.Context, s *scene) {
+	s.run("pod", nodeB, oneMove+" "+oneMove, func(s *scene) {
 		keeper, err := os.Open(filepath.Join(os.Getenv("QUORATE_BIN"), "quorate-on-host"))
-		s.must(err)
+		s.Must(err)
 		defer keeper.Close()
-		s.must(s.ExecStreams(ctx, lab.Streams{In: keeper}, nodeA, "sh", "-ec", "cat >/opt/quorate-on-host; chmod +x /opt/quorate-on-host"))
-		s.sh(nodeA, `cp /usr/bin/quorate-agent /opt/; cp /etc/quorate/kubeconfig /opt/; dpkg --remove quorate-agent`)
+		s.Must(s.ExecStreams(s.Ctx, lab.Streams{In: keeper}, nodeA, "sh", "-ec", "cat >/opt/quorate-on-host; chmod +x /opt/quorate-on-host"))
+		s.Host(nodeA).Run(`cp /usr/bin/quorate-agent /opt/; cp /etc/quorate/kubeconfig /opt/; dpkg --remove quorate-agent`)
 		const startPod = `. /etc/default/quorate-agent
 systemd-run /opt/quorate-on-host run --node=node-a --cluster=demo --kubeconfig=/opt/kubeconfig $QUORATE_ARGS`
-		s.must(s.Cluster.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeDown, nodeA))
-		s.sh(nodeA, startPod)
-		s.must(s.Home(ctx, beside.Shop, beside.Site{Group: "ledger", Home: nodeA}))
-		s.logOnceStarted(ctx)
-		reboot(nodeA, nodeB)(ctx, s)
-		s.sh(nodeA, startPod)
+		s.AwaitNodes(v1alpha1.NodeDown, nodeA)
+		s.Host(nodeA).Run(startPod)
+		s.Must(s.Home(s.Ctx, beside.Shop, beside.Site{Group: "ledger", Home: nodeA}))
+		s.logOnceStarted()
+		reboot(nodeA, nodeB)(s)
+		s.Host(nodeA).Run(startPod)
 	})
 }
 
-func reboot(host, survivor string) func(context.Context, *scene) {
-	return func(ctx context.Context, s *scene) {
-		s.movesTo(ctx, survivor, func() { s.must(s.Reboot(ctx, host)) })
+func reboot(host, survivor string) func(*scene) {
+	return func(s *scene) {
+		s.movesTo(survivor, func() { s.Must(s.Reboot(s.Ctx, host)) })
 	}
 }
 
-func powerOffAll(ctx context.Context, s *scene) {
+func powerOffAll(s *scene) {
 	var all errgroup.Group
 	for _, host := range s.Hosts {
-		all.Go(func() error { return s.PowerOff(ctx, host) })
+		all.Go(func() error { return s.PowerOff(s.Ctx, host) })
 	}
-	s.must(all.Wait())
-	for _, host := range s.Hosts {
-		s.must(s.Start(ctx, host))
-	}
+	s.Must(all.Wait())
+	s.PowerOn(s.Hosts...)
 }
 
-func cordon(ctx context.Context, s *scene) {
-	admin, err := observe.New(beside.AdminKubeconfig(s.t, s.Lab), "demo") // Kubernetes nodes are outside the operator's role
-	s.must(err)
+func cordon(s *scene) {
+	admin := s.Admin()
 	host := &unstructured.Unstructured{}
 	host.SetAPIVersion("v1")
 	host.SetKind("Node")
 	host.SetName(nodeA)
-	s.must(admin.Create(ctx, host))
+	s.Must(admin.Create(s.Ctx, host))
 	s.patchSpec(admin, host, nodeA, `{"unschedulable":true}`)
 	time.Sleep(3 * time.Second) // longer than the manager's poll interval
-	n, err := s.Cluster.Node(ctx, nodeA)
-	if s.must(err); n.Status.State != v1alpha1.NodeUp {
-		s.t.Errorf("without drainOnCordon a cordoned node is %s", n.Status.State)
+	n := s.Node(nodeA)
+	if n.Status.State != v1alpha1.NodeUp {
+		s.Errorf("without drainOnCordon a cordoned node is %s", n.Status.State)
 	}
-	s.movesTo(ctx, nodeB, func() { s.patchCluster(`{"drainOnCordon":true}`) })
+	s.movesTo(nodeB, func() { s.patchCluster(`{"drainOnCordon":true}`) })
 	s.patchSpec(admin, host, nodeA, `{"unschedulable":false}`)
 }

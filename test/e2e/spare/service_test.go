@@ -7,12 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 const (
@@ -44,65 +41,54 @@ spec:
 `
 )
 
-func patch(t *testing.T, ctx context.Context, o client.Object, operations string) {
-	t.Helper()
-	must(t, bed.Cluster.Patch(ctx, o, client.RawPatch(types.JSONPatchType, []byte(operations))))
-}
-
 // A unit of a real systemd is under the load of outside clients: the agent of its host is killed and nobody notices; its process is killed, and
 // it is the cluster that starts it again; its host loses its power, and another one goes on with everything that was acknowledged.
 func TestService(t *testing.T) {
-	ctx := begin(t)
+	c := bed.Begin(t)
 	s := site("west", "10.77.2.154", "node-c")
 	for _, host := range []string{s.Home, standby} {
-		must(t, bed.RunSystemd(ctx, host, "west.service", westUnit))
+		c.Must(c.RunSystemd(c.Ctx, host, "west.service", westUnit))
 	}
-	cluster := &v1alpha1.Cluster{}
-	cluster.Name = "demo"
-	patch(t, ctx, cluster, `[{"op": "replace", "path": "/spec/allowedResourceTypes/0/types", "value": ["*"]}]`)
-	beside.Create(t, ctx, bed.Cluster, west, func(ctx context.Context) {
-		bed.NothingOn(t, ctx, standby, s)
-		if out, err := bed.Exec(ctx, standby, "ls", "/run/systemd/system"); err != nil || strings.Contains(out, "west.service.d") {
+	c.Patch(c.DemoCluster(), `[{"op": "replace", "path": "/spec/allowedResourceTypes/0/types", "value": ["*"]}]`)
+	c.Create(west, func(c *e2etest.Test) {
+		c.NothingOn(t, c.Ctx, standby, s)
+		if out, err := c.Exec(c.Ctx, standby, "ls", "/run/systemd/system"); err != nil || strings.Contains(out, "west.service.d") {
 			t.Errorf("the drop-in is left: %s, %v", out, err)
 		}
 	})
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, s.Group, s.Home))
+	c.AwaitOnline(s.Group, s.Home)
 
-	before, clients := bed.Visited(t, ctx, s), bed.Watch(t, ctx, s)
+	before, clients := c.Visited(s), c.Watch(s)
 	for range 3 {
-		_, err := bed.Exec(ctx, s.Home, "pkill", "-9", "-f", "quorate-agent run")
-		must(t, err)
+		c.Host(s.Home).Exec("pkill", "-9", "-f", "quorate-agent run")
 		time.Sleep(2 * time.Second)
 	}
 	beside.Quiet(t, clients)
-	if after := bed.Visited(t, ctx, s); after.Host != s.Home || after.PID != before.PID {
+	if after := c.Visited(s); after.Host != s.Home || after.PID != before.PID {
 		t.Fatalf("the unit has noticed new agents: %+v, then %+v", before, after)
 	}
 
-	_, err := bed.Exec(ctx, s.Home, "kill", "-9", fmt.Sprint(before.PID))
-	must(t, err)
-	must(t, observe.Wait(ctx, beside.Recovery, "the cluster has restarted it", func(ctx context.Context) (bool, string, error) {
-		r, err := bed.Cluster.Resource(ctx, "west-web")
-		return err == nil && r.Status.State == v1alpha1.ResourceOnline && r.Status.Restarts == 1, fmt.Sprintf("%+v", r), err
-	}))
-	loseHome(t, ctx, s)
+	c.Host(s.Home).Exec("kill", "-9", fmt.Sprint(before.PID))
+	c.AwaitResource("west-web", "the cluster has restarted it", func(r *v1alpha1.Resource) bool {
+		return r.Status.State == v1alpha1.ResourceOnline && r.Status.Restarts == 1
+	})
+	loseHome(c, s)
 }
 
 // Another health check is taken over by a process that runs on under its clients, and is in force.
 func TestCheckChangedInPlace(t *testing.T) {
-	ctx := begin(t)
+	c := bed.Begin(t)
 	s := sites[0]
-	web, err := bed.Cluster.Resource(ctx, "north-web")
-	must(t, err)
-	before, clients := bed.Visited(t, ctx, s), bed.Watch(t, ctx, s)
-	patch(t, ctx, web, `[{"op": "add", "path": "/spec/genericApplication/health/looksAlive", "value": {"exec": {"command": ["/bin/touch", "/run/checked"]}}}]`)
-	must(t, observe.Wait(ctx, beside.Recovery, "the new check has run", func(ctx context.Context) (bool, string, error) {
-		out, err := bed.Exec(ctx, s.Home, "rm", "/run/checked")
+	web := c.Resource("north-web")
+	before, clients := c.Visited(s), c.Watch(s)
+	c.Patch(web, `[{"op": "add", "path": "/spec/genericApplication/health/looksAlive", "value": {"exec": {"command": ["/bin/touch", "/run/checked"]}}}]`)
+	c.Await("the new check has run", func(ctx context.Context) (bool, string, error) {
+		out, err := c.Exec(ctx, s.Home, "rm", "/run/checked")
 		return err == nil, out, nil
-	}))
-	patch(t, ctx, web, `[{"op": "remove", "path": "/spec/genericApplication/health/looksAlive"}]`)
+	})
+	c.Patch(web, `[{"op": "remove", "path": "/spec/genericApplication/health/looksAlive"}]`)
 	beside.Quiet(t, clients)
-	if after := bed.Visited(t, ctx, s); after.PID != before.PID {
+	if after := c.Visited(s); after.PID != before.PID {
 		t.Errorf("it was started anew: %+v, then %+v", before, after)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -23,93 +22,72 @@ import (
 
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 const managerMetrics = "127.0.0.1:9346"
 
-var (
-	bed  *beside.Bed
-	must = beside.Must
-)
-
 // The managers run on node-a and node-b. The API server runs on none of the hosts.
+var bed = &e2etest.Suite{Options: lab.Options{Name: "stale", ManagerArgs: []string{"--metrics-bind-address", managerMetrics}}}
+
 func TestMain(m *testing.M) {
-	o := lab.Options{Name: "stale", Hosts: 3, ManagerArgs: []string{"--metrics-bind-address", managerMetrics}}
-	os.Exit(beside.Main(m, o, "../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
-		bed = b
-		return b.Home(ctx, beside.Shop, beside.News)
-	}))
+	os.Exit(bed.Main(m, func(ctx context.Context) error { return bed.Home(ctx, e2etest.Demo...) }))
 }
 
-// begin waits for a healthy cluster and starts status --watch. The function returns what that has printed so far.
-func begin(t *testing.T) (context.Context, func() string) {
-	t.Helper()
-	ctx := bed.Begin(t)
-	must(t, bed.Home(ctx))
+// watchHealthy waits for a healthy cluster and starts status --watch. The function returns what that has printed so far.
+func watchHealthy(c *e2etest.Test) func() string {
+	c.Helper()
 	// After a power cut of all hosts, the groups return to Pending once, when the manager records what the hosts have decided.
 	var printed func() string
-	must(t, observe.Wait(ctx, beside.Recovery, "a watch begins with a healthy cluster", func(ctx context.Context) (bool, string, error) {
-		err := bed.Cluster.Forgive(ctx, beside.Recovery, bed.Hosts...)
-		if out, code := plugin(t, "status"); code != 0 || err != nil {
+	c.Await("a watch begins with a healthy cluster", func(ctx context.Context) (bool, string, error) {
+		err := c.Cluster.Forgive(ctx, beside.Recovery, c.Hosts...)
+		if out, code := plugin(c, "status"); code != 0 || err != nil {
 			return false, out, err
 		}
-		printed = startWatch(t)
+		printed = startWatch(c)
 		return strings.Contains(printed(), "demo: Healthy"), printed(), nil
-	}))
-	return ctx, printed
-}
-
-// startWatch runs status --watch until the test ends, and waits for its first report.
-func startWatch(t *testing.T) (printed func() string) {
-	t.Helper()
-	log, err := os.Create(filepath.Join(t.TempDir(), "watch"))
-	must(t, err)
-	defer log.Close()
-	watch := command(t, "status --watch")
-	watch.Stdout, watch.Stderr = log, log
-	must(t, watch.Start())
-	printed = func() string {
-		text, err := os.ReadFile(log.Name())
-		must(t, err)
-		return string(text)
-	}
-	t.Cleanup(func() {
-		_ = watch.Wait() // the test's context has killed it
-		t.Logf("status --watch:\n%s", printed())
 	})
-	await(t, printed, "demo: ")
 	return printed
 }
 
-func await(t *testing.T, printed func() string, want string) {
-	t.Helper()
-	must(t, observe.Wait(t.Context(), beside.Recovery, "the watch prints "+want, func(context.Context) (bool, string, error) {
-		return strings.Contains(printed(), want), "", nil
-	}))
-}
-
-func command(t *testing.T, line string) *exec.Cmd {
-	c := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("QUORATE_BIN"), "kubectl-quorate"), strings.Fields(line)...)
-	c.Env = append(os.Environ(), "KUBECONFIG="+bed.Kubeconfig())
-	return c
-}
-
-func plugin(t *testing.T, line string) (output string, exitCode int) {
-	c := command(t, line)
-	out, err := c.CombinedOutput()
-	if c.ProcessState == nil {
-		t.Errorf("%s: %v", line, err)
+// startWatch runs status --watch until the test ends, and waits for its first report.
+func startWatch(c *e2etest.Test) (printed func() string) {
+	c.Helper()
+	log, err := os.Create(filepath.Join(c.TempDir(), "watch"))
+	c.Must(err)
+	defer log.Close()
+	watch := c.QuorateCommand("status", "--watch")
+	watch.Stdout, watch.Stderr = log, log
+	c.Must(watch.Start())
+	printed = func() string {
+		return c.ReadFile(log.Name())
 	}
-	return string(out), c.ProcessState.ExitCode()
+	c.Cleanup(func() {
+		_ = watch.Process.Kill()
+		_ = watch.Wait()
+		c.Logf("status --watch:\n%s", printed())
+	})
+	awaitText(c, printed, "demo: ")
+	return printed
 }
 
-func status(t *testing.T, kubeconfig string) overview.Overview {
-	out, _ := plugin(t, "status -o json --kubeconfig "+kubeconfig)
+func awaitText(c *e2etest.Test, printed func() string, want string) {
+	c.Helper()
+	c.Await("the watch prints "+want, func(context.Context) (bool, string, error) {
+		return strings.Contains(printed(), want), "", nil
+	})
+}
+
+func plugin(c *e2etest.Test, line string) (output string, exitCode int) {
+	return c.TryQuorate(strings.Fields(line)...)
+}
+
+func status(c *e2etest.Test, kubeconfig string) overview.Overview {
+	out, _ := plugin(c, "status -o json --kubeconfig "+kubeconfig)
 	var shown struct{ Clusters [1]overview.Overview }
 	if err := json.Unmarshal([]byte(out), &shown); err != nil {
-		t.Errorf("%v: %s", err, out)
+		c.Errorf("%v: %s", err, out)
 	}
 	return shown.Clusters[0]
 }
@@ -124,25 +102,25 @@ func contains(t *testing.T, text string, want ...string) {
 }
 
 // clients returns kubeconfigs for clients whose clocks are right, an hour ahead and an hour behind.
-func clients(t *testing.T) []string {
-	return []string{bed.Kubeconfig(), skewed(t, -time.Hour), skewed(t, time.Hour)}
+func clients(c *e2etest.Test) []string {
+	return []string{c.Kubeconfig(), skewed(c, -time.Hour), skewed(c, time.Hour)}
 }
 
 var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d`)
 
 // skewed returns a kubeconfig for a proxy that shifts every time in the API server's responses. Linux has no wall clock
 // per process, and to the client this is the same as a wrong clock of its own.
-func skewed(t *testing.T, by time.Duration) string {
-	config, err := clientcmd.BuildConfigFromFlags("", bed.Kubeconfig())
-	must(t, err)
+func skewed(c *e2etest.Test, by time.Duration) string {
+	config, err := clientcmd.BuildConfigFromFlags("", c.Kubeconfig())
+	c.Must(err)
 	target, err := url.Parse(config.Host)
-	must(t, err)
+	c.Must(err)
 	transport, err := rest.TransportFor(config)
-	must(t, err)
+	c.Must(err)
 	shift := func(layout, text string) string {
 		at, err := time.Parse(layout, text)
 		if err != nil {
-			t.Error(err)
+			c.Error(err)
 		}
 		return at.Add(by).Format(layout)
 	}
@@ -161,9 +139,9 @@ func skewed(t *testing.T, by time.Duration) string {
 			return err
 		},
 	})
-	t.Cleanup(server.Close)
-	file := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, os.WriteFile(file, fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: a,
+	c.Cleanup(server.Close)
+	file := filepath.Join(c.TempDir(), "kubeconfig")
+	c.Must(os.WriteFile(file, fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: a,
   contexts: [{name: a, context: {cluster: a}}], clusters: [{name: a, cluster: {server: %q}}]}`, server.URL), 0o600))
 	return file
 }

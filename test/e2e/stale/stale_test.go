@@ -9,73 +9,60 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // bound is how long status may show a state that is no longer true.
 const bound = 10 * time.Second
 
-// kill cuts the power of the hosts at the same time, so that the votes cannot adjust in between.
-func kill(t *testing.T, ctx context.Context, hosts ...string) {
-	t.Logf("%s: cutting the power of %v", time.Now().Format("15:04:05.0"), hosts)
-	var all sync.WaitGroup
-	for _, host := range hosts {
-		all.Go(func() {
-			if _, err := bed.Kill(ctx, host); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	all.Wait()
-}
-
 // wantUnknown checks every view of a cluster in which no agent reports.
-func wantUnknown(t *testing.T, watched string, health overview.Health, reason string, statusCode int) {
-	contains(t, watched, "-> "+string(health), "qnode/node-c: Up -> Unknown", "-> Unknown on node-", "ReporterSilent")
+func wantUnknown(c *e2etest.Test, watched string, health overview.Health, reason string, statusCode int) {
+	contains(c.T, watched, "-> "+string(health), "qnode/node-c: Up -> Unknown", "-> Unknown on node-", "ReporterSilent")
 	var all sync.WaitGroup
-	for _, kubeconfig := range clients(t) {
+	for _, kubeconfig := range clients(c) {
 		all.Go(func() {
-			v := status(t, kubeconfig)
+			v := status(c, kubeconfig)
 			if v.Health != health || !v.Stale || v.Quorum.Quorate || v.Nodes[0].State != "Unknown" || v.Groups[0].State != "Unknown" || v.Groups[0].Ready {
-				t.Errorf("%s: %+v", kubeconfig, v)
+				c.Errorf("%s: %+v", kubeconfig, v)
 			}
 		})
 	}
 	for line, want := range map[string]int{"status": statusCode, "tree": 0, "quorum": 4, "disks": 0, "explain rg/shop -n demo": 0} {
 		all.Go(func() {
-			out, code := plugin(t, line)
+			out, code := plugin(c, line)
 			if code != want || !strings.Contains(out, reason) {
-				t.Errorf("%s: exit code %d, want %d and %s", line, code, want, reason)
+				c.Errorf("%s: exit code %d, want %d and %s", line, code, want, reason)
 			}
-			t.Logf("%s:\n%s", line, out)
+			c.Logf("%s:\n%s", line, out)
 		})
 	}
 	all.Wait()
 }
 
 func TestNoFalseAlarm(t *testing.T) {
-	ctx, watched := begin(t)
-	kubeconfigs := clients(t)
+	c := bed.Begin(t)
+	watched := watchHealthy(c)
+	kubeconfigs := clients(c)
 	neverStale := func() {
 		for end := time.Now().Add(bound); time.Now().Before(end); time.Sleep(500 * time.Millisecond) {
 			for _, kubeconfig := range kubeconfigs {
-				if v := status(t, kubeconfig); v.Stale || v.Health == overview.Unknown {
+				if v := status(c, kubeconfig); v.Stale || v.Health == overview.Unknown {
 					t.Fatalf("%s: %+v", kubeconfig, v)
 				}
 			}
 		}
 	}
 	neverStale()
-	lead(t, ctx)
-	kill(t, ctx, "node-a") // the reporter and the leading manager
+	lead(c)
+	c.PowerCut("node-a") // the reporter and the leading manager
 	neverStale()
-	bed.Served(t, ctx, beside.Shop, "node-a")
-	await(t, watched, "qnode/node-a: Up -> Down")
-	if out, _ := plugin(t, "tree"); strings.Contains(out, "not in the quorate view") {
+	c.Served(beside.Shop, "node-a")
+	awaitText(c, watched, "qnode/node-a: Up -> Down")
+	if out, _ := plugin(c, "tree"); strings.Contains(out, "which is down") {
 		t.Errorf("resources keep a message about their previous owner:\n%s", out)
 	}
 	if strings.Contains(watched(), "Silent") {
@@ -84,12 +71,12 @@ func TestNoFalseAlarm(t *testing.T) {
 }
 
 // lead makes the manager on node-a the leader.
-func lead(t *testing.T, ctx context.Context) {
-	must(t, bed.StopProcess(ctx, "node-b", "manager"))
-	await(t, func() string { return metrics(ctx) }, "quorate_manager_leading 1")
-	must(t, bed.StartProcess(ctx, "node-b", "manager"))
-	await(t, func() string {
-		out, _ := bed.Exec(ctx, "node-b", "curl", "-sS", "http://"+managerMetrics+"/metrics")
+func lead(c *e2etest.Test) {
+	c.Must(c.StopProcess(c.Ctx, "node-b", "manager"))
+	awaitText(c, func() string { return metrics(c.Ctx) }, "quorate_manager_leading 1")
+	c.Must(c.StartProcess(c.Ctx, "node-b", "manager"))
+	awaitText(c, func() string {
+		out, _ := c.Exec(c.Ctx, "node-b", "curl", "-sS", "http://"+managerMetrics+"/metrics")
 		return out
 	}, "quorate_failovers_total") // the standby has filled its cache
 }
@@ -100,57 +87,59 @@ func metrics(ctx context.Context) string {
 }
 
 func TestQuorumLostWithoutManager(t *testing.T) {
-	ctx, watched := begin(t)
-	kill(t, ctx, "node-a", "node-b")
+	c := bed.Begin(t)
+	watched := watchHealthy(c)
+	c.PowerCut("node-a", "node-b")
 	time.Sleep(bound)
-	wantUnknown(t, watched(), overview.Unknown, "ManagerSilent", 2)
-	must(t, bed.Repair(ctx))
-	await(t, watched, "resolved: qcl/demo: ManagerSilent")
-	await(t, watched, "-> Online on node-")
+	wantUnknown(c, watched(), overview.Unknown, "ManagerSilent", 2)
+	c.RepairLab()
+	awaitText(c, watched, "resolved: qcl/demo: ManagerSilent")
+	awaitText(c, watched, "-> Online on node-")
 }
 
 func TestQuorumLostWithManager(t *testing.T) {
-	ctx, watched := begin(t)
-	lead(t, ctx)
-	kill(t, ctx, "node-b", "node-c")
+	c := bed.Begin(t)
+	watched := watchHealthy(c)
+	lead(c)
+	c.PowerCut("node-b", "node-c")
 	time.Sleep(bound)
 	printed := watched()
-	var c v1alpha1.Cluster
-	must(t, bed.Cluster.Get(ctx, client.ObjectKey{Name: "demo"}, &c))
-	if st := c.Status; st.Quorate || st.NodesUp != 0 || st.GroupsOnline != 0 || meta.IsStatusConditionTrue(st.Conditions, v1alpha1.ClusterConditionNetworksUp) {
+	demo := c.DemoCluster()
+	if st := demo.Status; st.Quorate || st.NodesUp != 0 || st.GroupsOnline != 0 || meta.IsStatusConditionTrue(st.Conditions, v1alpha1.ClusterConditionNetworksUp) {
 		t.Errorf("cluster status: %+v", st)
 	}
-	g, err := bed.Cluster.Group(ctx, "shop")
-	must(t, err)
+	g := c.Group("shop")
 	if !meta.IsStatusConditionPresentAndEqual(g.Status.Conditions, v1alpha1.GroupConditionOnline, metav1.ConditionUnknown) {
 		t.Errorf("group conditions: %+v", g.Status.Conditions)
 	}
-	scraped := metrics(ctx)
+	scraped := metrics(c.Ctx)
 	contains(t, scraped, `quorate_cluster_quorate{cluster="demo"} 0`, `group="shop",namespace="demo",state="Unknown"} 1`)
 	for line := range strings.Lines(scraped) {
 		if strings.HasSuffix(line, "} 1\n") && (strings.Contains(line, `state="Online"`) || strings.Contains(line, `state="Up"`)) {
 			t.Errorf("stale metric: %s", line)
 		}
 	}
-	wantUnknown(t, printed, overview.Unhealthy, "ReporterSilent", 1)
+	wantUnknown(c, printed, overview.Unhealthy, "ReporterSilent", 1)
 }
 
 func TestAllHostsDead(t *testing.T) {
-	ctx, watched := begin(t)
-	kill(t, ctx, bed.Hosts...)
+	c := bed.Begin(t)
+	watched := watchHealthy(c)
+	c.PowerCut(c.Hosts...)
 	time.Sleep(bound)
-	wantUnknown(t, watched(), overview.Unknown, "ManagerSilent", 2)
+	wantUnknown(c, watched(), overview.Unknown, "ManagerSilent", 2)
 }
 
 func TestManagersStopped(t *testing.T) {
-	ctx, watched := begin(t)
-	for _, host := range bed.Hosts[:2] {
-		must(t, bed.StopProcess(ctx, host, "manager"))
-		t.Cleanup(func() { must(t, bed.StartProcess(ctx, host, "manager")) })
+	c := bed.Begin(t)
+	watched := watchHealthy(c)
+	for _, host := range c.Hosts[:2] {
+		c.Must(c.StopProcess(c.Ctx, host, "manager"))
+		t.Cleanup(func() { c.Must(c.StartProcess(c.Ctx, host, "manager")) })
 	}
 	time.Sleep(bound)
 	contains(t, watched(), "-> Unknown", "ManagerSilent")
-	if v := status(t, bed.Kubeconfig()); v.Health != overview.Unknown || !v.Quorum.Quorate {
+	if v := status(c, c.Kubeconfig()); v.Health != overview.Unknown || !v.Quorum.Quorate {
 		t.Errorf("want unknown health, and quorum: %+v", v)
 	}
 }
@@ -158,12 +147,13 @@ func TestManagersStopped(t *testing.T) {
 func TestWatchLosesAPIServer(t *testing.T) {
 	for name, fail := range map[string]func(context.Context) error{"frozen": bed.FreezeAPI, "stopped": bed.StopAPI} {
 		t.Run(name, func(t *testing.T) {
-			ctx, watched := begin(t)
-			must(t, fail(ctx))
+			c := bed.Begin(t)
+			watched := watchHealthy(c)
+			c.Must(fail(c.Ctx))
 			time.Sleep(bound)
 			contains(t, watched(), "-> Unknown", "APIUnreachable")
-			must(t, bed.Repair(ctx))
-			await(t, watched, "-> Healthy")
+			c.RepairLab()
+			awaitText(c, watched, "-> Healthy")
 		})
 	}
 }

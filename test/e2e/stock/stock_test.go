@@ -3,71 +3,39 @@ package stock
 import (
 	"context"
 	"fmt"
-	"os"
-	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
-var must = beside.Must
-
-type cluster struct{ *beside.Bed }
-
 func TestInstalledFromPackage(t *testing.T) {
-	need.Test(t, need.Cluster)
-	if os.Getenv("QUORATE_TEST_FULL") == "" {
-		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
-	}
+	e2etest.Long(t)
 	options := lab.Options{Name: "stock", Systemd: true, AgentArgs: []string{"--containerd-socket=/run/with space"}}
-	bed, err := beside.NewBed(t.Context(), options, "../../../config/samples/demo")
-	if bed != nil {
-		t.Cleanup(func() {
-			beside.KeepLogs(bed.Lab)
-			must(t, bed.Down(context.Background()))
-		})
-	}
-	must(t, err)
-	c := cluster{bed}
+	bed := e2etest.Up(t, e2etest.Suite{Options: options, Sites: []beside.Site{beside.Shop}})
 	for _, test := range []struct {
 		name string
-		run  func(*testing.T, context.Context)
+		run  func(*e2etest.Test)
 	}{
-		{"units", c.units},
-		{"workload output", c.workloadOutput},
-		{"host name with dots", c.hostNameWithDots},
-		{"power cut", c.failover(func(ctx context.Context, host string) error { _, err := c.Kill(ctx, host); return err })},
-		{"power off", c.failover(c.PowerOff)},
-		{"freeze", c.failover(c.Freeze)},
-		{"partition", c.failover(func(ctx context.Context, host string) error { return c.Cut(ctx, lab.Link{A: host, B: "all"}) })},
-		{"disk failure", c.failover(func(ctx context.Context, host string) error { return c.DiskFail(ctx, host, 0) })},
+		{"units", units},
+		{"workload output", workloadOutput},
+		{"host name with dots", hostNameWithDots},
+		{"power cut", failover(func(ctx context.Context, host string) error { _, err := bed.Kill(ctx, host); return err })},
+		{"power off", failover(bed.PowerOff)},
+		{"freeze", failover(bed.Freeze)},
+		{"partition", failover(func(ctx context.Context, host string) error { return bed.Cut(ctx, lab.Link{A: host, B: "all"}) })},
+		{"disk failure", failover(func(ctx context.Context, host string) error { return bed.DiskFail(ctx, host, 0) })},
 	} {
-		t.Run(test.name, func(t *testing.T) {
-			ctx := c.Begin(t, beside.Shop)
-			must(t, c.Home(ctx, beside.Shop))
-			beside.Audit(t, c.Lab)
-			test.run(t, ctx)
-		})
+		t.Run(test.name, func(t *testing.T) { test.run(bed.Begin(t)) })
 	}
 }
 
-// await waits until a script succeeds on a host.
-func (c cluster) await(t *testing.T, ctx context.Context, host, script string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, beside.Recovery, script, func(ctx context.Context) (bool, string, error) {
-		out, err := c.Exec(ctx, host, "sh", "-ec", script)
-		return err == nil, fmt.Sprint(out, err), nil
-	}))
-}
-
-func (c cluster) pid(t *testing.T, ctx context.Context, host, process string) int {
-	t.Helper()
-	status, err := c.Status(ctx)
-	must(t, err)
+func processID(c *e2etest.Test, host, process string) int {
+	c.Helper()
+	status, err := c.Status(c.Ctx)
+	c.Must(err)
 	for _, h := range status.Hosts {
 		for _, p := range h.Processes {
 			if h.Name == host && p.Name == process {
@@ -75,55 +43,55 @@ func (c cluster) pid(t *testing.T, ctx context.Context, host, process string) in
 			}
 		}
 	}
-	t.Fatalf("the status has no %s on %s", process, host)
+	c.Fatalf("the status has no %s on %s", process, host)
 	return 0
 }
 
-func (c cluster) units(t *testing.T, ctx context.Context) {
+func units(c *e2etest.Test) {
 	const host = "node-b"
-	c.await(t, ctx, host, fmt.Sprintf(`dpkg --search "$(readlink /proc/%d/exe)"; grep -zxqe '--containerd-socket=/run/with space' /proc/%[1]d/cmdline`,
-		c.pid(t, ctx, host, "agent")))
+	c.Host(host).Eventually(fmt.Sprintf(`dpkg --search "$(readlink /proc/%d/exe)"; grep -zxqe '--containerd-socket=/run/with space' /proc/%[1]d/cmdline`,
+		processID(c, host, "agent")))
 	for _, process := range []string{"manager", "agent"} {
-		c.await(t, ctx, host, fmt.Sprintf(`journalctl -o cat -u quorate-%s | grep -qFxf /var/log/%[1]s.log`, process))
-		before := c.pid(t, ctx, host, process)
-		must(t, c.KillProcess(ctx, host, process))
-		must(t, observe.Wait(ctx, beside.Recovery, process+" restarts", func(ctx context.Context) (bool, string, error) {
-			now := c.pid(t, ctx, host, process)
+		c.Host(host).Eventually(fmt.Sprintf(`journalctl -o cat -u quorate-%s | grep -qFxf /var/log/%[1]s.log`, process))
+		before := processID(c, host, process)
+		c.Must(c.KillProcess(c.Ctx, host, process))
+		c.Await(process+" restarts", func(ctx context.Context) (bool, string, error) {
+			now := processID(c, host, process)
 			return now != 0 && now != before, fmt.Sprint("process ", now), nil
-		}))
-		must(t, c.StopProcess(ctx, host, process))
-		if pid := c.pid(t, ctx, host, process); pid != 0 {
-			t.Errorf("the stopped %s runs as process %d", process, pid)
+		})
+		c.Must(c.StopProcess(c.Ctx, host, process))
+		if pid := processID(c, host, process); pid != 0 {
+			c.Errorf("the stopped %s runs as process %d", process, pid)
 		}
-		must(t, c.StartProcess(ctx, host, process))
-		c.await(t, ctx, host, "systemctl is-active quorate-"+process)
+		c.Must(c.StartProcess(c.Ctx, host, process))
+		c.Host(host).Eventually("systemctl is-active quorate-" + process)
 	}
 }
 
-func (c cluster) failover(fault func(context.Context, string) error) func(*testing.T, context.Context) {
-	return func(t *testing.T, ctx context.Context) {
-		before := c.Visited(t, ctx, beside.Shop)
-		must(t, fault(ctx, before.Host))
-		if after := c.Served(t, ctx, beside.Shop, before.Host); after.Count <= before.Count {
-			t.Errorf("the counter went from %d to %d", before.Count, after.Count)
+func failover(fault func(context.Context, string) error) func(*e2etest.Test) {
+	return func(c *e2etest.Test) {
+		before := c.Visited(beside.Shop)
+		c.Must(fault(c.Ctx, before.Host))
+		if after := c.Served(beside.Shop, before.Host); after.Count <= before.Count {
+			c.Errorf("the counter went from %d to %d", before.Count, after.Count)
 		}
 	}
 }
 
 // hostNameWithDots has the agent find its Node through the API server, and after a reboot in its state directory.
-func (c cluster) hostNameWithDots(t *testing.T, ctx context.Context) {
+func hostNameWithDots(c *e2etest.Test) {
 	const host = "node-c"
-	must(t, c.StopProcess(ctx, host, "agent"))
-	must(t, c.Cluster.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeDown, host))
-	c.await(t, ctx, host, "echo node-c.example.com >/etc/hostname; rm /var/lib/quorate/cluster.json")
-	must(t, c.Reboot(ctx, host))
-	c.await(t, ctx, host, "pgrep -f '[-]-node=node-c.example.com'")
-	must(t, c.Cluster.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeUp, host))
+	c.Must(c.StopProcess(c.Ctx, host, "agent"))
+	c.AwaitNodes(v1alpha1.NodeDown, host)
+	c.Host(host).Eventually("echo node-c.example.com >/etc/hostname; rm /var/lib/quorate/cluster.json")
+	c.Must(c.Reboot(c.Ctx, host))
+	c.Host(host).Eventually("pgrep -f '[-]-node=node-c.example.com'")
+	c.AwaitUp(host)
 
-	must(t, c.PowerOff(ctx, host))
-	must(t, c.Cut(ctx, lab.Link{A: host, B: "api", Network: "mgmt"}))
-	must(t, c.Start(ctx, host))
-	c.await(t, ctx, host, "quorate-agent status -o json | grep -q '\"node-c\"'")
+	c.Must(c.PowerOff(c.Ctx, host))
+	c.Must(c.Cut(c.Ctx, lab.Link{A: host, B: "api", Network: "mgmt"}))
+	c.PowerOn(host)
+	c.Host(host).Eventually("quorate-agent status -o json | grep -q '\"node-c\"'")
 }
 
 const colourful = `
@@ -141,13 +109,7 @@ spec:
   genericApplication: {mode: OneShot, command: [/bin/sh, -c, 'printf "\033[31mred\nnext"; exit 1']}
 `
 
-func (c cluster) workloadOutput(t *testing.T, ctx context.Context) {
-	beside.Create(t, ctx, c.Cluster, colourful, func(context.Context) {})
-	must(t, observe.Wait(ctx, beside.Recovery, "the status quotes the output as one printable line", func(ctx context.Context) (bool, string, error) {
-		r, err := c.Cluster.Resource(ctx, "colours")
-		if err != nil {
-			return false, "", err
-		}
-		return strings.Contains(r.Status.Message, `\u001b[31mred; next`), fmt.Sprintf("%q", r.Status.Message), nil
-	}))
+func workloadOutput(c *e2etest.Test) {
+	c.Create(colourful)
+	c.AwaitMessage("colours", `\u001b[31mred; next`) // one printable line
 }

@@ -8,48 +8,30 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
-const (
-	recovery = beside.Recovery
-	// bound is more than any failover may take for a client, on a busy machine: its speed is measured by `make bench-quorum`.
-	bound = 15 * time.Second
-)
+// bound is more than any failover may take for a client, on a busy machine: its speed is measured by `make bench-quorum`.
+const bound = 15 * time.Second
 
 var (
-	bed     *beside.Bed
-	theLab  *lab.Lab
-	cluster *observe.Cluster
-	hosts   []string
-	sites   = []beside.Site{beside.Shop, beside.News}
-	must    = beside.Must
+	hosts = []string{"node-a", "node-b"}
+	sites = []beside.Site{beside.Shop, beside.News}
 )
 
-func TestMain(m *testing.M) {
-	os.Exit(beside.Main(m, lab.Options{Name: "two", Hosts: 2}, "../../../config/samples/two-node", func(ctx context.Context, b *beside.Bed) error {
-		bed, theLab, cluster, hosts = b, b.Lab, b.Cluster, b.Hosts
-		return home(ctx)
-	}))
-}
+var bed = &e2etest.Suite{Options: lab.Options{Name: "two", Hosts: 2}, Samples: "two-node", Sites: sites}
 
-// home moves groups to where they belong, and waits until all is well and the witness is held.
-func home(ctx context.Context) error {
-	if err := bed.Home(ctx, sites...); err != nil {
-		return err
-	}
-	return held(ctx, "")
-}
+func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
 // holder is the host that holds the witness, by the array's own word; empty for none.
 func holder(ctx context.Context) (string, error) {
-	id, err := theLab.WitnessHolder(ctx)
+	id, err := bed.WitnessHolder(ctx)
 	if err != nil || id == 0 {
 		return "", err
 	}
 	for _, host := range hosts {
-		n, err := cluster.Node(ctx, host)
+		n, err := bed.Cluster.Node(ctx, host)
 		if err != nil {
 			return "", err
 		}
@@ -60,26 +42,14 @@ func holder(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("the witness is held by node id %d, which is none of the two", id)
 }
 
-// held waits until the host holds the witness; any of the two if it is empty.
-func held(ctx context.Context, want string) error {
-	return observe.Wait(ctx, recovery, "the witness is held by "+want, func(ctx context.Context) (bool, string, error) {
-		who, err := holder(ctx)
+// held waits until the host holds the witness, or any host if want is empty. It returns the holder.
+func held(c *e2etest.Test, want string) (who string) {
+	c.Helper()
+	c.Await("the witness is held by "+want, func(ctx context.Context) (_ bool, _ string, err error) {
+		who, err = holder(ctx)
 		return who != "" && (want == "" || who == want), "held by " + who, err
 	})
-}
-
-// begin starts a test from the healthy state, and brings that state back when it ends. A violation that the live audit finds fails the
-// test.
-func begin(t *testing.T) (ctx context.Context, who string) {
-	t.Helper()
-	ctx = bed.Begin(t, sites...)
-	if err := home(ctx); err != nil {
-		t.Fatalf("the lab is not healthy at the start of the test: %v", err)
-	}
-	beside.Audit(t, theLab)
-	who, err := holder(ctx)
-	must(t, err)
-	return ctx, who
+	return who
 }
 
 func other(host string) string {
@@ -89,64 +59,56 @@ func other(host string) string {
 	return hosts[0]
 }
 
-// visit asks a page once.
-func visit(t *testing.T, ctx context.Context, s beside.Site) (count int, host string) {
-	t.Helper()
-	v, err := bed.Visit(ctx, s)
-	must(t, err)
-	return v.Count, v.Host
-}
-
 // clients are a probe of each site and the count before it.
 type clients struct {
 	probes [2]*lab.Probe
 	before [2]int
 }
 
-func watch(t *testing.T, ctx context.Context) *clients {
-	t.Helper()
-	c := &clients{}
+func watch(c *e2etest.Test) *clients {
+	c.Helper()
+	cl := &clients{}
 	for i, s := range sites {
-		c.before[i], _ = visit(t, ctx, s)
-		c.probes[i] = bed.Watch(t, ctx, s)
+		cl.before[i] = c.Ask(s).Count
+		cl.probes[i] = c.Watch(s)
 	}
-	return c
+	return cl
 }
 
 // servedBy waits until the host serves both sites, and wants that clients have waited for a bounded time and have lost nothing.
-func (c *clients) servedBy(t *testing.T, ctx context.Context, host string) {
-	t.Helper()
+func (cl *clients) servedBy(c *e2etest.Test, host string) {
+	c.Helper()
 	for _, s := range sites {
-		must(t, cluster.WaitOnline(ctx, recovery, s.Group, host))
+		c.AwaitOnline(s.Group, host)
 	}
 	time.Sleep(500 * time.Millisecond)
 	for i, s := range sites {
-		r, err := c.probes[i].Stop()
-		must(t, err)
+		r, err := cl.probes[i].Stop()
+		c.Must(err)
 		for _, o := range r.Outages {
-			t.Logf("clients of %s waited %s", s.Group, o.Length)
+			c.Logf("clients of %s waited %s", s.Group, o.Length)
 			if o.Length > bound || !o.Ended {
-				t.Errorf("clients of %s waited %s: %+v", s.Group, o.Length, o)
+				c.Errorf("clients of %s waited %s: %+v", s.Group, o.Length, o)
 			}
 		}
-		count, by := visit(t, ctx, s)
-		if by != host || count < c.before[i]+r.Good {
-			t.Errorf("%s counted %d and acknowledged %d more; now %s counts %d", s.Group, c.before[i], r.Good, by, count)
+		v := c.Ask(s)
+		if v.Host != host || v.Count < cl.before[i]+r.Good {
+			c.Errorf("%s counted %d and acknowledged %d more; now %s counts %d", s.Group, cl.before[i], r.Good, v.Host, v.Count)
 		}
 	}
 }
 
 // quiet wants that no client has waited at all.
-func (c *clients) quiet(t *testing.T) {
-	t.Helper()
+func (cl *clients) quiet(c *e2etest.Test) {
+	c.Helper()
 	for i, s := range sites {
-		r, err := c.probes[i].Stop()
-		must(t, err)
+		r, err := cl.probes[i].Stop()
+		c.Must(err)
 		for _, o := range r.Outages {
-			t.Errorf("clients of %s waited %s (%d requests failed: %v)", s.Group, o.Length, o.Failed, o.Errors)
+			c.Errorf("clients of %s waited %s (%d requests failed: %v)", s.Group, o.Length, o.Failed, o.Errors)
 		}
 		if r.Good == 0 {
-			t.Errorf("the clients of %s had no answer: they prove nothing", s.Group)
+			c.Errorf("the clients of %s had no answer: they prove nothing", s.Group)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"context"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // succeeded is the state of an activity that has ended well.
@@ -24,21 +24,21 @@ const succeeded = "Done"
 
 // TestConsoleMove previews a move, confirms it and follows its progress.
 func TestConsoleMove(t *testing.T) {
-	ctx, u := begin(t)
-	beside.Audit(t, bed.Lab)
+	c := bed.Begin(t)
+	u := openOverview(c)
 	u.follows("shop")
 	u.follows("Move")
 	u.follows("node-c")
 	u.sees(".effects", "demo/shop from node-a to node-c")
 	u.inspects("move-preview")
-	if visit := bed.Visited(t, ctx, beside.Shop); visit.Host != "node-a" {
+	if visit := c.Visited(beside.Shop); visit.Host != "node-a" {
 		t.Fatalf("the preview has moved the group to %s", visit.Host)
 	}
 	u.clicks("#confirm")
 	u.withoutReload(func() { u.sees("#outcome", succeeded) })
 	u.sees("#progress", "node-c")
 	u.inspects("move-progress")
-	if visit := bed.Visited(t, ctx, beside.Shop); visit.Host != "node-c" {
+	if visit := c.Visited(beside.Shop); visit.Host != "node-c" {
 		t.Errorf("%s serves the group after the move", visit.Host)
 	}
 	u.follows("Go to")
@@ -48,11 +48,9 @@ func TestConsoleMove(t *testing.T) {
 
 // TestConsoleViewer checks that a user with the role quorate-viewer cannot act, even by submitting a disabled form.
 func TestConsoleViewer(t *testing.T) {
-	ctx := bed.Begin(t, beside.Shop)
-	must(t, bed.Home(ctx, beside.Shop))
-	before, err := bed.Cluster.Group(ctx, "shop")
-	must(t, err)
-	u := signIn(t, ctx, "--kubeconfig", viewerKubeconfig(t, ctx))
+	c := bed.Begin(t)
+	before := c.Group("shop")
+	u := signIn(c, "--kubeconfig", viewerKubeconfig(c))
 	const reason = "does not allow you to patch resourcegroups"
 	u.sees(".identity", "system:serviceaccount:demo:viewer")
 	u.follows("shop")
@@ -65,8 +63,7 @@ func TestConsoleViewer(t *testing.T) {
 	eval[bool](u, `document.getElementById("confirm").disabled = false`)
 	u.isForbidden(chromedp.Click(chromedp.CSS("#confirm")))
 	u.sees("main [role=alert]", reason, "Nothing was changed")
-	after, err := bed.Cluster.Group(ctx, "shop")
-	must(t, err)
+	after := c.Group("shop")
 	if after.Generation != before.Generation || after.Status.State != v1alpha1.GroupOnline {
 		t.Errorf("the group has changed: generation %d, state %s", after.Generation, after.Status.State)
 	}
@@ -74,45 +71,46 @@ func TestConsoleViewer(t *testing.T) {
 
 // isForbidden checks that an action leads to a page with status 403.
 func (u user) isForbidden(action chromedp.Action[chromedp.Void]) {
-	u.t.Helper()
+	u.c.Helper()
 	if err := u.Load("acting", action); err == nil || !strings.Contains(err.Error(), "status 403") {
-		u.t.Fatalf("the request was not refused: %v", err)
+		u.c.Fatalf("the request was not refused: %v", err)
 	}
 	// Chromium logs that status as an error.
 	if problems := u.TakeProblems(); len(problems) != 1 || !strings.Contains(problems[0], "403") {
-		u.t.Errorf("the browser reports %q", problems)
+		u.c.Errorf("the browser reports %q", problems)
 	}
 }
 
 // viewerKubeconfig returns the path of a kubeconfig with the token of a service account that has only the role quorate-viewer.
-func viewerKubeconfig(t *testing.T, ctx context.Context) string {
-	t.Helper()
-	config, err := bed.SetupConfig()
-	must(t, err)
+func viewerKubeconfig(c *e2etest.Test) string {
+	c.Helper()
+	config, err := c.SetupConfig()
+	c.Must(err)
 	admin, err := client.New(config, client.Options{})
-	must(t, err)
+	c.Must(err)
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "demo", Name: "viewer"}}
-	must(t, client.IgnoreAlreadyExists(admin.Create(ctx, account)))
-	must(t, client.IgnoreAlreadyExists(admin.Create(ctx, &rbacv1.ClusterRoleBinding{
+	c.Must(client.IgnoreAlreadyExists(admin.Create(c.Ctx, account)))
+	c.Must(client.IgnoreAlreadyExists(admin.Create(c.Ctx, &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: "viewer"},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "quorate-viewer"},
 		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: account.Namespace, Name: account.Name}},
 	})))
 	token := &authenticationv1.TokenRequest{}
-	must(t, admin.SubResource("token").Create(ctx, account, token))
-	kubeconfig, err := clientcmd.LoadFromFile(bed.Kubeconfig())
-	must(t, err)
+	c.Must(admin.SubResource("token").Create(c.Ctx, account, token))
+	kubeconfig, err := clientcmd.LoadFromFile(c.Kubeconfig())
+	c.Must(err)
 	for name := range kubeconfig.AuthInfos {
 		kubeconfig.AuthInfos[name] = &clientcmdapi.AuthInfo{Token: token.Status.Token}
 	}
-	path := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, clientcmd.WriteToFile(*kubeconfig, path))
+	path := filepath.Join(c.TempDir(), "kubeconfig")
+	c.Must(clientcmd.WriteToFile(*kubeconfig, path))
 	return path
 }
 
 // TestConsoleMarkupStaysText saves a description with markup. It must be text in a loaded page and in a live update.
 func TestConsoleMarkupStaysText(t *testing.T) {
-	ctx, u := begin(t)
+	c := bed.Begin(t)
+	u := openOverview(c)
 	const markup = `<img id="injected" src="x" onerror="window.injected = 1"></p><script>window.injected = 1</script> &amp;`
 	staysText := func(text string) {
 		t.Helper()
@@ -132,12 +130,11 @@ func TestConsoleMarkupStaysText(t *testing.T) {
 	u.follows("Go to")
 	staysText(markup)
 
-	g, err := bed.Cluster.Group(ctx, "news")
-	must(t, err)
+	g := c.Group("news")
 	edited := g.DeepCopy()
 	edited.Spec.Description = "live " + g.Spec.Description
 	u.withoutReload(func() {
-		must(t, bed.Cluster.Patch(ctx, edited, client.MergeFrom(g)))
+		c.Must(c.Cluster.Patch(c.Ctx, edited, client.MergeFrom(g)))
 		staysText("live " + markup)
 	})
 }

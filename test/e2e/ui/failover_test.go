@@ -6,45 +6,42 @@ import (
 	"os"
 	"testing"
 
-	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/fileserver"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // TestConsoleShareFailover creates a file share by wizard, and watches it survive the loss of its host.
 func TestConsoleShareFailover(t *testing.T) {
-	ctx, u := begin(t)
-	beside.Audit(t, bed.Lab)
-	must(t, fileserver.Lab{Lab: bed.Lab, Cluster: bed.Cluster}.CreateSecret(ctx, "sales-users", map[string]string{"seller": "secret"}))
+	c := bed.Begin(t)
+	u := openOverview(c)
+	c.Must(fileserver.Lab{Lab: c.Lab, Cluster: c.Cluster}.CreateSecret(c.Ctx, "sales-users", map[string]string{"seller": "secret"}))
 	createShare(u)
-	smb := fileserver.SMB{Lab: bed.Lab, Address: "10.77.2.181", Share: "sales", User: "seller", Password: "secret"}
+	smb := fileserver.SMB{Lab: c.Lab, Address: "10.77.2.181", Share: "sales", User: "seller", Password: "secret"}
 	const content = "written before the power cut"
-	must(t, smb.Put(ctx, "report.txt", []byte(content)))
+	c.Must(smb.Put(c.Ctx, "report.txt", []byte(content)))
 
-	lost := owner(t, ctx, "sales")
+	lost := c.Group("sales").Status.Owner
 	u.opens("/")
 	u.sees("#node-"+lost, "Up", "sales")
 	var heir string
 	u.withoutReload(func() {
-		_, err := bed.Kill(ctx, lost)
-		must(t, err)
+		c.PowerCut(lost)
 		u.sees("#node-"+lost, "Down")
 		u.sees("#recent", "Failover", "sales", lost+" → ")
-		must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "sales", ""))
-		heir = owner(t, ctx, "sales")
+		c.AwaitOnline("sales", "")
+		heir = c.Group("sales").Status.Owner
 		u.sees("#node-"+heir+` .ok[href="/groups/demo/sales"]`, "sales")
 		u.sees("#problems", lost)
 	})
-	must(t, observe.Wait(ctx, beside.Recovery, "the client reads its file again", func(ctx context.Context) (bool, string, error) {
+	c.Await("the client reads its file again", func(ctx context.Context) (bool, string, error) {
 		read, err := smb.Get(ctx, "report.txt")
 		if err == nil && string(read) != content {
 			t.Fatalf("the file holds %q after the failover", read)
 		}
 		return err == nil, fmt.Sprint(err), nil
-	}))
+	})
 	u.inspects("overview-after-failover")
 	if file := os.Getenv("QUORATE_PICTURE"); file != "" { // make screenshot
-		must(t, u.SaveSVG(ctx, file))
+		c.Must(u.SaveSVG(c.Ctx, file))
 	}
 
 	u.clicks(`#recent a[href^="/failovers/demo/sales/"]`)
@@ -58,7 +55,7 @@ func TestConsoleShareFailover(t *testing.T) {
 }
 
 func createShare(u user) {
-	u.t.Helper()
+	u.c.Helper()
 	u.clicks(`nav a[href="/create"]`)
 	u.clicks("#create-file-share")
 	u.withoutReload(func() {
@@ -67,7 +64,7 @@ func createShare(u user) {
 		u.types("address", "10.77.2.1811")
 		u.sees("#field-address-error", "10.77.2.1811")
 		if !eval[bool](u, `document.activeElement.matches("[name=address][aria-invalid=true]") && document.activeElement.value === "10.77.2.1811"`) {
-			u.t.Error("the field with the error has lost the focus or the typed text")
+			u.c.Error("the field with the error has lost the focus or the typed text")
 		}
 		u.inspects("wizard-with-error")
 		u.types("address", "10.77.2.181")
@@ -83,28 +80,22 @@ func createShare(u user) {
 	u.sees("#outcome", succeeded)
 }
 
-func owner(t *testing.T, ctx context.Context, group string) string {
-	t.Helper()
-	g, err := bed.Cluster.Group(ctx, group)
-	must(t, err)
-	return g.Status.Owner
-}
-
 // TestConsoleAPIOutage checks that an open page reports the loss of the API server, and follows the cluster again afterwards.
 func TestConsoleAPIOutage(t *testing.T) {
-	ctx, u := begin(t)
+	c := bed.Begin(t)
+	u := openOverview(c)
 	u.withoutReload(func() {
-		must(t, bed.StopAPI(ctx))
+		c.Must(c.StopAPI(c.Ctx))
 		u.sees("#banner .bad", "API server")
 		u.sees("#cluster", "Unknown")
 		if !eval[bool](u, `document.querySelector("#banner .bad").getBoundingClientRect().bottom < innerHeight / 3`) {
 			t.Error("the warning is not at the top of the window")
 		}
 		u.inspects("overview-without-api")
-		must(t, bed.StartAPI(ctx))
+		c.Must(c.StartAPI(c.Ctx))
 		u.sees("#cluster", "demo Healthy")
-		must(t, u.Await(`!document.querySelector("#banner .bad")`))
-		must(t, bed.Cluster.Move(ctx, beside.Recovery, "news", "node-c"))
+		c.Must(u.Await(`!document.querySelector("#banner .bad")`))
+		c.Move("news", "node-c")
 		u.sees("#node-node-c", "news")
 	})
 }

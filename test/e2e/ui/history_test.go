@@ -9,11 +9,12 @@ import (
 
 // TestConsoleBackKeepsTheForm returns to a wizard and to the editor from the answers to their POSTs.
 func TestConsoleBackKeepsTheForm(t *testing.T) {
-	u := signIn(t, bed.Begin(t), "-f", samples+"demo")
+	c := bed.Begin(t)
+	u := signIn(c, "-f", samples+"demo")
 	returnsTo := func(script, field, value string) {
 		t.Helper()
-		must(t, u.Load(script, chromedp.Evaluate[chromedp.Void](script)))
-		must(t, u.Await(fmt.Sprintf(`document.querySelector('main [name=%q]:not([type=hidden])')?.value === %q`, field, value)))
+		c.Must(u.Load(script, chromedp.Evaluate[chromedp.Void](script)))
+		c.Must(u.Await(fmt.Sprintf(`document.querySelector('main [name=%q]:not([type=hidden])')?.value === %q`, field, value)))
 	}
 	u.opens("/create/application")
 	u.types("name", "wiki")

@@ -10,8 +10,6 @@ import (
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
-
-	"github.com/quorate/quorate/test/e2e/beside"
 )
 
 // views lists each page, after the page that links to it. A link is a path, or the start of one if it ends in *.
@@ -51,8 +49,9 @@ var views = []struct{ from, link, shows string }{
 
 // TestConsoleViews reaches every view with the keys Tab and Enter, and checks that it fits each screen.
 func TestConsoleViews(t *testing.T) {
-	ctx, u := begin(t)
-	must(t, bed.Cluster.Move(ctx, beside.Recovery, "news", "node-c")) // for the history
+	c := bed.Begin(t)
+	u := openOverview(c)
+	c.Move("news", "node-c") // for the history
 	for _, view := range views {
 		link, prefix := strings.CutSuffix(view.link, "*")
 		selector := fmt.Sprintf("a[href=%q]", link)
@@ -61,19 +60,19 @@ func TestConsoleViews(t *testing.T) {
 		}
 		u.opens(view.from)
 		u.tabsTo(selector)
-		must(t, u.Load("pressing Enter on "+selector, chromedp.KeyEvent(kb.Enter)))
+		c.Must(u.Load("pressing Enter on "+selector, chromedp.KeyEvent(kb.Enter)))
 		u.sees("main", view.shows)
 		u.inspects(cmp.Or(strings.Trim(link, "/"), "overview"))
 	}
 
 	u.opens("/")
-	must(t, u.Load("searching", slash, chromedp.KeyEvent("10.77.2.101"+kb.Enter)))
+	c.Must(u.Load("searching", slash, chromedp.KeyEvent("10.77.2.101"+kb.Enter)))
 	u.sees("#resources", "shop-ip")
 	u.inspects("search")
 	u.opens("/groups")
 	u.withoutReload(func() {
-		must(t, u.Do(slash, chromedp.KeyEvent("news")))
-		must(t, u.Await(`document.querySelectorAll("#list tbody tr").length === 1`))
+		c.Must(u.Do(slash, chromedp.KeyEvent("news")))
+		c.Must(u.Await(`document.querySelectorAll("#list tbody tr").length === 1`))
 		u.sees("#list", "news")
 	})
 	u.opens("/problems")
@@ -88,21 +87,22 @@ var slash = chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
 
 // tabsTo presses Tab until the focused element matches a CSS selector.
 func (u user) tabsTo(selector string) {
-	u.t.Helper()
+	u.c.Helper()
 	const mostStops = 200
 	for range mostStops {
-		must(u.t, u.Do(chromedp.KeyEvent(kb.Tab)))
+		u.c.Must(u.Do(chromedp.KeyEvent(kb.Tab)))
 		if eval[bool](u, fmt.Sprintf("document.activeElement.matches(%q)", selector)) {
 			return
 		}
 	}
-	u.t.Fatalf("the Tab key does not reach %s on the page %s", selector, eval[string](u, "location.pathname"))
+	u.c.Fatalf("the Tab key does not reach %s on the page %s", selector, eval[string](u, "location.pathname"))
 }
 
 // TestConsoleSimulation rehearses a failure with `ui -f`, which has no kubeconfig.
 func TestConsoleSimulation(t *testing.T) {
 	t.Setenv("KUBECONFIG", "/nonexistent")
-	u := signIn(t, context.WithoutCancel(t.Context()), "-f", samples+"demo")
+	c := bed.Begin(t)
+	u := signIn(c, "-f", samples+"demo")
 	u.sees("#banner", "Simulation")
 	u.sees("#cluster", "demo Healthy")
 	u.follows("What if it dies?")

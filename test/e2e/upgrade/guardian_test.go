@@ -14,30 +14,30 @@ import (
 
 	"github.com/quorate/quorate/pkg/runstate"
 	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/vm/machine"
 )
 
 // wantNewGuardian waits until the only guardian of the host has the new version.
-func wantNewGuardian(t *testing.T, ctx context.Context, host string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, beside.Recovery, host+" has the new guardian", func(ctx context.Context) (bool, string, error) {
+func wantNewGuardian(c *e2etest.Test, host string) {
+	c.Helper()
+	c.Await(host+" has the new guardian", func(ctx context.Context) (bool, string, error) {
 		var status runstate.GuardStatus
-		raw, readErr := bed.Exec(ctx, host, "cat", "/run/quorate/guardian.json")
-		pids, listErr := bed.Exec(ctx, host, "pgrep", "-f", "^quorate-agent guardian")
+		raw, readErr := c.Exec(ctx, host, "cat", "/run/quorate/guardian.json")
+		pids, listErr := c.Exec(ctx, host, "pgrep", "-f", "^quorate-agent guardian")
 		err := errors.Join(readErr, listErr, json.Unmarshal([]byte(raw), &status))
 		return status.Version == newer.version && strings.TrimSpace(pids) == strconv.Itoa(status.PID), raw + ", processes " + pids, err
-	}))
+	})
 }
 
 // guardianStops stops the agent of a site's host. The guardian must stop the group, whichever release wrote its records.
-func guardianStops(t *testing.T, ctx context.Context, s beside.Site) {
-	t.Helper()
-	must(t, bed.StopProcess(ctx, s.Home, "agent"))
-	bed.Served(t, ctx, s, s.Home)
-	bed.NothingOn(t, ctx, s.Home, s)
-	must(t, bed.StartProcess(ctx, s.Home, "agent"))
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, s.Group, s.Home))
+func guardianStops(c *e2etest.Test, s beside.Site) {
+	c.Helper()
+	c.Must(c.StopProcess(c.Ctx, s.Home, "agent"))
+	c.Served(s, s.Home)
+	c.NothingOn(c.T, c.Ctx, s.Home, s)
+	c.Must(c.StartProcess(c.Ctx, s.Home, "agent"))
+	c.AwaitOnline(s.Group, s.Home)
 }
 
 // handoverScript replaces the released guardian while it feeds the device, and then outlasts the device's timeout.
@@ -74,7 +74,7 @@ func TestGuardianHandoverWithWatchdog(t *testing.T) { fromEachRelease(t, guardia
 func guardianHandover(t *testing.T) {
 	dir := t.TempDir()
 	active, err := runstate.Lease{KeepingUntil: time.Hour, Generation: 1, Active: true, SelfFence: 10 * time.Second}.Marshal()
-	must(t, errors.Join(err, os.WriteFile(dir+"/lease", active, 0o600),
+	beside.Must(t, errors.Join(err, os.WriteFile(dir+"/lease", active, 0o600),
 		runstate.WriteGuardConfig(dir, runstate.GuardConfig{WatchdogDevice: "/dev/watchdog0"})))
 	files := map[string]string{
 		"old": filepath.Join(older.bin, agent), "new": filepath.Join(newer.bin, agent), "lease": dir + "/lease", "guard.json": dir + "/guard.json",
@@ -91,7 +91,7 @@ func guardianHandover(t *testing.T) {
 			result, err := machine.Run(t.Context(), machine.Spec{
 				Dir: filepath.Join(newer.bin, "vm"), Files: files, Script: handoverScript + tc.then, WatchdogDevice: true, Output: &output,
 			})
-			must(t, err)
+			beside.Must(t, err)
 			if result.End != tc.want || strings.TrimSpace(output.String()) != "replaced" {
 				t.Errorf("the guest's end is %q, want %q; it printed %q\n%v", result.End, tc.want, &output, result.Err())
 			}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/testsupport/frozen"
+	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -65,7 +66,7 @@ func earlier(t *testing.T, from frozen.Release, names ...string) *release {
 		source := "./cmd/" + strings.TrimPrefix(name, "quorate-")
 		flags := "-s -w -X github.com/quorate/quorate/pkg/version.Version=" + r.version
 		_, err := command(t.Context(), tree, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", filepath.Join(r.bin, name), source)
-		must(t, err)
+		beside.Must(t, err)
 	}
 	return r
 }

@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,11 +8,11 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 var sites = []beside.Site{beside.Shop, beside.News}
@@ -23,163 +22,140 @@ var sites = []beside.Site{beside.Shop, beside.News}
 func TestRollingUpgrade(t *testing.T) { fromEachRelease(t, rollingUpgrade, agent, manager) }
 
 func rollingUpgrade(t *testing.T) {
-	startOldCluster(t)
-	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
-	t.Cleanup(func() {
-		if t.Failed() {
-			bed.Dump(t, sites...)
-		}
-		cancel()
-	})
+	c := startOldCluster(t)
 	if older.version == newer.version {
 		t.Fatalf("both releases call themselves %s: nobody could tell them apart", older.version)
 	}
-	beside.Audit(t, bed.Lab)
-	kubeconfig := beside.AdminKubeconfig(t, bed.Lab)
-	wantAgents(t, ctx, map[string]*release{"node-a": older, "node-b": older, "node-c": older})
-	workloads = startWorkloads(t, ctx)
+	kubeconfig := beside.AdminKubeconfig(t, c.Lab)
+	wantAgents(c, map[string]*release{"node-a": older, "node-b": older, "node-c": older})
+	workloads = startWorkloads(c)
 
 	// Somebody is early: a new agent tells an API server with the old definitions what these know. Then the old one takes over again.
-	unnoticed(t, ctx, "a new agent on node-a, too early", func() { replaceAgent(t, ctx, "node-a", newer) })
-	unnoticed(t, ctx, "the old agent on node-a again", func() { replaceAgent(t, ctx, "node-a", older) })
+	unnoticed(c, "a new agent on node-a, too early", func() { replaceAgent(c, "node-a", newer) })
+	unnoticed(c, "the old agent on node-a again", func() { replaceAgent(c, "node-a", older) })
 
-	unnoticed(t, ctx, "new definitions, roles and policies", func() { must(t, newer.define(ctx, kubeconfig)) })
-	unnoticed(t, ctx, "new managers", func() {
-		replaceManagers(t, ctx, newer)
-		wantUpgraded(t, ctx, metav1.ConditionFalse, "node-a ("+older.version+"), node-b ("+older.version+"), node-c ("+older.version+")")
+	unnoticed(c, "new definitions, roles and policies", func() { c.Must(newer.define(c.Ctx, kubeconfig)) })
+	unnoticed(c, "new managers", func() {
+		replaceManagers(c, newer)
+		wantUpgraded(c, metav1.ConditionFalse, "node-a ("+older.version+"), node-b ("+older.version+"), node-c ("+older.version+")")
 	})
-	upgradeWithPendingJournal(t, ctx)
-	unnoticed(t, ctx, "a new agent on node-a", func() { replaceAgent(t, ctx, "node-a", newer) })
-	unnoticed(t, ctx, "a new agent on node-b", func() { replaceAgent(t, ctx, "node-b", newer) })
+	upgradeWithPendingJournal(c)
+	unnoticed(c, "a new agent on node-a", func() { replaceAgent(c, "node-a", newer) })
+	unnoticed(c, "a new agent on node-b", func() { replaceAgent(c, "node-b", newer) })
 
-	dies(t, ctx, beside.Shop, "node-a", "node-c")
-	must(t, older.install(programs, agent)) // node-c is to come back as it was
-	dies(t, ctx, beside.News, "node-c", "node-b")
-	wantAgents(t, ctx, map[string]*release{"node-a": newer, "node-b": newer, "node-c": older})
+	dies(c, beside.Shop, "node-a", "node-c")
+	c.Must(older.install(programs, agent)) // node-c is to come back as it was
+	dies(c, beside.News, "node-c", "node-b")
+	wantAgents(c, map[string]*release{"node-a": newer, "node-b": newer, "node-c": older})
 
-	unnoticed(t, ctx, "a new agent on node-c", func() { replaceAgent(t, ctx, "node-c", newer) })
-	wantAgents(t, ctx, map[string]*release{"node-a": newer, "node-b": newer, "node-c": newer})
-	wantUpgraded(t, ctx, metav1.ConditionTrue, "all agents and the manager have version "+newer.version)
-	dies(t, ctx, beside.News, "node-b", "node-c")
+	unnoticed(c, "a new agent on node-c", func() { replaceAgent(c, "node-c", newer) })
+	wantAgents(c, map[string]*release{"node-a": newer, "node-b": newer, "node-c": newer})
+	wantUpgraded(c, metav1.ConditionTrue, "all agents and the manager have version "+newer.version)
+	dies(c, beside.News, "node-b", "node-c")
 
-	unnoticed(t, ctx, "a rollback of node-b", func() { replaceAgent(t, ctx, "node-b", older) })
-	unnoticed(t, ctx, "a rollback of the managers", func() { replaceManagers(t, ctx, older) })
-	unnoticed(t, ctx, "a rollback of the other agents", func() {
-		replaceAgent(t, ctx, "node-a", older)
-		replaceAgent(t, ctx, "node-c", older)
+	unnoticed(c, "a rollback of node-b", func() { replaceAgent(c, "node-b", older) })
+	unnoticed(c, "a rollback of the managers", func() { replaceManagers(c, older) })
+	unnoticed(c, "a rollback of the other agents", func() {
+		replaceAgent(c, "node-a", older)
+		replaceAgent(c, "node-c", older)
 	})
-	guardianStops(t, ctx, beside.News)
-	checkWorkloads(t, ctx)
+	guardianStops(c, beside.News)
+	checkWorkloads(c)
 }
 
-func replaceManagers(t *testing.T, ctx context.Context, r *release) {
-	t.Helper()
-	must(t, r.install(programs, manager))
-	for _, host := range bed.Hosts {
-		must(t, bed.StopProcess(ctx, host, "manager"))
-		must(t, bed.StartProcess(ctx, host, "manager"))
+func replaceManagers(c *e2etest.Test, r *release) {
+	c.Helper()
+	c.Must(r.install(programs, manager))
+	for _, host := range c.Hosts {
+		c.Must(c.StopProcess(c.Ctx, host, "manager"))
+		c.Must(c.StartProcess(c.Ctx, host, "manager"))
 	}
 }
 
 // replaceAgent installs the agent of a release on a host, as its package does, and waits until it has taken over.
-func replaceAgent(t *testing.T, ctx context.Context, host string, r *release) {
-	t.Helper()
-	restartAgent(t, ctx, host, r)
-	wantAgents(t, ctx, map[string]*release{host: r})
+func replaceAgent(c *e2etest.Test, host string, r *release) {
+	c.Helper()
+	restartAgent(c, host, r)
+	wantAgents(c, map[string]*release{host: r})
 }
 
 // restartAgent is the part of replaceAgent that needs no API server.
-func restartAgent(t *testing.T, ctx context.Context, host string, r *release) {
-	t.Helper()
-	must(t, r.install(programs, agent))
-	if out, err := bed.Exec(ctx, host, "pkill", "-TERM", "-f", "quorate-agent run"); err != nil {
-		t.Fatalf("ending the agent of %s: %v: %s", host, err, out)
-	}
-	must(t, observe.Wait(ctx, beside.Recovery, host+" has quorum with "+r.version, func(ctx context.Context) (bool, string, error) {
-		s, err := observe.AgentStatus(ctx, bed, host)
-		return err == nil && s.Version == r.version && s.Acting, fmt.Sprintf("%+v, %v", s, err), nil
-	}))
+func restartAgent(c *e2etest.Test, host string, r *release) {
+	c.Helper()
+	c.Must(r.install(programs, agent))
+	c.Host(host).Exec("pkill", "-TERM", "-f", "quorate-agent run")
+	c.AwaitAgent(host, "has quorum with "+r.version, func(s *nodeagent.LocalStatus) bool {
+		return s.Version == r.version && s.Acting
+	})
 	if r == newer {
-		wantNewGuardian(t, ctx, host)
+		wantNewGuardian(c, host)
 	}
 }
 
 // wantAgents waits until the hosts report agents of these releases.
-func wantAgents(t *testing.T, ctx context.Context, want map[string]*release) {
-	t.Helper()
+func wantAgents(c *e2etest.Test, want map[string]*release) {
+	c.Helper()
 	for host, r := range want {
-		must(t, observe.Wait(ctx, beside.Recovery, host+" runs "+r.version, func(ctx context.Context) (bool, string, error) {
-			n, err := bed.Cluster.Node(ctx, host)
-			if err != nil || n.Status.Agent == nil {
-				return false, "no report", err
-			}
-			return n.Status.Agent.Version == r.version && n.Status.State == v1alpha1.NodeUp, fmt.Sprintf("%s, %s", n.Status.Agent.Version, n.Status.State), nil
-		}))
+		c.AwaitNode(host, "runs "+r.version, func(n *v1alpha1.Node) bool {
+			return n.Status.Agent.Version == r.version && n.Status.State == v1alpha1.NodeUp
+		})
 	}
 }
 
 // wantUpgraded waits until the Cluster's condition Upgraded says so.
-func wantUpgraded(t *testing.T, ctx context.Context, status metav1.ConditionStatus, message string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, beside.Recovery, "Upgraded is "+string(status), func(ctx context.Context) (bool, string, error) {
-		var c v1alpha1.Cluster
-		err := bed.Cluster.Get(ctx, client.ObjectKey{Name: "demo"}, &c)
-		is := meta.FindStatusCondition(c.Status.Conditions, v1alpha1.ClusterConditionUpgraded)
-		if err != nil || is == nil {
-			return false, "no condition", err
-		}
-		return is.Status == status && strings.Contains(is.Message, message) && c.Status.FunctionalLevel > 0, fmt.Sprintf("%s, level %d: %s", is.Status, c.Status.FunctionalLevel, is.Message), nil
-	}))
+func wantUpgraded(c *e2etest.Test, status metav1.ConditionStatus, message string) {
+	c.Helper()
+	c.AwaitCluster("Upgraded is "+string(status), func(demo *v1alpha1.Cluster) bool {
+		is := meta.FindStatusCondition(demo.Status.Conditions, v1alpha1.ClusterConditionUpgraded)
+		return is != nil && is.Status == status && strings.Contains(is.Message, message) && demo.Status.FunctionalLevel > 0
+	})
 }
 
 // unnoticed replaces something while clients ask all the time. None of them may wait, and the same processes answer, at the same epochs.
-func unnoticed(t *testing.T, ctx context.Context, what string, replace func()) {
-	t.Helper()
-	must(t, bed.Home(ctx, sites...))
-	before := bearings(t, ctx)
-	shop, news := bed.Watch(t, ctx, beside.Shop), bed.Watch(t, ctx, beside.News)
+func unnoticed(c *e2etest.Test, what string, replace func()) {
+	c.Helper()
+	c.Must(c.Home(c.Ctx, sites...))
+	before := bearings(c)
+	shop, news := c.Watch(beside.Shop), c.Watch(beside.News)
 	replace()
 	time.Sleep(5 * time.Second) // what goes wrong does so when promises and checks are due
-	beside.Quiet(t, shop)
-	beside.Quiet(t, news)
-	if after := bearings(t, ctx); after != before {
-		t.Errorf("%s: before %s, after %s", what, before, after)
+	beside.Quiet(c.T, shop)
+	beside.Quiet(c.T, news)
+	if after := bearings(c); after != before {
+		c.Errorf("%s: before %s, after %s", what, before, after)
 	}
-	t.Logf("%s: %s", what, before)
+	c.Logf("%s: %s", what, before)
 }
 
 // bearings are where each group runs, since when, and which process answers its clients.
-func bearings(t *testing.T, ctx context.Context) string {
-	t.Helper()
-	text := checkWorkloads(t, ctx)
+func bearings(c *e2etest.Test) string {
+	c.Helper()
+	text := checkWorkloads(c)
 	for _, s := range sites {
-		g, err := bed.Cluster.Group(ctx, s.Group)
-		must(t, err)
-		app, err := bed.Cluster.Resource(ctx, s.Group+"-web")
-		must(t, err)
-		v := bed.Visited(t, ctx, s)
+		g := c.Group(s.Group)
+		app := c.Resource(s.Group + "-web")
+		v := c.Visited(s)
 		text += fmt.Sprintf("%s by process %d of %s at epoch %d after %d restarts; ", s.Group, v.PID, v.Host, g.Status.Assignment.Epoch, app.Status.Restarts)
 	}
 	return text
 }
 
 // dies cuts the power of a host that serves a group. The group goes on elsewhere, with what its clients had left there, and the host comes back.
-func dies(t *testing.T, ctx context.Context, s beside.Site, host, next string) {
-	t.Helper()
-	must(t, bed.Home(ctx, sites...))
+func dies(c *e2etest.Test, s beside.Site, host, next string) {
+	c.Helper()
+	c.Must(c.Home(c.Ctx, sites...))
 	if host != s.Home {
-		must(t, bed.Cluster.Move(ctx, beside.Recovery, s.Group, host))
+		c.Move(s.Group, host)
 	}
-	moveWorkloads(t, ctx, host)
-	was := bed.Visited(t, ctx, s)
-	_, err := bed.Kill(ctx, host)
-	must(t, err)
-	now := bed.Served(t, ctx, s, host)
+	moveWorkloads(c, host)
+	was := c.Visited(s)
+	c.PowerCut(host)
+	now := c.Served(s, host)
 	if was.Host != host || now.Host != next || now.Count <= was.Count {
-		t.Errorf("%s was served by %s with %d visits, and is by %s with %d; want %s after %s", s.Group, was.Host, was.Count, now.Host, now.Count, next, host)
+		c.Errorf("%s was served by %s with %d visits, and is by %s with %d; want %s after %s", s.Group, was.Host, was.Count, now.Host, now.Count, next, host)
 	}
-	t.Logf("%s died, and %s is served by %s", host, s.Group, now.Host)
-	must(t, bed.Start(ctx, host))
-	must(t, bed.Cluster.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeUp, bed.Hosts...))
-	checkWorkloads(t, ctx)
+	c.Logf("%s died, and %s is served by %s", host, s.Group, now.Host)
+	c.PowerOn(host)
+	c.AwaitUp(c.Hosts...)
+	checkWorkloads(c)
 }

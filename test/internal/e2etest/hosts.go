@@ -8,8 +8,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
+	"github.com/quorate/quorate/test/observe"
 )
 
 // Host runs scripts on a simulated host with `sh -ec`, so the first command that fails ends the script. The arguments are $1, $2 and
@@ -40,6 +42,16 @@ func (h Host) Run(script string, args ...string) string {
 		h.c.Fatalf("on %s: %s: %v\n%s", h.name, script, err, out)
 	}
 	return out
+}
+
+// Exec runs a command without a shell. It must succeed. Exec returns its trimmed standard output.
+func (h Host) Exec(command ...string) string {
+	h.c.Helper()
+	out, err := h.c.Exec(h.c.Ctx, h.name, command...)
+	if err != nil {
+		h.c.Fatalf("on %s: %q: %v\n%s", h.name, command, err, out)
+	}
+	return strings.TrimSpace(out)
 }
 
 // Eventually repeats a script until it succeeds, and returns the output of that run.
@@ -82,6 +94,51 @@ func (c *Test) PowerOn(hosts ...string) {
 	c.Helper()
 	for _, host := range hosts {
 		c.Must(c.Start(c.Ctx, host))
+	}
+}
+
+// Rejoin starts a host, and waits until its node is Up.
+func (c *Test) Rejoin(host string) {
+	c.Helper()
+	c.PowerOn(host)
+	c.AwaitUp(host)
+}
+
+// Agent reads the local status of a host's agent.
+func (c *Test) Agent(host string) *nodeagent.LocalStatus {
+	c.Helper()
+	s, err := observe.AgentStatus(c.Ctx, c, host)
+	c.Must(err)
+	return s
+}
+
+// AwaitAgent waits until ok accepts the local status of a host's agent.
+func (c *Test) AwaitAgent(host, what string, ok func(*nodeagent.LocalStatus) bool) {
+	c.Helper()
+	awaitValue(c, host+": "+what, ok, func(ctx context.Context) (*nodeagent.LocalStatus, error) { return observe.AgentStatus(ctx, c, host) })
+}
+
+// AwaitJournal waits until the hosts follow their own journal instead of the API server, or until they no longer do.
+func (c *Test) AwaitJournal(inUse bool, hosts ...string) {
+	c.Helper()
+	c.Must(observe.WaitJournal(c.Ctx, c.patience, c, inUse, hosts...))
+}
+
+// Ask sends one request to a site, which must answer.
+func (c *Test) Ask(s beside.Site) beside.Visit {
+	c.Helper()
+	v, err := c.Visit(c.Ctx, s)
+	if err != nil {
+		c.Fatalf("asking %s: %v", s.URL, err)
+	}
+	return v
+}
+
+// WantSameProcess reports an error unless one process gave both answers.
+func (c *Test) WantSameProcess(before, after beside.Visit) {
+	c.Helper()
+	if after.Host != before.Host || after.PID != before.PID {
+		c.Errorf("the application was restarted: %+v, then %+v", before, after)
 	}
 }
 

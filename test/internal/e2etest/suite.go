@@ -16,15 +16,19 @@ package e2etest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
+	"github.com/quorate/quorate/test/observe"
 )
 
 // Demo lists the groups of the samples "demo" and "two-node".
@@ -37,12 +41,29 @@ type Suite struct {
 	Options lab.Options
 	// Samples is the directory of manifests that the lab starts with, as for [Sample]. The default is "demo".
 	Samples string
+	// SampleFiles replaces Samples with single files, for example a cluster without its groups.
+	SampleFiles []string
 	// Sites are moved to their home nodes when the lab starts, and before each test.
 	Sites []beside.Site
 	// Timeout limits each test. The default is four minutes.
 	Timeout time.Duration
 	// Patience limits each wait. The default is [beside.Recovery].
 	Patience time.Duration
+	// Prepare runs at the start of each test, before the sites are moved home and the audit starts.
+	Prepare func(*Test)
+	// OnProgress receives the lab's progress while it starts.
+	OnProgress func(lab.Progress)
+}
+
+// Full reports whether the long tests run.
+func Full() bool { return os.Getenv("QUORATE_TEST_FULL") != "" }
+
+// Long skips the test unless the long tests run.
+func Long(t testing.TB) {
+	t.Helper()
+	if !Full() {
+		t.Skip("long test: QUORATE_TEST_FULL=1 runs it")
+	}
 }
 
 // Sample returns the path of a file or directory below config/samples. An absolute path is returned unchanged.
@@ -74,6 +95,23 @@ func (s *Suite) Main(m *testing.M, setup ...func(context.Context) error) (code i
 // Up starts a lab for one test and its subtests.
 func Up(t *testing.T, s Suite) *Suite {
 	t.Helper()
+	s.stopAfter(t)
+	beside.Must(t, s.start(nil))
+	return &s
+}
+
+// UpWithoutCluster starts hosts for a test that installs the agents itself, or needs none. There is nothing to wait for or to audit.
+func UpWithoutCluster(t *testing.T, o lab.Options) *lab.Lab {
+	t.Helper()
+	s := &Suite{Options: o}
+	s.Options.NoAgents = true
+	s.stopAfter(t)
+	beside.Must(t, s.boot(t.Context(), ""))
+	return s.Lab
+}
+
+func (s *Suite) stopAfter(t *testing.T) {
+	t.Helper()
 	need.Test(t, need.Cluster)
 	t.Cleanup(func() {
 		code := 0
@@ -84,14 +122,55 @@ func Up(t *testing.T, s Suite) *Suite {
 			t.Fail()
 		}
 	})
-	beside.Must(t, s.start(nil))
-	return &s
 }
+
+func (s *Suite) boot(ctx context.Context, manifests string) error {
+	o := s.Options.WithDefaults()
+	o.Name = fmt.Sprintf("%s-%d", o.Name, os.Getpid())
+	o.BinDir = cmp.Or(o.BinDir, os.Getenv("QUORATE_BIN"))
+	o.Manifests = manifests
+	l, err := lab.Up(ctx, o, s.OnProgress)
+	if err != nil {
+		return err
+	}
+	s.Bed = &beside.Bed{Lab: l}
+	for i := range o.Hosts {
+		s.Hosts = append(s.Hosts, fmt.Sprintf("node-%c", 'a'+i))
+	}
+	return nil
+}
+
+// bootWithSamples copies SampleFiles to one directory first, if there are any.
+func (s *Suite) bootWithSamples(ctx context.Context) error {
+	if len(s.SampleFiles) == 0 {
+		return s.boot(ctx, Sample(cmp.Or(s.Samples, "demo")))
+	}
+	dir, err := os.MkdirTemp("", "samples")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	for _, file := range s.SampleFiles {
+		content, err := os.ReadFile(Sample(file))
+		if err := errors.Join(err, os.WriteFile(filepath.Join(dir, filepath.Base(file)), content, 0o600)); err != nil {
+			return err
+		}
+	}
+	return s.boot(ctx, dir)
+}
+
+func (s *Suite) patience() time.Duration { return cmp.Or(s.Patience, beside.Recovery) }
 
 func (s *Suite) start(setup []func(context.Context) error) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	if s.Bed, err = beside.NewBed(ctx, s.Options, Sample(cmp.Or(s.Samples, "demo"))); err != nil {
+	if err := s.bootWithSamples(ctx); err != nil {
+		return err
+	}
+	if s.Cluster, err = observe.New(s.Kubeconfig(), "demo"); err != nil {
+		return err
+	}
+	if err := s.Cluster.WaitNodes(ctx, s.patience(), v1alpha1.NodeUp, s.Hosts...); err != nil {
 		return err
 	}
 	if err := s.Home(ctx, s.Sites...); err != nil {
@@ -138,13 +217,11 @@ func (s *Suite) begin(t *testing.T) *Test {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(s.Timeout, 4*time.Minute))
 	t.Cleanup(cancel)
-	c := &Test{T: t, Bed: s.Bed, Ctx: ctx, patience: cmp.Or(s.Patience, beside.Recovery)}
-	c.Defer(func(c *Test) {
-		if err := c.Repair(c.Ctx); err != nil {
-			c.Errorf("repairing the lab: %v", err)
-		}
-	})
-	c.OnFailure((*Test).dump)
+	c := &Test{T: t, Bed: s.Bed, Ctx: ctx, patience: s.patience(), dumped: &sync.Once{}}
+	c.Defer((*Test).RepairLab)
+	if s.Prepare != nil {
+		s.Prepare(c)
+	}
 	if err := s.Home(ctx, s.Sites...); err != nil {
 		t.Fatalf("the lab is not healthy at the start of the test: %v", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ type Test struct {
 	// Ctx ends at the suite's timeout. Unlike the context of testing.T, it is still valid during cleanup.
 	Ctx      context.Context
 	patience time.Duration
+	dumped   *sync.Once
 }
 
 // Must ends the test if there is an error.
@@ -46,12 +48,16 @@ func (c *Test) Step(name string, step func(*Test)) bool {
 }
 
 // Defer runs cleanup when the test ends, before the lab is repaired. It gets a new context, because the test's may have expired.
+// If the test has failed, the cluster's state is logged before the first cleanup changes it.
 func (c *Test) Defer(cleanup func(*Test)) {
 	c.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*beside.Recovery)
 		defer cancel()
 		late := *c
 		late.Ctx = ctx
+		if c.Failed() {
+			c.dumped.Do(late.dump)
+		}
 		cleanup(&late)
 	})
 }
@@ -66,14 +72,29 @@ func (c *Test) OnFailure(dump func(*Test)) {
 }
 
 func (c *Test) dump() {
-	var cancel context.CancelFunc
-	c.Ctx, cancel = context.WithTimeout(c.Ctx, 20*time.Second) // the API server may be down
+	ctx, cancel := context.WithTimeout(c.Ctx, 20*time.Second) // the API server may be down
 	defer cancel()
+	brief := *c
+	brief.Ctx = ctx
 	for _, command := range []string{"status", "events"} {
-		out, _ := c.KubectlCommand("quorate", command).CombinedOutput()
+		out, _ := brief.QuorateCommand(command).CombinedOutput()
 		c.Logf("kubectl quorate %s:\n%s", command, out)
 	}
 	c.Dump(c.T)
+}
+
+// RepairLab heals all links and disks, and starts all hosts and the API server. Every test ends with it.
+func (c *Test) RepairLab() {
+	c.Helper()
+	c.Must(c.Repair(c.Ctx))
+}
+
+// ReadFile reads a file of this machine.
+func (c *Test) ReadFile(path string) string {
+	c.Helper()
+	content, err := os.ReadFile(path)
+	c.Must(err)
+	return string(content)
 }
 
 // Await polls until done reports true. An error from done counts as not yet. A timeout is reported with the last state or error.
@@ -93,7 +114,16 @@ func (c *Test) Eventually(what string, try func(context.Context) error) {
 
 // KubectlCommand prepares kubectl with the lab's kubeconfig, and with the quorate plugin on its PATH.
 func (c *Test) KubectlCommand(args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(c.Ctx, filepath.Join(lab.ControlPlaneDir(), "kubectl"), args...)
+	return c.command(filepath.Join(lab.ControlPlaneDir(), "kubectl"), args)
+}
+
+// QuorateCommand prepares the plugin itself, which starts faster than through kubectl.
+func (c *Test) QuorateCommand(args ...string) *exec.Cmd {
+	return c.command(filepath.Join(os.Getenv("QUORATE_BIN"), "kubectl-quorate"), args)
+}
+
+func (c *Test) command(program string, args []string) *exec.Cmd {
+	cmd := exec.CommandContext(c.Ctx, program, args...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+c.Kubeconfig(), "PATH="+os.Getenv("QUORATE_BIN")+":"+os.Getenv("PATH"))
 	return cmd
 }
@@ -101,10 +131,20 @@ func (c *Test) KubectlCommand(args ...string) *exec.Cmd {
 // TryKubectl runs kubectl, and returns its combined output and exit code.
 func (c *Test) TryKubectl(args ...string) (output string, code int) {
 	c.Helper()
-	cmd := c.KubectlCommand(args...)
+	return c.try(c.KubectlCommand(args...))
+}
+
+// TryQuorate is TryKubectl for a command of the plugin.
+func (c *Test) TryQuorate(args ...string) (output string, code int) {
+	c.Helper()
+	return c.try(c.QuorateCommand(args...))
+}
+
+func (c *Test) try(cmd *exec.Cmd) (output string, code int) {
+	c.Helper()
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
-		c.Errorf("starting kubectl %q: %v", args, err)
+		c.Errorf("starting %q: %v", cmd.Args, err)
 	}
 	return string(out), cmd.ProcessState.ExitCode()
 }

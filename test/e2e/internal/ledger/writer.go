@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -25,9 +24,6 @@ const (
 	// pause between attempts to connect.
 	pause = 20 * time.Millisecond
 )
-
-// dialer connects from where the clients are.
-type dialer = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // Writer inserts numbered rows without end, and remembers which of them the server has acknowledged. A row whose fate it does not know is
 // never sent again: so none can be there twice but by the server's fault.
@@ -49,16 +45,6 @@ type Writer struct {
 type Start struct {
 	started time.Time // by the server's own clock
 	First   time.Time // when the first row was acknowledged
-}
-
-// Connection makes the configuration of a client in the lab.
-func Connection(dial dialer, url string) (*pgx.ConnConfig, error) {
-	config, err := pgx.ParseConfig(url)
-	if err != nil {
-		return nil, fmt.Errorf("the client's configuration: %w", err)
-	}
-	config.DialFunc, config.ConnectTimeout = dial, patience
-	return config, nil
 }
 
 // Write starts a Writer whose workers wait for pace after each row. The caller must stop it.

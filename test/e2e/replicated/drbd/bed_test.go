@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 	"github.com/quorate/quorate/test/vm/machine"
@@ -64,14 +65,7 @@ func newBed(t *testing.T) *bed {
 	build.Env, build.Stderr = append(os.Environ(), "CGO_ENABLED=0"), os.Stderr
 	beside.Must(t, build.Run())
 
-	b.lab, err = lab.Up(b.ctx, lab.Options{Name: fmt.Sprint("drbd-", os.Getpid()), Hosts: 2, NoAgents: true}, nil)
-	beside.Must(t, err)
-	t.Cleanup(func() {
-		code := 0
-		if beside.TakeDown(b.lab, &code); code != 0 {
-			t.Fail()
-		}
-	})
+	b.lab = e2etest.UpWithoutCluster(t, lab.Options{Name: "drbd", Hosts: 2})
 	b.cluster, err = observe.New(b.lab.Kubeconfig(), "demo")
 	beside.Must(t, err)
 	b.http = &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -100,7 +94,7 @@ func (b *bed) createCluster(t *testing.T) {
 	b.kubectl(t, "", "apply", "-f", sample+"/00-cluster.yaml", "-f", sample+"/10-nodes.yaml")
 	b.kubectl(t, "", "patch", "clusters.quorate.io", "demo", "--type=json", "-p", emulation)
 	go func() {
-		_, err := b.lab.Exec(b.ctx, "node-a", "sh", "-c", "exec /opt/quorate/bin/quorate-manager --kubeconfig /opt/quorate/etc/manager.kubeconfig "+
+		_, err := b.lab.Exec(b.ctx, "node-a", "sh", "-ec", "exec /opt/quorate/bin/quorate-manager --kubeconfig /opt/quorate/etc/manager.kubeconfig "+
 			"--namespace quorate-system --metrics-bind-address 0 --health-probe-bind-address 0 --leader-elect=false >/var/log/manager.log 2>&1")
 		b.abort(fmt.Errorf("the manager has exited: %w", err))
 	}()

@@ -33,7 +33,7 @@ func TestFaults(t *testing.T) {
 	b.kubectl(t, "", "-n", "demo", "patch", "resourcegroup", "files", "--type=merge", "-p", `{"spec": {"failover": {"threshold": 100}}}`)
 	b.mirrored(t, "files").sh(t, "chmod 777 /srv/quorate/files/data")
 	share := fileserver.NFS{Lab: b.lab, Address: "10.77.2.190", Share: "data"}
-	b.eventually(t, "a client writes to the share", func(ctx context.Context) error { return share.Put(ctx, "letter", []byte("kept")) })
+	b.awaitGrace(t, "a client writes to the share", func(ctx context.Context) error { return share.Put(ctx, "letter", []byte("kept")) })
 
 	c := b.startClients()
 	defer c.stop()
@@ -65,7 +65,7 @@ func TestFaults(t *testing.T) {
 	primary := b.mirrored(t, "files")
 	c.check(t, primary)
 	var letter []byte
-	b.eventually(t, "a client reads from the share", func(ctx context.Context) (err error) {
+	b.awaitGrace(t, "a client reads from the share", func(ctx context.Context) (err error) {
 		letter, err = share.Get(ctx, "letter")
 		return err
 	})
@@ -75,8 +75,8 @@ func TestFaults(t *testing.T) {
 	b.compareCopies(t)
 }
 
-// eventually waits for the end of the NFS server's grace period.
-func (b *bed) eventually(t *testing.T, what string, try func(context.Context) error) {
+// awaitGrace waits for the end of the NFS server's grace period.
+func (b *bed) awaitGrace(t *testing.T, what string, try func(context.Context) error) {
 	t.Helper()
 	b.must(t, observe.Wait(b.ctx, limit, what, func(ctx context.Context) (bool, string, error) {
 		time.Sleep(time.Second)

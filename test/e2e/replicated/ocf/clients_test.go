@@ -16,7 +16,6 @@ import (
 
 	"github.com/quorate/quorate/test/e2e/replicated/history"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 const (
@@ -35,7 +34,7 @@ type session interface {
 func (s *scene) withSession(ctx context.Context, address string, use func(context.Context, session) error) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	conn, err := s.connect(ctx, s.lab, address)
+	conn, err := s.connect(ctx, s.Lab, address)
 	if err != nil {
 		return err
 	}
@@ -58,12 +57,13 @@ type writer struct {
 
 func startWriter(s *scene) *writer {
 	w := &writer{scene: s}
+	ctx := s.Context() // it ends before the cleanup
 	var done sync.WaitGroup
-	s.t.Cleanup(done.Wait) // the test's context ends first
+	s.Cleanup(done.Wait)
 	done.Go(func() {
-		for ; s.ctx.Err() == nil; time.Sleep(pace) {
+		for ; ctx.Err() == nil; time.Sleep(pace) {
 			w.pause.Lock()
-			err := s.withSession(s.ctx, s.virtualIP, w.write)
+			err := s.withSession(ctx, s.virtualIP, w.write)
 			w.pause.Unlock()
 			if err != nil {
 				w.mu.Lock()
@@ -114,21 +114,21 @@ func (w *writer) failures() []error {
 
 // awaitWrites waits until the host has acknowledged five new writes.
 func (w *writer) awaitWrites(host string) {
-	w.t.Helper()
+	w.Helper()
 	from := len(w.history())
-	w.must(observe.Wait(w.ctx, recovery, host+" acknowledges writes", func(context.Context) (bool, string, error) {
+	w.Await(host+" acknowledges writes", func(context.Context) (bool, string, error) {
 		errs := w.failures()
 		acked := slices.DeleteFunc(w.history()[from:], func(write history.Write) bool { return write.Host != host })
 		return len(acked) >= 5, fmt.Sprint(errs[max(0, len(errs)-1):]), nil
-	}))
+	})
 }
 
 // replicated checks that the primary has every write that was acknowledged so far, and waits until the hosts have them too.
 func (s *scene) replicated(up ...string) {
-	s.t.Helper()
+	s.Helper()
 	before := s.writer.history()
 	check := func(address string) error {
-		return s.withSession(s.ctx, address, func(ctx context.Context, conn session) error {
+		return s.withSession(s.Ctx, address, func(ctx context.Context, conn session) error {
 			stored, err := conn.read(ctx)
 			if err != nil {
 				return err
@@ -136,18 +136,18 @@ func (s *scene) replicated(up ...string) {
 			return history.Check(before, slices.DeleteFunc(stored, func(id int64) bool { return id >= int64(len(before)) })).Err()
 		})
 	}
-	s.must(check(s.virtualIP))
+	s.Must(check(s.virtualIP))
 	for _, host := range up {
-		s.must(observe.Wait(s.ctx, recovery, host+" has all writes", func(context.Context) (bool, string, error) {
+		s.Await(host+" has all writes", func(context.Context) (bool, string, error) {
 			return true, "", check(address(host))
-		}))
+		})
 	}
 }
 
 // readOnly requires that a host's server answers, and refuses a write.
 func (s *scene) readOnly(host string) {
-	s.t.Helper()
-	s.must(s.withSession(s.ctx, address(host), func(ctx context.Context, conn session) error {
+	s.Helper()
+	s.Must(s.withSession(s.Ctx, address(host), func(ctx context.Context, conn session) error {
 		_, err := conn.write(ctx, -1)
 		if err == nil || !strings.Contains(strings.ReplaceAll(err.Error(), "-", " "), "read only") {
 			return errors.Join(fmt.Errorf("%s does not refuse a write as read-only", host), err)

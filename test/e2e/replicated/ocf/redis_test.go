@@ -14,9 +14,9 @@ var redis = service{sample: "redis-ocf.yaml", group: "cache", virtualIP: "10.77.
 // beginRedis gives node-b the best score. The agent takes it from replica-priority.
 func beginRedis(t *testing.T) *scene {
 	t.Helper()
-	s := begin(t, redis)
+	s := newScene(t, redis)
 	for host, priority := range map[string]int{"node-a": 100, "node-b": 200, "node-c": 100} {
-		s.shell(host, fmt.Sprintf(`install -d -o redis /srv/redis
+		s.Host(host).Run(fmt.Sprintf(`install -d -o redis /srv/redis
 cat > /srv/redis/redis.conf <<END
 dir /srv/redis
 protected-mode no
@@ -34,10 +34,10 @@ sync -f /srv/redis`, host, priority))
 
 // cutPrimary cuts the power once the replicas have every write, because Redis replicates asynchronously.
 func (s *scene) cutPrimary(host string) {
-	s.t.Helper()
+	s.Helper()
 	s.writer.paused(func() {
 		s.replicated(hosts...)
-		s.powerCut(host)
+		s.PowerCut(host)
 	})
 }
 
@@ -57,26 +57,26 @@ func TestRedis(t *testing.T) {
 
 	s.step("power cut of the primary")
 	s.cutPrimary("node-c")
-	s.verify("node-b", others("node-c")...)
+	s.verify("node-b", s.Others("node-c")...)
 
 	s.step("the former primary returns")
-	s.must(s.lab.Start(s.ctx, "node-c"))
+	s.PowerOn("node-c")
 	s.verify("node-b", hosts...)
 
 	s.step("the primary is cut off, and misses the next promotion")
 	s.writer.paused(func() {
 		s.replicated(hosts...)
-		s.must(s.lab.SplitHosts(s.ctx, []string{"node-b"}, others("node-b")))
-		s.settle(others("node-b")...)
+		s.Must(s.SplitHosts(s.Ctx, []string{"node-b"}, s.Others("node-b")))
+		s.settle(s.Others("node-b")...)
 	})
-	primary := s.verify("", others("node-b")...)
-	s.must(s.lab.HealAll(s.ctx))
+	primary := s.verify("", s.Others("node-b")...)
+	s.Must(s.HealAll(s.Ctx))
 	s.verify(primary, hosts...)
 
 	s.step("the resource is deleted")
 	s.kubectl("delete", "-f", samples+"/"+s.sample, "--timeout", recovery.String())
 	for _, host := range hosts {
-		s.shell(host, `for _ in $(seq 300); do pgrep -x redis-server || ls /run/quorate/ocf-clones/* || exit 0; sleep 0.2; done; exit 1`)
+		s.Host(host).Run(`for _ in $(seq 300); do pgrep -x redis-server || ls /run/quorate/ocf-clones/* || exit 0; sleep 0.2; done; exit 1`)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestRedisManualFailover(t *testing.T) {
 
 	s.step("power cut of the primary: no replica is promoted")
 	s.cutPrimary("node-c")
-	for _, host := range others("node-c") {
+	for _, host := range s.Others("node-c") {
 		s.instance(host, "out of sync", func(i v1alpha1.InstanceStatus) bool { return !i.Fit && i.Reason == v1alpha1.InstanceReasonOutOfSync })
 	}
 	for range 10 {
@@ -104,13 +104,13 @@ func TestRedisManualFailover(t *testing.T) {
 		s.readOnly("node-b")
 		time.Sleep(time.Second)
 	}
-	if s.withSession(s.ctx, s.virtualIP, func(context.Context, session) error { return nil }) == nil {
+	if s.withSession(s.Ctx, s.virtualIP, func(context.Context, session) error { return nil }) == nil {
 		t.Fatal("the virtual IP answers without a primary")
 	}
 
 	s.step("the operator promotes a replica")
 	s.kubectl("quorate", "promote", s.resource(), "--node", "node-a", "--accept-data-loss")
-	s.verify("node-a", others("node-c")...)
-	s.must(s.lab.Start(s.ctx, "node-c"))
+	s.verify("node-a", s.Others("node-c")...)
+	s.PowerOn("node-c")
 	s.verify("node-a", hosts...)
 }

@@ -3,7 +3,6 @@ package ocf
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -12,8 +11,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/testsupport/need"
-	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/e2e/internal/ledger"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -26,10 +25,6 @@ const (
 )
 
 var hosts = []string{"node-a", "node-b", "node-c"}
-
-func others(host string) []string {
-	return slices.DeleteFunc(slices.Clone(hosts), func(h string) bool { return h == host })
-}
 
 func address(host string) string { return fmt.Sprintf("10.77.2.%d", 11+slices.Index(hosts, host)) }
 
@@ -46,100 +41,56 @@ func (s *service) resource() string { return s.group + "-db" }
 // scene is one test's lab. Its methods fail the test on any error.
 type scene struct {
 	service
-	t       *testing.T
-	ctx     context.Context
-	lab     *lab.Lab
-	cluster *observe.Cluster
-	writer  *writer
+	*e2etest.Test
+	writer *writer
 }
 
-// begin starts three hosts with local disks, and a cluster without groups.
-func begin(t *testing.T, svc service) *scene {
+// newScene starts three hosts with local disks, and a cluster without groups.
+func newScene(t *testing.T, svc service) *scene {
 	t.Helper()
-	need.Test(t, need.Cluster)
-	l, err := lab.Up(t.Context(), lab.Options{Name: fmt.Sprintf("ocf-%d", os.Getpid()), LocalDiskSize: 2 << 30}, nil)
-	beside.Must(t, err)
-	t.Cleanup(func() {
-		var code int
-		if beside.TakeDown(l, &code); code != 0 {
-			t.Error("the lab did not stop")
-		}
+	bed := e2etest.Up(t, e2etest.Suite{
+		Options: lab.Options{Name: "ocf", LocalDiskSize: 2 << 30}, Timeout: time.Hour, Patience: recovery,
+		SampleFiles: []string{"demo/00-cluster.yaml", "demo/10-nodes.yaml"},
 	})
-	s := &scene{service: svc, t: t, ctx: t.Context(), lab: l}
-	s.cluster, err = observe.New(l.Kubeconfig(), "demo")
-	s.must(err)
-	t.Cleanup(s.dumpIfFailed)
-	s.kubectl("apply", "-f", samples+"/demo/00-cluster.yaml", "-f", samples+"/demo/10-nodes.yaml")
-	s.must(s.cluster.WaitNodes(s.ctx, recovery, v1alpha1.NodeUp, hosts...))
-	beside.Audit(t, l)
+	s := &scene{service: svc, Test: bed.Begin(t)}
+	s.OnFailure(logAgents)
 	return s
 }
 
-func (s *scene) must(err error) {
-	s.t.Helper()
-	beside.Must(s.t, err)
-}
-
-func (s *scene) step(name string) { s.t.Helper(); s.t.Log(time.Now().Format(time.TimeOnly), name) }
+func (s *scene) step(name string) { s.Helper(); s.Log(time.Now().Format(time.TimeOnly), name) }
 
 // apply creates the sample with a kind of failover.
 func (s *scene) apply(failover v1alpha1.OCFFailover) {
-	s.t.Helper()
-	raw, err := os.ReadFile(filepath.Join(samples, s.sample))
-	s.must(err)
-	text := strings.ReplaceAll(string(raw), "failover: TrustScores", "failover: "+string(failover))
-	for _, object := range beside.Objects(s.t, strings.ReplaceAll(text, binInSample, postgresBin(s.t))) {
-		s.must(s.cluster.Create(s.ctx, object))
-	}
-}
-
-func (s *scene) tryKubectl(ctx context.Context, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, filepath.Join(lab.ControlPlaneDir(), "kubectl"), append(args, "-n", "demo")...)
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+s.lab.Kubeconfig(), "PATH="+os.Getenv("QUORATE_BIN")+":"+os.Getenv("PATH"))
-	out, err := cmd.CombinedOutput()
-	return string(out), err
+	s.Helper()
+	raw := s.ReadFile(filepath.Join(samples, s.sample))
+	text := strings.ReplaceAll(raw, "failover: TrustScores", "failover: "+string(failover))
+	s.Apply(strings.ReplaceAll(text, binInSample, ledger.Programs(s.Test)))
 }
 
 func (s *scene) kubectl(args ...string) {
-	s.t.Helper()
-	if out, err := s.tryKubectl(s.ctx, args...); err != nil {
-		s.t.Fatalf("kubectl %q: %v\n%s", args, err, out)
-	}
-}
-
-func (s *scene) shell(host, script string) string {
-	s.t.Helper()
-	out, err := s.lab.Exec(s.ctx, host, "sh", "-ec", script)
-	s.must(err)
-	return strings.TrimSpace(out)
+	s.Helper()
+	s.Kubectl(append(args, "-n", "demo")...)
 }
 
 const printLog = "cat /run/quorate/logs/*-db*"
 
-func (s *scene) dumpIfFailed() {
-	if !s.t.Failed() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-	defer cancel()
-	status, _ := s.tryKubectl(ctx, "quorate", "status")
-	s.t.Logf("status:\n%s", status)
+func logAgents(c *e2etest.Test) {
 	for _, host := range hosts {
-		agent, _ := exec.CommandContext(ctx, "grep", "-E", `"logger":"(instances|monitor|groups)"`, s.lab.LogFile(host, "agent")).Output()
-		output, _ := s.lab.Exec(ctx, host, "sh", "-c", printLog+" | tail -n 40; cat /run/quorate/ocf-clones/*/attributes.json")
-		s.t.Logf("agent of %s:\n%s\nOCF agent:\n%s", host, agent[max(0, len(agent)-6000):], output)
+		agent, _ := exec.CommandContext(c.Ctx, "grep", "-E", `"logger":"(instances|monitor|groups)"`, c.LogFile(host, "agent")).Output()
+		output, _ := c.Host(host).Try(printLog + " | tail -n 40; cat /run/quorate/ocf-clones/*/attributes.json")
+		c.Logf("agent of %s:\n%s\nOCF agent:\n%s", host, agent[max(0, len(agent)-6000):], output)
 	}
 }
 
 // wait waits until the group and its instances are as wanted.
 func (s *scene) wait(what string, ok func(*v1alpha1.ResourceGroup, map[string]v1alpha1.InstanceStatus) bool) {
-	s.t.Helper()
-	s.must(observe.Wait(s.ctx, recovery, what, func(ctx context.Context) (bool, string, error) {
-		g, err := s.cluster.Group(ctx, s.group)
+	s.Helper()
+	s.Await(what, func(ctx context.Context) (bool, string, error) {
+		g, err := s.Cluster.Group(ctx, s.group)
 		if err != nil {
 			return false, "", err
 		}
-		r, err := s.cluster.Resource(ctx, s.resource())
+		r, err := s.Cluster.Resource(ctx, s.resource())
 		if err != nil {
 			return false, "", err
 		}
@@ -148,17 +99,17 @@ func (s *scene) wait(what string, ok func(*v1alpha1.ResourceGroup, map[string]v1
 			instances[i.Node] = i.InstanceStatus
 		}
 		return ok(g, instances), fmt.Sprintf("%s; %+v", observe.Describe(g), instances), nil
-	}))
+	})
 }
 
 func (s *scene) instance(host, what string, ok func(v1alpha1.InstanceStatus) bool) {
-	s.t.Helper()
+	s.Helper()
 	s.wait(host+" is "+what, func(_ *v1alpha1.ResourceGroup, all map[string]v1alpha1.InstanceStatus) bool { return ok(all[host]) })
 }
 
 // settle waits until one of the hosts is the primary and the others are in sync, and returns the primary.
 func (s *scene) settle(up ...string) (primary string) {
-	s.t.Helper()
+	s.Helper()
 	unsettled := time.Now()
 	s.wait(fmt.Sprint(up, " are in sync"), func(g *v1alpha1.ResourceGroup, all map[string]v1alpha1.InstanceStatus) bool {
 		primary = g.Status.Owner
@@ -176,10 +127,10 @@ func (s *scene) settle(up ...string) (primary string) {
 // verify checks through clients that the primary takes writes, that each host has every acknowledged write, and that the other
 // hosts refuse writes. With want it also checks which host is the primary.
 func (s *scene) verify(want string, up ...string) (primary string) {
-	s.t.Helper()
+	s.Helper()
 	primary = s.settle(up...)
 	if want != "" && primary != want {
-		s.t.Fatalf("%s is the primary, want %s", primary, want)
+		s.Fatalf("%s is the primary, want %s", primary, want)
 	}
 	if s.writer == nil {
 		s.writer = startWriter(s)
@@ -194,30 +145,24 @@ func (s *scene) verify(want string, up ...string) (primary string) {
 	return primary
 }
 
-func (s *scene) powerCut(host string) {
-	s.t.Helper()
-	_, err := s.lab.Kill(s.ctx, host)
-	s.must(err)
-}
-
 // restartAgents kills each host's agent in turn, and requires that no write fails and no server restarts.
 func (s *scene) restartAgents(primary string) {
-	s.t.Helper()
+	s.Helper()
 	servers := func() (pids []string) {
 		for _, host := range hosts {
-			pids = append(pids, s.shell(host, "pgrep -o -x "+s.process))
+			pids = append(pids, s.Host(host).Run("pgrep -o -x "+s.process))
 		}
 		return pids
 	}
 	before, failures := servers(), s.writer.failures()
 	for _, host := range hosts {
-		s.must(s.lab.KillProcess(s.ctx, host, "agent"))
+		s.Must(s.KillProcess(s.Ctx, host, "agent"))
 		s.verify(primary, hosts...)
 	}
 	if after := servers(); !slices.Equal(before, after) {
-		s.t.Errorf("the servers had the process ids %v, and now have %v", before, after)
+		s.Errorf("the servers had the process ids %v, and now have %v", before, after)
 	}
 	if now := s.writer.failures(); len(now) != len(failures) {
-		s.t.Errorf("writes failed while agents restarted: %v", now[len(failures):])
+		s.Errorf("writes failed while agents restarted: %v", now[len(failures):])
 	}
 }

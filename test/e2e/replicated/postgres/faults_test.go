@@ -23,50 +23,50 @@ type fault struct {
 // A round has 21 faults, of which 16 are power cuts and partitions.
 var faults = []fault{
 	{"power cut of the primary", 4, func(s *scene, _ string, _ *rand.Rand) {
-		s.powerCut(s.primary)
+		s.PowerCut(s.primary)
 		s.writes(s.primary)
-		s.powerOn(s.primary)
+		s.PowerOn(s.primary)
 	}},
 	{"power cut of a standby", 1, func(s *scene, standby string, _ *rand.Rand) {
-		s.powerCut(standby)
+		s.PowerCut(standby)
 		s.writes("")
-		s.powerOn(standby)
+		s.PowerOn(standby)
 	}},
 	{"power cut of the primary, and again while it rejoins", 1, func(s *scene, _ string, random *rand.Rand) {
-		s.powerCut(s.primary)
+		s.PowerCut(s.primary)
 		s.writes(s.primary)
-		s.powerOn(s.primary)
+		s.PowerOn(s.primary)
 		pause(random, 3*time.Second)
-		s.powerCut(s.primary)
-		s.powerOn(s.primary)
+		s.PowerCut(s.primary)
+		s.PowerOn(s.primary)
 	}},
 	{"power cut of the primary, and of a standby during the failover", 1, func(s *scene, standby string, random *rand.Rand) {
-		s.powerCut(s.primary)
+		s.PowerCut(s.primary)
 		pause(random, 3*time.Second)
-		s.powerCut(standby)
-		s.powerOn(s.primary, standby)
+		s.PowerCut(standby)
+		s.PowerOn(s.primary, standby)
 	}},
 	{"power cut of all hosts", 2, func(s *scene, _ string, random *rand.Rand) {
-		s.powerCut(pg.Hosts...)
+		s.PowerCut(pg.Hosts...)
 		for _, i := range random.Perm(len(pg.Hosts)) {
-			s.powerOn(pg.Hosts[i])
+			s.PowerOn(pg.Hosts[i])
 			pause(random, 2*time.Second)
 		}
 	}},
 	{"partition of the primary", 3, func(s *scene, _ string, _ *rand.Rand) {
-		s.must(s.Lab.SplitHosts(s.ctx, []string{s.primary}, s.standbys))
+		s.Must(s.SplitHosts(s.Ctx, []string{s.primary}, s.standbys))
 		s.writes(s.primary)
-		s.must(s.Lab.HealAll(s.ctx))
+		s.Must(s.HealAll(s.Ctx))
 	}},
 	{"partition of a standby", 1, func(s *scene, standby string, _ *rand.Rand) {
-		s.must(s.Lab.SplitHosts(s.ctx, []string{standby}, others(standby)))
+		s.Must(s.SplitHosts(s.Ctx, []string{standby}, s.Others(standby)))
 		s.writes("")
-		s.must(s.Lab.HealAll(s.ctx))
+		s.Must(s.HealAll(s.Ctx))
 	}},
 	{"partition between the primary and one standby", 1, func(s *scene, standby string, _ *rand.Rand) {
-		s.must(s.Lab.Cut(s.ctx, lab.Link{A: s.primary, B: standby}))
+		s.Must(s.Cut(s.Ctx, lab.Link{A: s.primary, B: standby}))
 		s.writes("")
-		s.must(s.Lab.HealAll(s.ctx))
+		s.Must(s.HealAll(s.Ctx))
 	}},
 	{"replication cut at the primary", 1, func(s *scene, _ string, _ *rand.Rand) {
 		s.cutReplication(s.primary)
@@ -79,13 +79,13 @@ var faults = []fault{
 		s.healReplication(standby)
 	}},
 	{"frozen primary", 2, func(s *scene, _ string, _ *rand.Rand) {
-		s.must(s.Lab.Freeze(s.ctx, s.primary))
+		s.Must(s.Freeze(s.Ctx, s.primary))
 		s.writes(s.primary)
-		s.must(s.Lab.Thaw(s.ctx, s.primary))
+		s.Must(s.Thaw(s.Ctx, s.primary))
 	}},
-	{"killed agent of the primary", 1, func(s *scene, _ string, _ *rand.Rand) { s.must(s.Lab.KillProcess(s.ctx, s.primary, "agent")) }},
-	{"killed postmaster of the primary", 1, func(s *scene, _ string, _ *rand.Rand) { s.shell(s.primary, killPostmaster) }},
-	{"killed postmaster of a standby", 1, func(s *scene, standby string, _ *rand.Rand) { s.shell(standby, killPostmaster) }},
+	{"killed agent of the primary", 1, func(s *scene, _ string, _ *rand.Rand) { s.Must(s.KillProcess(s.Ctx, s.primary, "agent")) }},
+	{"killed postmaster of the primary", 1, func(s *scene, _ string, _ *rand.Rand) { s.withData(s.primary, killPostmaster) }},
+	{"killed postmaster of a standby", 1, func(s *scene, standby string, _ *rand.Rand) { s.withData(standby, killPostmaster) }},
 }
 
 const killPostmaster = "kill -9 $(head -n 1 $data/postmaster.pid)"
@@ -116,14 +116,14 @@ func TestFaults(t *testing.T) {
 	}
 	seed, count := setting(t, "QUORATE_FAULT_SEED", 1), setting(t, "QUORATE_FAULTS", 2*len(round))
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
-	s := begin(t)
+	s := newScene(t)
 	for n := range count {
 		if n%len(round) == 0 {
 			random.Shuffle(len(round), func(i, j int) { round[i], round[j] = round[j], round[i] })
 		}
 		f, standby, withoutAPI := round[n%len(round)], s.standbys[random.IntN(len(s.standbys))], n%5 == 4
 		if withoutAPI {
-			s.must(s.Lab.StopAPI(s.ctx))
+			s.Must(s.StopAPI(s.Ctx))
 		}
 		pause(random, time.Second)
 		began := time.Now()
@@ -132,7 +132,7 @@ func TestFaults(t *testing.T) {
 		f.inject(s, standby, random)
 		s.writes("")
 		if withoutAPI {
-			s.must(s.Lab.StartAPI(s.ctx))
+			s.Must(s.StartAPI(s.Ctx))
 		}
 		report := s.verify()
 		t.Logf("  longest pause %s, all rejoined after %s; %s", s.longestPause(began), time.Since(began).Round(100*time.Millisecond), report)
@@ -149,11 +149,11 @@ func (s *scene) longestPause(since time.Time) (longest time.Duration) {
 
 // This is the control of all other tests: if commits do not wait for the standbys, the history must show lost writes.
 func TestAsynchronousCommitsAreLost(t *testing.T) {
-	s := begin(t)
+	s := newScene(t)
 	s.sql(s.primary, "ALTER ROLE bookings SET synchronous_commit = local")
 	s.sql(s.primary, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'bookings'")
 	s.writes("")
-	s.must(s.Lab.SplitHosts(s.ctx, []string{s.primary}, s.standbys))
+	s.Must(s.SplitHosts(s.Ctx, []string{s.primary}, s.standbys))
 	s.writes(s.primary)
 	report := s.report()
 	t.Log(report.Err())

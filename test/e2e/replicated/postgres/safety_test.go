@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	pg "github.com/quorate/quorate/test/internal/replicatedpg"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // signalServer signals the postmaster and its children.
@@ -44,7 +43,7 @@ func TestDataSafety(t *testing.T) {
 	seed, count := setting(t, "QUORATE_FAULT_SEED", 1), setting(t, "QUORATE_FAULTS", len(all))
 	random := rand.New(rand.NewPCG(uint64(seed), 1))
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	s := begin(t)
+	s := newScene(t)
 	s.startBackups()
 	for n := range count {
 		m, began := all[n%len(all)], time.Now()
@@ -58,8 +57,8 @@ func TestDataSafety(t *testing.T) {
 	s.clients.Stop()
 	// The lock waits for inserts that are still committing.
 	s.sql(s.primary, "BEGIN; LOCK entries; REVOKE INSERT ON entries FROM bookings; COMMIT")
-	want, err := pg.Rows(s.ctx, s.Lab, pg.VirtualIP)
-	s.must(err)
+	want, err := pg.Rows(s.Ctx, s.Lab, pg.VirtualIP)
+	s.Must(err)
 	target := s.sql(s.primary, "SELECT now()")
 	s.sql(s.primary, "DELETE FROM entries WHERE n % 2 = 0")
 	s.destroyAllCopies()
@@ -73,29 +72,29 @@ func TestDataSafety(t *testing.T) {
 }
 
 func (s *scene) awaitShell(host, script string) {
-	s.t.Helper()
-	s.must(observe.Wait(s.ctx, 2*pg.Recovery, script, func(ctx context.Context) (bool, string, error) {
+	s.Helper()
+	s.Within(2*pg.Recovery).Await(script, func(context.Context) (bool, string, error) {
 		time.Sleep(time.Second)
-		out, err := s.Lab.Exec(ctx, host, "sh", "-ec", script)
+		out, err := s.Host(host).Try(script)
 		return err == nil, out, nil
-	}))
+	})
 }
 
 func (s *scene) moveTo(host string) {
-	s.t.Helper()
+	s.Helper()
 	s.quorate("move", pg.Group, host)
 	s.settle()
 }
 
 // startBackups applies the sample, and waits for its first backup.
 func (s *scene) startBackups() {
-	_, err := s.Kubectl(s.ctx, "apply", "-f", filepath.Join(s.Samples, "postgresql-backup.yaml"))
-	s.must(err)
+	_, err := s.db.Kubectl(s.Ctx, "apply", "-f", filepath.Join(s.db.Samples, "postgresql-backup.yaml"))
+	s.Must(err)
 	for _, host := range s.standbys {
-		s.must(observe.Wait(s.ctx, pg.Recovery, host+" restarts", func(ctx context.Context) (bool, string, error) {
-			mode, err := s.SQL(ctx, host, "SHOW archive_mode")
+		s.Await(host+" restarts", func(ctx context.Context) (bool, string, error) {
+			mode, err := s.db.SQL(ctx, host, "SHOW archive_mode")
 			return mode == "on", mode, err
-		}))
+		})
 	}
 	s.settle()
 	s.moveTo(s.standbys[0])
@@ -105,7 +104,7 @@ func (s *scene) startBackups() {
 func (s *scene) suffer(m mishap, random *rand.Rand) {
 	victim := s.standbys[random.IntN(len(s.standbys))]
 	if m.damage == "old snapshot" {
-		s.shell(victim, signalServer("STOP")+pg.TakeSnapshot+"\n"+signalServer("CONT")+`sync -f "$data"`)
+		s.withData(victim, signalServer("STOP")+pg.TakeSnapshot+"\n"+signalServer("CONT")+`sync -f "$data"`)
 		s.settle()
 	}
 	if m.victim == "primary" {
@@ -119,18 +118,18 @@ func (s *scene) suffer(m mishap, random *rand.Rand) {
 	damage := map[string]string{"zeroed WAL": pg.ZeroWAL(spot), "truncated WAL": pg.TruncateWAL(spot), "old snapshot": pg.RevertToSnapshot}[m.damage]
 	damage = signalServer("STOP") + damage + "\n" + `sync -f "$data"` + "\n"
 	if m.event == "move" { // the server restarts on its damaged data, and the group is sent there
-		s.shell(victim, damage+signalServer("KILL"))
-		out, _ := s.Kubectl(s.ctx, "quorate", "move", pg.Group, victim, "--timeout=10s") // a refusal is as good as a move
-		s.t.Log("  " + strings.Join(strings.Fields(out), " "))
+		s.withData(victim, damage+signalServer("KILL"))
+		out, _ := s.db.Kubectl(s.Ctx, "quorate", "move", pg.Group, victim, "--timeout=10s") // a refusal is as good as a move
+		s.Log("  " + strings.Join(strings.Fields(out), " "))
 		return
 	}
-	s.shell(victim, damage)
+	s.withData(victim, damage)
 	hosts := slices.Compact([]string{victim, s.primary})
 	if m.event == "power cut of all hosts" {
-		hosts = append([]string{victim}, others(victim)...)
+		hosts = append([]string{victim}, s.Others(victim)...)
 	}
-	s.powerCut(hosts...)
-	s.powerOn(hosts...)
+	s.PowerCut(hosts...)
+	s.PowerOn(hosts...)
 }
 
 // destroyAllCopies waits for the archive, deletes every host's data, and expects that no host creates an empty database.
@@ -143,12 +142,12 @@ func (s *scene) destroyAllCopies() {
 	s.quorate("offline", pg.Group)
 	for _, host := range pg.Hosts {
 		s.awaitShell(host, "! pgrep -x postgres")
-		s.shell(host, `rm -rf "$data" "$data".*; sync -f /srv`)
+		s.withData(host, `rm -rf "$data" "$data".*; sync -f /srv`)
 	}
-	s.powerCut(pg.Hosts...)
-	s.powerOn(pg.Hosts...)
-	_, err := s.Kubectl(s.ctx, "patch", "resourcegroups.quorate.io", pg.Group, "--type=merge", "-p", `{"spec": {"desiredState": "Online"}}`)
-	s.must(err)
+	s.PowerCut(pg.Hosts...)
+	s.PowerOn(pg.Hosts...)
+	_, err := s.db.Kubectl(s.Ctx, "patch", "resourcegroups.quorate.io", pg.Group, "--type=merge", "-p", `{"spec": {"desiredState": "Online"}}`)
+	s.Must(err)
 	for _, host := range pg.Hosts {
 		s.instance(host, "empty and unfit", func(i v1alpha1.InstanceStatus) bool { return i.Empty && !i.Fit })
 	}
@@ -156,26 +155,26 @@ func (s *scene) destroyAllCopies() {
 }
 
 func (s *scene) wantRows(want []int64) {
-	s.t.Helper()
+	s.Helper()
 	var err error
-	s.primary, s.standbys, err = s.Settle(s.ctx)
-	s.must(err)
+	s.primary, s.standbys, err = s.db.Settle(s.Ctx)
+	s.Must(err)
 	for _, address := range []string{pg.VirtualIP, pg.Address(s.standbys[0]), pg.Address(s.standbys[1])} {
-		got, err := pg.Rows(s.ctx, s.Lab, address)
-		s.must(err)
+		got, err := pg.Rows(s.Ctx, s.Lab, address)
+		s.Must(err)
 		if !slices.Equal(got, want) {
-			s.t.Fatalf("%s has %d rows, which are not the %d of the target time", address, len(got), len(want))
+			s.Fatalf("%s has %d rows, which are not the %d of the target time", address, len(got), len(want))
 		}
 	}
-	s.t.Logf("all hosts have the %d rows of the target time", len(want))
+	s.Logf("all hosts have the %d rows of the target time", len(want))
 }
 
 // Two hosts return to snapshots while the third is down. An operator then chooses its copy, which has every row.
 func TestDivergedCopyIsPromoted(t *testing.T) {
-	s := begin(t)
+	s := newScene(t)
 	good := s.primary
 	for _, host := range s.standbys {
-		s.shell(host, signalServer("STOP")+pg.TakeSnapshot+"\n"+signalServer("CONT")+`sync -f "$data"`)
+		s.withData(host, signalServer("STOP")+pg.TakeSnapshot+"\n"+signalServer("CONT")+`sync -f "$data"`)
 	}
 	s.settle()
 	time.Sleep(3 * time.Second) // the primary notes its acknowledged position once a second
@@ -183,13 +182,13 @@ func TestDivergedCopyIsPromoted(t *testing.T) {
 	s.quorate("offline", pg.Group)
 	for _, host := range s.standbys {
 		s.awaitShell(host, "! pgrep -x postgres")
-		s.shell(host, pg.RevertToSnapshot)
+		s.withData(host, pg.RevertToSnapshot)
 	}
-	s.powerCut(good)
+	s.PowerCut(good)
 	s.quorate("online", pg.Group)
-	s.powerOn(good)
+	s.PowerOn(good)
 	s.unfit(good, v1alpha1.InstanceReasonDiverged)
 	s.statusSays("Unhealthy", "kubectl quorate promote loses")
 	t.Log(s.quorate("promote", pg.Resource, "--node", good, "--accept-data-loss"))
-	s.must(s.report().Err())
+	s.Must(s.report().Err())
 }

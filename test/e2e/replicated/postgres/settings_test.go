@@ -9,16 +9,16 @@ import (
 
 // Changes to the spec, and a smart shutdown, with real agents.
 func TestSettings(t *testing.T) {
-	s := begin(t)
+	s := newScene(t)
 	patch := func(fields string) {
-		_, err := s.Kubectl(s.ctx, "patch", "resource", pg.Resource, "--type=merge", "-p", `{"spec": {"postgreSQL": {`+fields+`}}}`)
-		s.must(err)
+		_, err := s.db.Kubectl(s.Ctx, "patch", "resource", pg.Resource, "--type=merge", "-p", `{"spec": {"postgreSQL": {`+fields+`}}}`)
+		s.Must(err)
 	}
 	s.undisturbed([]string{s.primary}, func() {
 		patch(`"minSynchronousStandbys": 2, "parameters": [{"name": "shared_buffers", "value": "24MB"}]`)
 		for _, host := range s.standbys {
 			s.instance(host, "restarted", func(v1alpha1.InstanceStatus) bool {
-				got, _ := s.SQL(s.ctx, host, "SHOW shared_buffers")
+				got, _ := s.db.SQL(s.Ctx, host, "SHOW shared_buffers")
 				return got == "24MB"
 			})
 		}
@@ -32,17 +32,17 @@ func TestSettings(t *testing.T) {
 	})
 
 	s.sql(s.primary, "CREATE UNLOGGED TABLE scratch AS SELECT 7 n")
-	s.shell(s.primary, "kill -TERM $(head -n 1 $data/postmaster.pid)")
+	s.withData(s.primary, "kill -TERM $(head -n 1 $data/postmaster.pid)")
 	s.instance(s.primary, "restarted with its unlogged table", func(v1alpha1.InstanceStatus) bool {
-		got, _ := s.SQL(s.ctx, s.primary, "SELECT n FROM scratch WHERE current_setting('shared_buffers') = '24MB'")
+		got, _ := s.db.SQL(s.Ctx, s.primary, "SELECT n FROM scratch WHERE current_setting('shared_buffers') = '24MB'")
 		return got == "7"
 	})
 	s.settle()
 
 	// The wrong rule is still in the spec.
 	failed := s.primary
-	s.powerCut(failed)
+	s.PowerCut(failed)
 	s.writes(failed)
-	s.powerOn(failed)
+	s.PowerOn(failed)
 	s.verify()
 }

@@ -1,7 +1,6 @@
 package blackout
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"testing"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/resourcetype/container/containertest"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 const till = `
@@ -42,30 +42,26 @@ spec:
 func TestContainerResumes(t *testing.T) {
 	const host = "node-c"
 	site := beside.Site{Group: "till", URL: "http://10.77.2.107/"}
-	ctx := bed.Begin(t, site)
-	must(t, bed.Home(ctx))
+	c := bed.Begin(t)
 	image := containertest.Box("quorate.test/visits:1")
 	image.Files["bin/quorate-visits"] = filepath.Join(os.Getenv("QUORATE_BIN"), "quorate-visits")
-	beside.RunContainerd(t, ctx, bed.Lab, host)
-	t.Cleanup(func() { beside.StopContainerd(context.Background(), bed.Lab, host) })
-	beside.ImportImage(t, ctx, bed.Lab, host, beside.SaveImage(t, image))
-	beside.Create(t, ctx, bed.Cluster, till, func(context.Context) {})
-	must(t, bed.Cluster.WaitOnline(ctx, recovery, site.Group, host))
+	beside.RunContainerd(t, c.Ctx, c.Lab, host)
+	c.Defer(func(c *e2etest.Test) { beside.StopContainerd(c.Ctx, c.Lab, host) })
+	beside.ImportImage(t, c.Ctx, c.Lab, host, beside.SaveImage(t, image))
+	c.Create(till)
+	c.AwaitOnline(site.Group, host)
 	process := func() string {
-		out, err := bed.Exec(ctx, host, "pgrep", "-f", "quorate-visits.*10.77.2.107")
-		must(t, err)
-		return out
+		return c.Host(host).Exec("pgrep", "-f", "quorate-visits.*10.77.2.107")
 	}
-	bed.Visited(t, ctx, site)
+	c.Visited(site)
 	before := process()
 
-	cutHeartbeats(t, ctx)
-	_, err := bed.Exec(ctx, host, "sh", "-c", "grep -qx 'frozen 1' /sys/fs/cgroup/quorate/container-*/cgroup.events")
-	must(t, err)
+	cutHeartbeats(c)
+	c.Host(host).Run("grep -qx 'frozen 1' /sys/fs/cgroup/quorate/container-*/cgroup.events")
 	time.Sleep(2 * time.Second) // two health checks would be due
-	restoreHeartbeats(t, ctx)
+	restoreHeartbeats(c)
 
-	bed.Visited(t, ctx, site)
+	c.Visited(site)
 	if after := process(); after != before {
 		t.Errorf("the container's process was %s, and is %s", before, after)
 	}

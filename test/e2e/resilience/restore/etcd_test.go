@@ -10,8 +10,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"testing"
 
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/protocol"
 )
@@ -24,21 +24,21 @@ const (
 )
 
 // saveSnapshot does what etcdctl snapshot save does, through etcd's JSON gateway, and returns the file.
-func saveSnapshot(t *testing.T, ctx context.Context) string {
-	t.Helper()
+func saveSnapshot(c *e2etest.Test) string {
+	c.Helper()
 	etcd := &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			return bed.Dial(ctx, protocol.API, network, address)
+			return c.Dial(ctx, protocol.API, network, address)
 		},
 	}}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, etcdClientURL+"/v3/maintenance/snapshot", strings.NewReader("{}"))
-	must(t, err)
+	request, err := http.NewRequestWithContext(c.Ctx, http.MethodPost, etcdClientURL+"/v3/maintenance/snapshot", strings.NewReader("{}"))
+	c.Must(err)
 	response, err := etcd.Do(request)
-	must(t, err)
+	c.Must(err)
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		t.Fatalf("saving a snapshot: %s", response.Status)
+		c.Fatalf("saving a snapshot: %s", response.Status)
 	}
 	var snapshot []byte // etcdutl verifies the checksum at its end
 	for chunks := json.NewDecoder(response.Body); chunks.More(); {
@@ -47,28 +47,27 @@ func saveSnapshot(t *testing.T, ctx context.Context) string {
 				Blob []byte `json:"blob"`
 			} `json:"result"`
 		}
-		must(t, chunks.Decode(&chunk))
+		c.Must(chunks.Decode(&chunk))
 		snapshot = append(snapshot, chunk.Result.Blob...)
 	}
-	file := filepath.Join(t.TempDir(), "snapshot.db")
-	must(t, os.WriteFile(file, snapshot, 0o600))
+	file := filepath.Join(c.TempDir(), "snapshot.db")
+	c.Must(os.WriteFile(file, snapshot, 0o600))
 	return file
 }
 
 // restoreSnapshot replaces the data of the stopped etcd. As etcd's manual advises for Kubernetes, it raises the revision and marks
 // the history as compacted, so that every watcher lists again.
-func restoreSnapshot(t *testing.T, ctx context.Context, file string) {
-	t.Helper()
-	dir := filepath.Join(t.TempDir(), "etcd")
-	out, err := exec.CommandContext(ctx, filepath.Join(os.Getenv("QUORATE_BIN"), "controlplane", "etcdutl"), "snapshot", "restore", file,
+func restoreSnapshot(c *e2etest.Test, file string) {
+	c.Helper()
+	dir := filepath.Join(c.TempDir(), "etcd")
+	out, err := exec.CommandContext(c.Ctx, filepath.Join(os.Getenv("QUORATE_BIN"), "controlplane", "etcdutl"), "snapshot", "restore", file,
 		"--data-dir", dir, "--initial-cluster", "default="+etcdPeerURL, "--initial-advertise-peer-urls", etcdPeerURL,
 		"--bump-revision", "1000000000", "--mark-compacted").CombinedOutput()
 	if err != nil {
-		t.Fatalf("etcdutl (built by hack/controlplane.sh etcdutl): %v\n%s", err, out)
+		c.Fatalf("etcdutl (built by hack/controlplane.sh etcdutl): %v\n%s", err, out)
 	}
-	archive, err := exec.CommandContext(ctx, "tar", "-C", dir, "-c", "member").Output()
-	must(t, err)
-	_, err = bed.Exec(ctx, protocol.API, "rm", "-r", etcdData+"/member")
-	must(t, err)
-	must(t, bed.ExecStreams(ctx, lab.Streams{In: bytes.NewReader(archive), Err: t.Output()}, protocol.API, "tar", "-C", etcdData, "-x"))
+	archive, err := exec.CommandContext(c.Ctx, "tar", "-C", dir, "-c", "member").Output()
+	c.Must(err)
+	c.Host(protocol.API).Exec("rm", "-r", etcdData+"/member")
+	c.Must(c.ExecStreams(c.Ctx, lab.Streams{In: bytes.NewReader(archive), Err: c.Output()}, protocol.API, "tar", "-C", etcdData, "-x"))
 }

@@ -3,11 +3,10 @@ package domain
 import (
 	"context"
 	"fmt"
-	"testing"
 
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/fileserver"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 const (
@@ -37,54 +36,37 @@ printf '[libdefaults]\ndefault_realm = AD.LAB.TEST\ndns_canonicalize_hostname = 
 setsid samba -s ` + conf + ` --foreground --model=single >/var/log/dc.log 2>&1 </dev/null &
 `
 
-func shell(t *testing.T, ctx context.Context, host, script string, args ...string) string {
-	t.Helper()
-	out, err := bed.Exec(ctx, host, append([]string{"sh", "-ec", script}, args...)...)
-	if err != nil {
-		t.Fatalf("%s on %s: %v: %s", script, host, err, out)
-	}
-	return out
-}
-
-func eventually(t *testing.T, ctx context.Context, what string, try func() error) {
-	t.Helper()
-	must(t, observe.Wait(ctx, fileserver.Timeout, what, func(context.Context) (bool, string, error) {
-		err := try()
-		return err == nil, fmt.Sprint(err), nil
-	}))
-}
-
 // useController makes the controller a host's DNS server, until the host's next boot.
-func useController(t *testing.T, ctx context.Context, hosts ...string) {
-	t.Helper()
+func useController(c *e2etest.Test, hosts ...string) {
+	c.Helper()
 	for _, host := range hosts {
-		shell(t, ctx, host, "echo nameserver "+controller+" >/run/resolv.conf; mount --bind /run/resolv.conf /etc/resolv.conf")
+		c.Host(host).Run("echo nameserver " + controller + " >/run/resolv.conf; mount --bind /run/resolv.conf /etc/resolv.conf")
 	}
 }
 
-func startController(t *testing.T, ctx context.Context) {
-	t.Helper()
-	useController(t, ctx, lab.Client)
-	useController(t, ctx, bed.Hosts...)
-	shell(t, ctx, lab.Client, provision)
-	eventually(t, ctx, "the domain controller accepts a logon", func() error {
-		_, err := fileserver.SMB{Lab: bed.Lab, Address: controller, Share: "netlogon", User: `LAB\alice`, Password: password}.Run(ctx, "ls")
+func startController(c *e2etest.Test) {
+	c.Helper()
+	useController(c, lab.Client)
+	useController(c, c.Hosts...)
+	c.Host(lab.Client).Run(provision)
+	c.Eventually("the domain controller accepts a logon", func(context.Context) error {
+		_, err := fileserver.SMB{Lab: c.Lab, Address: controller, Share: "netlogon", User: `LAB\alice`, Password: password}.Run(c.Ctx, "ls")
 		return err
 	})
 }
 
 // silenceController drops the hosts' packets to the controller's services, including DNS, until restore is called.
-func silenceController(t *testing.T, ctx context.Context) (restore func()) {
-	t.Helper()
-	shell(t, ctx, lab.Client, `nft 'add table ip silence; add chain ip silence in { type filter hook input priority 0; }
+func silenceController(c *e2etest.Test) (restore func()) {
+	c.Helper()
+	c.Host(lab.Client).Run(`nft 'add table ip silence; add chain ip silence in { type filter hook input priority 0; }
 		add rule ip silence in ip saddr 10.77.2.11-10.77.2.13 meta l4proto { tcp, udp } drop'`)
-	return func() { shell(t, ctx, lab.Client, "nft delete table ip silence") }
+	return func() { c.Host(lab.Client).Run("nft delete table ip silence") }
 }
 
 // logOn gets a user new Kerberos credentials, without a ticket for the file server.
-func logOn(t *testing.T, ctx context.Context, user string) {
-	t.Helper()
-	shell(t, ctx, lab.Client, `echo "$1" | KRB5_CONFIG=/run/krb5.conf KRB5CCNAME=/run/tickets-$0 kinit "$0"`, user, password)
+func logOn(c *e2etest.Test, user string) {
+	c.Helper()
+	c.Host(lab.Client).Run(`echo "$2" | KRB5_CONFIG=/run/krb5.conf KRB5CCNAME=/run/tickets-$1 kinit "$1"`, user, password)
 }
 
 // kerberos runs a command of smbclient with the user's tickets, and without a password.

@@ -9,29 +9,20 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/fileserver"
 	"github.com/quorate/quorate/test/lab"
 )
 
 const diskSize = 64 << 20
 
-var (
-	bed   *beside.Bed
-	must  = beside.Must
-	files = fileserver.Group{Name: "files", Address: "10.77.2.120", Disk: 3, Owners: []string{"node-c", "node-b", "node-a"}}
-)
+var files = fileserver.Group{Name: "files", Address: "10.77.2.120", Disk: 3, Owners: []string{"node-c", "node-b", "node-a"}}
 
-func TestMain(m *testing.M) {
-	os.Exit(beside.Main(m, lab.Options{Name: "domain", Hosts: 3}, "../../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
-		bed = b
-		return b.Home(ctx, beside.Shop, beside.News)
-	}))
-}
+var bed = &e2etest.Suite{Options: lab.Options{Name: "domain"}, Sites: e2etest.Demo, Timeout: time.Hour, Patience: fileserver.Timeout}
+
+func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
 func cluster() fileserver.Lab { return fileserver.Lab{Lab: bed.Lab, Cluster: bed.Cluster} }
 
@@ -45,18 +36,16 @@ func domainShare(name, secret string, clients ...v1alpha1.ShareClient) *v1alpha1
 	return r
 }
 
-func patch(t *testing.T, ctx context.Context, name, smb string) {
-	t.Helper()
-	r, err := bed.Cluster.Resource(ctx, name)
-	must(t, err)
-	must(t, bed.Cluster.Patch(ctx, r, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"fileShare":{"smb":`+smb+`}}}`))))
+func patch(c *e2etest.Test, name, smb string) {
+	c.Helper()
+	c.Patch(c.Resource(name), `{"spec":{"fileShare":{"smb":`+smb+`}}}`)
 }
 
 // awaitMessage waits until a share is online and its status has the text.
-func awaitMessage(t *testing.T, ctx context.Context, name, text string) {
-	t.Helper()
-	eventually(t, ctx, name+" reports "+text, func() error {
-		r, err := bed.Cluster.Resource(ctx, name)
+func awaitMessage(c *e2etest.Test, name, text string) {
+	c.Helper()
+	c.Eventually(name+" reports "+text, func(context.Context) error {
+		r, err := c.Cluster.Resource(c.Ctx, name)
 		if err == nil && (r.Status.State != v1alpha1.ResourceOnline || !strings.Contains(r.Status.Message, text)) {
 			err = fmt.Errorf("%s: %s, %v", r.Status.State, r.Status.Message, r.Status.Conditions)
 		}
@@ -64,49 +53,46 @@ func awaitMessage(t *testing.T, ctx context.Context, name, text string) {
 	})
 }
 
-func awaitPut(t *testing.T, ctx context.Context, user, share, name string) {
-	t.Helper()
-	eventually(t, ctx, user+" writes "+name, func() error {
-		_, err := kerberos(ctx, user, share, "put /etc/hostname "+name)
+func awaitPut(c *e2etest.Test, user, share, name string) {
+	c.Helper()
+	c.Eventually(user+" writes "+name, func(context.Context) error {
+		_, err := kerberos(c.Ctx, user, share, "put /etc/hostname "+name)
 		return err
 	})
 }
 
-func wantDenied(t *testing.T, ctx context.Context, user, share, command string) {
-	t.Helper()
-	if out, err := kerberos(ctx, user, share, command); !strings.Contains(fmt.Sprint(out, err), "NT_STATUS_ACCESS_DENIED") {
-		t.Errorf("%s, %s on %s: %s, %v; want access denied", user, command, share, out, err)
+func wantDenied(c *e2etest.Test, user, share, command string) {
+	c.Helper()
+	if out, err := kerberos(c.Ctx, user, share, command); !strings.Contains(fmt.Sprint(out, err), "NT_STATUS_ACCESS_DENIED") {
+		c.Errorf("%s, %s on %s: %s, %v; want access denied", user, command, share, out, err)
 	}
 }
 
 // account returns the entry of the server's computer account, which changes with each join and each new password.
-func account(t *testing.T, ctx context.Context) string {
-	t.Helper()
-	return shell(t, ctx, lab.Client, "samba-tool computer show FILES --attributes=pwdLastSet -s "+conf)
+func account(c *e2etest.Test) string {
+	c.Helper()
+	return c.Host(lab.Client).Run("samba-tool computer show FILES --attributes=pwdLastSet -s " + conf)
 }
 
-func onOwner(t *testing.T, ctx context.Context, script string) string {
-	t.Helper()
-	owner, err := cluster().Owner(ctx, files)
-	must(t, err)
-	return strings.TrimSpace(shell(t, ctx, owner, script))
+func onOwner(c *e2etest.Test, script string) string {
+	c.Helper()
+	return c.Host(c.Owner(files.Name)).Run(script)
 }
 
 // TestDomain follows one server from its join through a power cut and an outage of the domain controller.
 func TestDomain(t *testing.T) {
-	bed.Begin(t, beside.Site{Group: files.Name})
-	ctx := t.Context()
-	startController(t, ctx)
-	must(t, cluster().Start(ctx, files, diskSize))
-	must(t, cluster().CreateSecret(ctx, "join", map[string]string{"username": "Administrator", "password": password}))
-	must(t, cluster().CreateSecret(ctx, "wrong", map[string]string{"username": "Administrator", "password": "not-" + password}))
-	must(t, cluster().CreateSecret(ctx, "users", map[string]string{"backup": "local-password"}))
+	c := bed.Begin(t)
+	startController(c)
+	c.Must(cluster().Start(c.Ctx, files, diskSize))
+	c.Must(cluster().CreateSecret(c.Ctx, "join", map[string]string{"username": "Administrator", "password": password}))
+	c.Must(cluster().CreateSecret(c.Ctx, "wrong", map[string]string{"username": "Administrator", "password": "not-" + password}))
+	c.Must(cluster().CreateSecret(c.Ctx, "users", map[string]string{"backup": "local-password"}))
 	for _, step := range []struct {
 		name string
-		run  func(*testing.T, context.Context)
+		run  func(*e2etest.Test)
 	}{{"Join", join}, {"Access", access}, {"PowerCut", powerCut}, {"ControllerDown", controllerDown}, {"IDMapping", idMapping}} {
-		if !t.Run(step.name, func(t *testing.T) { step.run(t, ctx) }) {
-			t.Log(onOwner(t, ctx, "find /run/quorate -name '*smb*.log' -exec tail -n 40 {} +"))
+		if !c.Step(step.name, func(c *e2etest.Test) { step.run(c) }) {
+			t.Log(onOwner(c, "find /run/quorate -name '*smb*.log' -exec tail -n 40 {} +"))
 			return
 		}
 	}
@@ -117,103 +103,102 @@ func localUser() fileserver.SMB {
 }
 
 // join adds a domain to a running share. A wrong password leaves the share as it was.
-func join(t *testing.T, ctx context.Context) {
+func join(c *e2etest.Test) {
 	all := domainShare("all", "")
 	all.Spec.FileShare.SMB = &v1alpha1.SMBOptions{UsersSecretRef: &v1alpha1.LocalSecretReference{Name: "users"}}
-	must(t, cluster().Add(ctx, all))
-	patch(t, ctx, all.Name, `{"domain":{"realm":"`+realm+`","workgroup":"LAB","organizationalUnit":"File Servers","joinSecretRef":{"name":"wrong"}}}`)
-	awaitMessage(t, ctx, all.Name, "check username and password")
-	must(t, localUser().Put(ctx, "standalone", []byte("1")))
+	c.Must(cluster().Add(c.Ctx, all))
+	patch(c, all.Name, `{"domain":{"realm":"`+realm+`","workgroup":"LAB","organizationalUnit":"File Servers","joinSecretRef":{"name":"wrong"}}}`)
+	awaitMessage(c, all.Name, "check username and password")
+	c.Must(localUser().Put(c.Ctx, "standalone", []byte("1")))
 
-	patch(t, ctx, all.Name, `{"domain":{"joinSecretRef":{"name":"join"}}}`)
-	logOn(t, ctx, "alice")
-	awaitPut(t, ctx, "alice", "all", "first")
-	must(t, localUser().Put(ctx, "member", []byte("2")))
-	if entry := account(t, ctx); !strings.Contains(entry, "CN=FILES,OU=File Servers,") {
-		t.Errorf("the account is not in its organizational unit: %s", entry)
+	patch(c, all.Name, `{"domain":{"joinSecretRef":{"name":"join"}}}`)
+	logOn(c, "alice")
+	awaitPut(c, "alice", "all", "first")
+	c.Must(localUser().Put(c.Ctx, "member", []byte("2")))
+	if entry := account(c); !strings.Contains(entry, "CN=FILES,OU=File Servers,") {
+		c.Errorf("the account is not in its organizational unit: %s", entry)
 	}
-	for _, host := range bed.Hosts {
-		if out := shell(t, ctx, host, "grep -rls "+password+" /run/quorate /var/lib/quorate /var/log /srv/quorate || true"); out != "" {
-			t.Errorf("%s stores the join password in %s", host, out)
+	for _, host := range c.Hosts {
+		if out := c.Host(host).Run("grep -rls " + password + " /run/quorate /var/lib/quorate /var/log /srv/quorate || true"); out != "" {
+			c.Errorf("%s stores the join password in %s", host, out)
 		}
 	}
 }
 
-func access(t *testing.T, ctx context.Context) {
+func access(c *e2etest.Test) {
 	staff := domainShare("staff", "missing", v1alpha1.ShareClient{Client: `LAB\File Staff`},
 		v1alpha1.ShareClient{Client: `LAB\bob`, Access: v1alpha1.ShareReadOnly}, v1alpha1.ShareClient{Client: `LAB\nobody here`})
-	must(t, cluster().Add(ctx, staff))
-	awaitPut(t, ctx, "alice", "staff", "before")
-	awaitMessage(t, ctx, staff.Name, `does not know the account LAB\nobody here`)
-	logOn(t, ctx, "bob")
-	logOn(t, ctx, "carol")
-	_, err := kerberos(ctx, "bob", "staff", "get before /dev/null")
-	must(t, err)
-	wantDenied(t, ctx, "bob", "staff", "put /etc/hostname bob")
-	wantDenied(t, ctx, "carol", "staff", "ls")
-	_, err = fileserver.SMB{Lab: bed.Lab, Address: files.Address, Share: "staff", User: `LAB\alice`, Password: password}.Run(ctx, "ls")
-	must(t, err)
+	c.Must(cluster().Add(c.Ctx, staff))
+	awaitPut(c, "alice", "staff", "before")
+	awaitMessage(c, staff.Name, `does not know the account LAB\nobody here`)
+	logOn(c, "bob")
+	logOn(c, "carol")
+	_, err := kerberos(c.Ctx, "bob", "staff", "get before /dev/null")
+	c.Must(err)
+	wantDenied(c, "bob", "staff", "put /etc/hostname bob")
+	wantDenied(c, "carol", "staff", "ls")
+	_, err = fileserver.SMB{Lab: c.Lab, Address: files.Address, Share: "staff", User: `LAB\alice`, Password: password}.Run(c.Ctx, "ls")
+	c.Must(err)
 }
 
 // powerCut follows a change of the machine password. The next owner has no join credentials.
-func powerCut(t *testing.T, ctx context.Context) {
-	patch(t, ctx, "files-all", `{"domain":{"joinSecretRef":null}}`)
-	joined := account(t, ctx)
-	onOwner(t, ctx, `LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD=/etc/passwd NSS_WRAPPER_GROUP=/etc/group \
+func powerCut(c *e2etest.Test) {
+	patch(c, "files-all", `{"domain":{"joinSecretRef":null}}`)
+	joined := account(c)
+	onOwner(c, `LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD=/etc/passwd NSS_WRAPPER_GROUP=/etc/group \
 		SELFTEST_WINBINDD_SOCKET_DIR=$(ls -d /run/quorate/shares/smb-*/server/winbindd) wbinfo --change-secret`)
-	changed := account(t, ctx)
+	changed := account(c)
 	if changed == joined {
-		t.Fatalf("the machine password has not changed: %s", changed)
+		c.Fatalf("the machine password has not changed: %s", changed)
 	}
-	_, err := bed.Kill(ctx, "node-c")
-	must(t, err)
-	awaitPut(t, ctx, "alice", "staff", "old-ticket")
-	logOn(t, ctx, "alice")
-	awaitPut(t, ctx, "alice", "staff", "new-ticket")
-	must(t, bed.Cluster.WaitOnline(ctx, fileserver.Timeout, files.Name, "node-b"))
-	wantDenied(t, ctx, "carol", "staff", "ls")
-	owners := onOwner(t, ctx, "cd "+files.Path("staff")+"; stat -c %u:%g before old-ticket new-ticket | uniq")
+	c.PowerCut("node-c")
+	awaitPut(c, "alice", "staff", "old-ticket")
+	logOn(c, "alice")
+	awaitPut(c, "alice", "staff", "new-ticket")
+	c.AwaitOnline(files.Name, "node-b")
+	wantDenied(c, "carol", "staff", "ls")
+	owners := onOwner(c, "cd "+files.Path("staff")+"; stat -c %u:%g before old-ticket new-ticket | uniq")
 	if strings.Contains(owners, "\n") || !strings.HasPrefix(owners, "100") {
-		t.Errorf("alice's files have the owners %q, want one id of the domain", owners)
+		c.Errorf("alice's files have the owners %q, want one id of the domain", owners)
 	}
-	if now := account(t, ctx); now != changed {
-		t.Errorf("the new owner has joined again: %s, before %s", now, changed)
+	if now := account(c); now != changed {
+		c.Errorf("the new owner has joined again: %s, before %s", now, changed)
 	}
 }
 
 // controllerDown moves the group while the domain controller and DNS are unreachable.
-func controllerDown(t *testing.T, ctx context.Context) {
-	restore := silenceController(t, ctx)
-	must(t, bed.Cluster.Move(ctx, fileserver.Timeout, files.Name, "node-a"))
-	server := onOwner(t, ctx, "pgrep -o -x smbd")
-	awaitMessage(t, ctx, "files-staff", "no domain controller")
-	eventually(t, ctx, "a local user writes", func() error { return localUser().Put(ctx, "outage", []byte("3")) })
+func controllerDown(c *e2etest.Test) {
+	restore := silenceController(c)
+	c.Move(files.Name, "node-a")
+	server := onOwner(c, "pgrep -o -x smbd")
+	awaitMessage(c, "files-staff", "no domain controller")
+	c.Eventually("a local user writes", func(context.Context) error { return localUser().Put(c.Ctx, "outage", []byte("3")) })
 	restore()
-	awaitPut(t, ctx, "alice", "staff", "after")
-	if now := onOwner(t, ctx, "pgrep -o -x smbd"); now != server {
-		t.Errorf("smbd has restarted: process %s, before %s", now, server)
+	awaitPut(c, "alice", "staff", "after")
+	if now := onOwner(c, "pgrep -o -x smbd"); now != server {
+		c.Errorf("smbd has restarted: process %s, before %s", now, server)
 	}
 }
 
 // idMapping gives the domain's accounts the ids of a former server. The server must still start without a domain controller.
-func idMapping(t *testing.T, ctx context.Context) {
-	must(t, cluster().Remove(ctx, domainShare("staff", "")))
-	shell(t, ctx, lab.Client, "samba-tool group addunixattrs 'Domain Users' 20000 -s "+conf+
-		"; samba-tool user addunixattrs alice 20001 --gid-number=20000 -s "+conf)
-	rid := shell(t, ctx, lab.Client, "samba-tool user show alice -s "+conf+" | sed -n 's/^objectSid.*-//p'")
-	for _, c := range []struct{ backend, owner, next string }{
-		{"RID", "1" + strings.TrimSpace(rid) + ":10513", "node-b"}, {"AD", "20001:20000", "node-a"},
+func idMapping(c *e2etest.Test) {
+	c.Must(cluster().Remove(c.Ctx, domainShare("staff", "")))
+	c.Host(lab.Client).Run("samba-tool group addunixattrs 'Domain Users' 20000 -s " + conf +
+		"; samba-tool user addunixattrs alice 20001 --gid-number=20000 -s " + conf)
+	rid := c.Host(lab.Client).Run("samba-tool user show alice -s " + conf + " | sed -n 's/^objectSid.*-//p'")
+	for _, tc := range []struct{ backend, owner, next string }{
+		{"RID", "1" + rid + ":10513", "node-b"}, {"AD", "20001:20000", "node-a"},
 	} {
-		patch(t, ctx, "files-all", `{"domain":{"idMapping":{"backend":"`+c.backend+`","firstID":10000,"lastID":69999}}}`)
-		eventually(t, ctx, "alice has the ids "+c.owner, func() error {
-			awaitPut(t, ctx, "alice", "all", "mapped")
-			if got := onOwner(t, ctx, "cd "+files.Path("all")+"; stat -c %u:%g mapped; rm mapped"); got != c.owner {
+		patch(c, "files-all", `{"domain":{"idMapping":{"backend":"`+tc.backend+`","firstID":10000,"lastID":69999}}}`)
+		c.Eventually("alice has the ids "+tc.owner, func(context.Context) error {
+			awaitPut(c, "alice", "all", "mapped")
+			if got := onOwner(c, "cd "+files.Path("all")+"; stat -c %u:%g mapped; rm mapped"); got != tc.owner {
 				return fmt.Errorf("her file belongs to %s", got)
 			}
 			return nil
 		})
-		restore := silenceController(t, ctx)
-		must(t, bed.Cluster.Move(ctx, fileserver.Timeout, files.Name, c.next))
+		restore := silenceController(c)
+		c.Move(files.Name, tc.next)
 		restore()
 	}
 }

@@ -4,9 +4,10 @@ import (
 	"context"
 	"os"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/fileserver"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -27,23 +28,15 @@ var (
 	legacy = fileserver.Group{Name: "legacy", Address: "10.77.2.132", Disk: 4, Owners: owners}
 	groups = []fileserver.Group{modern, legacy}
 
-	bed     *beside.Bed
 	servers fileserver.Lab
-	must    = beside.Must
 )
 
-func TestMain(m *testing.M) {
-	o := lab.Options{Name: "shares", Hosts: 3, Disks: 4, DiskSize: diskSize}
-	os.Exit(beside.Main(m, o, "../../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
-		bed, servers = b, fileserver.Lab{Lab: b.Lab, Cluster: b.Cluster}
-		return startServers(ctx)
-	}))
-}
+var bed = &e2etest.Suite{Options: lab.Options{Name: "shares", Disks: 4, DiskSize: diskSize}, Timeout: 24 * time.Hour, Patience: fileserver.Timeout}
+
+func TestMain(m *testing.M) { os.Exit(bed.Main(m, startServers)) }
 
 func startServers(ctx context.Context) error {
-	if err := bed.Cluster.WaitNodes(ctx, fileserver.Timeout, v1alpha1.NodeUp, bed.Hosts...); err != nil {
-		return err
-	}
+	servers = fileserver.Lab{Lab: bed.Lab, Cluster: bed.Cluster}
 	for _, host := range owners {
 		if err := servers.StartRPCBind(ctx, host); err != nil {
 			return err

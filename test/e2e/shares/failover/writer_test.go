@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/fileserver"
 )
 
@@ -126,10 +127,10 @@ func (w *writer) checkErrors(t *testing.T) {
 }
 
 // checkReadBack reads a record through the client's own protocol.
-func (w *writer) checkReadBack(t *testing.T, ctx context.Context, n int) {
-	t.Helper()
-	got, err := w.read(ctx, fileName(w.Name, n))
+func (w *writer) checkReadBack(c *e2etest.Test, n int) {
+	c.Helper()
+	got, err := w.read(c.Ctx, fileName(w.Name, n))
 	if err != nil || !bytes.Equal(got, record(w.Name, n, w.fileSize(n))) {
-		t.Errorf("%s: reading record %d back: got %d bytes, want %d with the same checksum; error: %v", w.Name, n, len(got), w.fileSize(n), err)
+		c.Errorf("%s: reading record %d back: got %d bytes, want %d with the same checksum; error: %v", w.Name, n, len(got), w.fileSize(n), err)
 	}
 }

@@ -1,29 +1,19 @@
 package guests
 
 import (
-	"fmt"
-	"os"
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/fileserver"
 	"github.com/quorate/quorate/test/lab"
 )
 
 // Two guests on the client network reach each other and the lab's hosts, and have no route to anywhere else.
 func TestTwoOnTheClientNetwork(t *testing.T) {
-	need.Test(t, need.Cluster)
 	ctx := t.Context()
-	l, err := lab.Up(ctx, lab.Options{Name: fmt.Sprint("guests-", os.Getpid()), Hosts: 1, NoControlPlane: true}, nil)
-	beside.Must(t, err)
-	t.Cleanup(func() {
-		code := 0
-		if beside.TakeDown(l, &code); code != 0 {
-			t.Fail()
-		}
-	})
+	l := e2etest.UpWithoutCluster(t, lab.Options{Name: "guests", Hosts: 1, NoControlPlane: true})
 	addresses := []string{"10.77.2.240", "10.77.2.241"}
 	var guests []*fileserver.Guest
 	for _, address := range addresses {

@@ -9,11 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/fileserver"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -34,28 +32,24 @@ var (
 	// archive has a name that is longer than a NetBIOS name.
 	archive = fileserver.Group{Name: "archive-of-the-office", Address: "10.77.2.142", Disk: 4, Owners: files.Owners}
 
-	bed     *beside.Bed
 	servers fileserver.Lab
-	must    = beside.Must
 )
 
-func TestMain(m *testing.M) {
-	o := lab.Options{Name: "smb", Hosts: 3, Disks: 4, DiskSize: diskSize}
-	os.Exit(beside.Main(m, o, "../../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
-		bed, servers = b, fileserver.Lab{Lab: b.Lab, Cluster: b.Cluster}
-		if err := b.Cluster.WaitNodes(ctx, fileserver.Timeout, v1alpha1.NodeUp, b.Hosts...); err != nil {
+var bed = &e2etest.Suite{Options: lab.Options{Name: "smb", Disks: 4, DiskSize: diskSize}}
+
+func TestMain(m *testing.M) { os.Exit(bed.Main(m, startServers)) }
+
+func startServers(ctx context.Context) error {
+	servers = fileserver.Lab{Lab: bed.Lab, Cluster: bed.Cluster}
+	if err := servers.CreateSecret(ctx, "users", map[string]string{"alice": "pä ss:1", "bob": "two", "Carol": "three"}); err != nil {
+		return err
+	}
+	for _, g := range []fileserver.Group{files, archive} {
+		if err := servers.Start(ctx, g, diskSize); err != nil {
 			return err
 		}
-		if err := servers.CreateSecret(ctx, "users", map[string]string{"alice": "pä ss:1", "bob": "two", "Carol": "three"}); err != nil {
-			return err
-		}
-		for _, g := range []fileserver.Group{files, archive} {
-			if err := servers.Start(ctx, g, diskSize); err != nil {
-				return err
-			}
-		}
-		return servers.Add(ctx, newShare(files, "docs", nil))
-	}))
+	}
+	return servers.Add(ctx, newShare(files, "docs", nil))
 }
 
 type spec = v1alpha1.FileShare
@@ -70,24 +64,15 @@ func newShare(g fileserver.Group, name string, edit func(*spec)) *v1alpha1.Resou
 	return r
 }
 
-func begin(t *testing.T) context.Context {
-	t.Helper()
-	return bed.Begin(t, beside.Site{Group: files.Name}, beside.Site{Group: archive.Name})
+func patch(c *e2etest.Test, name, specJSON string) {
+	c.Helper()
+	c.Patch(c.Resource(name), fmt.Sprintf(`{"spec":%s}`, specJSON))
 }
 
-func patch(t *testing.T, ctx context.Context, name, specJSON string) {
-	t.Helper()
-	r, err := bed.Cluster.Resource(ctx, name)
-	must(t, err)
-	must(t, bed.Cluster.Patch(ctx, r, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":%s}`, specJSON))))
-}
-
-// shell runs a script on the group's owner, in the root directory of its disk.
-func shell(t *testing.T, ctx context.Context, g fileserver.Group, script string) string {
-	t.Helper()
-	out, err := servers.OnOwner(ctx, g, "sh", "-ec", `cd "$0"; `+script, g.Path(""))
-	must(t, err)
-	return strings.TrimSpace(out)
+// onDisk runs a script on the group's owner, in the root directory of its disk.
+func onDisk(c *e2etest.Test, g fileserver.Group, script string) string {
+	c.Helper()
+	return c.Host(c.Owner(g.Name)).Run(`cd "$1"; `+script, g.Path(""))
 }
 
 func unc(g fileserver.Group, share string) string { return "//" + g.Address + "/" + share }
@@ -105,7 +90,7 @@ func samba(ctx context.Context, program, login string, args ...string) string {
 	return out.String()
 }
 
-// ok is what expect and eventually take for success.
+// ok is what expect and awaitReply take for success.
 const ok = ""
 
 func matches(out, want string) bool {
@@ -116,21 +101,21 @@ func matches(out, want string) bool {
 }
 
 // expect runs smbclient's commands, whose output must contain want.
-func expect(t *testing.T, ctx context.Context, want, login, share, commands string, flags ...string) {
-	t.Helper()
-	if out := samba(ctx, "smbclient", login, append([]string{share, "-c", commands}, flags...)...); !matches(out, want) {
-		t.Errorf("%s on %s, %q: want %q, got:\n%s", login, share, commands, want, out)
+func expect(c *e2etest.Test, want, login, share, commands string, flags ...string) {
+	c.Helper()
+	if out := samba(c.Ctx, "smbclient", login, append([]string{share, "-c", commands}, flags...)...); !matches(out, want) {
+		c.Errorf("%s on %s, %q: want %q, got:\n%s", login, share, commands, want, out)
 	}
 }
 
-// eventually is expect for a change that takes effect in the background.
-func eventually(t *testing.T, ctx context.Context, want, login, share, commands string) {
-	t.Helper()
+// awaitReply is expect for a change that takes effect in the background.
+func awaitReply(c *e2etest.Test, want, login, share, commands string) {
+	c.Helper()
 	what := fmt.Sprintf("%s gets %q for %q on %s", login, want, commands, share)
-	must(t, observe.Wait(ctx, fileserver.Timeout, what, func(ctx context.Context) (bool, string, error) {
+	c.Within(fileserver.Timeout).Await(what, func(ctx context.Context) (bool, string, error) {
 		out := samba(ctx, "smbclient", login, share, "-c", commands)
 		return matches(out, want), out, nil
-	}))
+	})
 }
 
 // session is an smbclient that stays connected. smbclient never reconnects, so each success proves an unbroken connection.
@@ -142,33 +127,33 @@ type session struct {
 }
 
 // connect opens a session to a share whose directory is dir, and waits until it works.
-func connect(t *testing.T, ctx context.Context, login string, g fileserver.Group, share, dir string) *session {
-	t.Helper()
+func connect(c *e2etest.Test, login string, g fileserver.Group, share, dir string) *session {
+	c.Helper()
 	reader, writer := io.Pipe()
 	s := &session{group: g, dir: dir, input: writer, output: make(chan string, 1)}
 	go func() {
 		var out bytes.Buffer
 		command := clientCommand("smbclient", login, unc(g, share), "--timeout=120")
-		err := bed.ExecStreams(ctx, lab.Streams{In: reader, Out: &out, Err: &out}, lab.Client, command...)
+		err := c.ExecStreams(c.Ctx, lab.Streams{In: reader, Out: &out, Err: &out}, lab.Client, command...)
 		reader.Close()
 		s.output <- fmt.Sprint(out.String(), err)
 	}()
-	t.Cleanup(func() { writer.Close() })
-	s.works(t, ctx)
+	c.Cleanup(func() { writer.Close() })
+	s.works(c)
 	return s
 }
 
 // works creates a directory through the session.
-func (s *session) works(t *testing.T, ctx context.Context) {
-	t.Helper()
+func (s *session) works(c *e2etest.Test) {
+	c.Helper()
 	_, err := fmt.Fprintln(s.input, "mkdir alive")
-	must(t, err)
-	err = observe.Wait(ctx, beside.Recovery, "the session to "+s.dir+" works", func(ctx context.Context) (bool, string, error) {
+	c.Must(err)
+	err = observe.Wait(c.Ctx, beside.Recovery, "the session to "+s.dir+" works", func(ctx context.Context) (bool, string, error) {
 		out, err := servers.OnOwner(ctx, s.group, "rmdir", s.group.Path(s.dir+"/alive"))
 		return err == nil, out, nil
 	})
 	if err != nil {
-		t.Fatalf("%v\n%s", err, s.end("ls"))
+		c.Fatalf("%v\n%s", err, s.end("ls"))
 	}
 }
 
@@ -180,28 +165,21 @@ func (s *session) end(command string) string {
 }
 
 // onServer runs a script with $conf set to the smb.conf of the group's server, and $pid to its main process.
-func onServer(t *testing.T, ctx context.Context, g fileserver.Group, script string) string {
-	t.Helper()
-	return shell(t, ctx, g, `conf=$(grep -rlx --include=smb.conf '.interfaces = `+g.Address+`' /run/quorate); pid=$(cat "${conf%/*}/smbd.pid"); `+script)
+func onServer(c *e2etest.Test, g fileserver.Group, script string) string {
+	c.Helper()
+	return onDisk(c, g, `conf=$(grep -rlx --include=smb.conf '.interfaces = `+g.Address+`' /run/quorate); pid=$(cat "${conf%/*}/smbd.pid"); `+script)
 }
 
 // awaitClosed waits until no client is connected to the share.
-func awaitClosed(t *testing.T, ctx context.Context, g fileserver.Group, share string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, beside.Recovery, "connections to "+share+" are closed", func(ctx context.Context) (bool, string, error) {
-		out := onServer(t, ctx, g, `smbstatus -s "$conf" --shares`)
+func awaitClosed(c *e2etest.Test, g fileserver.Group, share string) {
+	c.Helper()
+	c.Await("connections to "+share+" are closed", func(ctx context.Context) (bool, string, error) {
+		out := onServer(c, g, `smbstatus -s "$conf" --shares`)
 		return !strings.Contains(out, "\n"+share+" "), out, nil
-	}))
+	})
 }
 
-func awaitStatus(t *testing.T, ctx context.Context, name, want string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, beside.Recovery, name+" reports "+want, func(ctx context.Context) (bool, string, error) {
-		r, err := bed.Cluster.Resource(ctx, name)
-		if err != nil {
-			return false, "", err
-		}
-		status := fmt.Sprintf("%+v", r.Status)
-		return strings.Contains(status, want), status, nil
-	}))
+func awaitStatus(c *e2etest.Test, name, want string) {
+	c.Helper()
+	c.AwaitResource(name, "reports "+want, func(r *v1alpha1.Resource) bool { return strings.Contains(fmt.Sprintf("%+v", r.Status), want) })
 }

@@ -2,13 +2,10 @@ package drill
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,6 +17,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -42,68 +40,53 @@ spec:
     mode: Daemon
 `
 
-var (
-	bed  *beside.Bed
-	must = beside.Must
-)
+var bed = &e2etest.Suite{Options: lab.Options{Name: "drill"}, Sites: e2etest.Demo}
 
-func TestMain(m *testing.M) {
-	os.Exit(beside.Main(m, lab.Options{Name: "drill", Hosts: 3}, "../../../../config/samples/demo", func(ctx context.Context, b *beside.Bed) error {
-		bed = b
-		return b.Home(ctx, beside.Shop, beside.News)
-	}))
-}
-
-func command(ctx context.Context, line string) *exec.Cmd {
-	c := exec.CommandContext(ctx, filepath.Join(os.Getenv("QUORATE_BIN"), "kubectl-quorate"), strings.Fields(line+" -n demo")...)
-	c.Env = append(os.Environ(), "KUBECONFIG="+bed.Kubeconfig())
-	return c
-}
+func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
 // expect runs a command, calls during when it has printed trigger, and checks the exit code and the output.
-func expect(ctx context.Context, t *testing.T, line, trigger string, during func(*os.Process), code int, texts ...string) {
-	t.Helper()
-	c := command(ctx, line)
-	out, err := c.StdoutPipe()
-	must(t, err)
-	c.Stderr = c.Stdout
-	must(t, c.Start())
+func expect(c *e2etest.Test, line, trigger string, during func(*os.Process), code int, texts ...string) {
+	c.Helper()
+	cmd := c.QuorateCommand(strings.Fields(line + " -n demo")...)
+	out, err := cmd.StdoutPipe()
+	c.Must(err)
+	cmd.Stderr = cmd.Stdout
+	c.Must(cmd.Start())
 	var printed strings.Builder
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		fmt.Fprintln(&printed, lines.Text())
 		if during != nil && strings.Contains(lines.Text(), trigger) {
-			during(c.Process)
+			during(cmd.Process)
 			during = nil
 		}
 	}
-	_ = c.Wait() // the exit code is checked below
-	t.Logf("%s\n%s", line, &printed)
-	if got := c.ProcessState.ExitCode(); got != code {
-		t.Errorf("exit code %d, want %d", got, code)
+	_ = cmd.Wait() // the exit code is checked below
+	c.Logf("%s\n%s", line, &printed)
+	if got := cmd.ProcessState.ExitCode(); got != code {
+		c.Errorf("exit code %d, want %d", got, code)
 	}
 	for _, text := range texts {
 		if !strings.Contains(printed.String(), text) {
-			t.Errorf("the output lacks %q", text)
+			c.Errorf("the output lacks %q", text)
 		}
 	}
 }
 
-func ownedBy(ctx context.Context, t *testing.T, group, node string) {
-	t.Helper()
-	g, err := bed.Cluster.Group(ctx, group)
-	must(t, err)
+func ownedBy(c *e2etest.Test, group, node string) {
+	c.Helper()
+	g := c.Group(group)
 	if g.Status.Owner != node || g.Status.State != v1alpha1.GroupOnline {
-		t.Fatalf("the group is not online on %s: %s", node, observe.Describe(g))
+		c.Fatalf("the group is not online on %s: %s", node, observe.Describe(g))
 	}
 }
 
 func TestOutagesMatchTheClient(t *testing.T) {
-	ctx := bed.Begin(t, beside.Shop)
-	probe := bed.Watch(t, ctx, beside.Shop)
-	out, err := command(ctx, "drill shop --yes --hold 2s -o json").Output()
-	must(t, err)
+	c := bed.Begin(t)
+	probe := c.Watch(beside.Shop)
+	out, err := c.QuorateCommand("drill", "shop", "--yes", "--hold", "2s", "-o", "json", "-n", "demo").Output()
+	c.Must(err)
 	seen, err := probe.Stop()
-	must(t, err)
+	c.Must(err)
 	var printed struct {
 		Result struct {
 			Hops []struct {
@@ -112,8 +95,8 @@ func TestOutagesMatchTheClient(t *testing.T) {
 			}
 		}
 	}
-	must(t, json.Unmarshal(out, &printed))
-	ownedBy(ctx, t, "shop", "node-a")
+	c.Must(json.Unmarshal(out, &printed))
+	ownedBy(c, "shop", "node-a")
 	moves := slices.DeleteFunc(seen.Outages, func(o lab.Outage) bool { return o.HostBefore == o.HostAfter })
 	if len(printed.Result.Hops) != 3 || len(moves) != 3 {
 		t.Fatalf("the client saw %+v, and the drill printed %s", seen.Outages, out)
@@ -129,53 +112,50 @@ func TestOutagesMatchTheClient(t *testing.T) {
 }
 
 func TestBrokenStandby(t *testing.T) {
-	ctx := bed.Begin(t)
-	beside.Create(t, ctx, bed.Cluster, picky, func(context.Context) {})
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "picky", "node-a"))
+	c := bed.Begin(t)
+	c.Create(picky)
+	c.AwaitOnline("picky", "node-a")
 	for _, script := range []string{"exit 1", "sleep 1; exit 1"} {
-		_, err := bed.Exec(ctx, "node-b", "sh", "-c", `echo "$0" >/var/lib/picky`, script)
-		must(t, err)
-		expect(ctx, t, "drill picky --yes --hold 4s", "", nil, 3, "the drill failed at node-b", "the group is online on node-a")
-		ownedBy(ctx, t, "picky", "node-a")
-		expect(ctx, t, "drill picky --dry-run", "", nil, 0, "node-b: failed", "node-c: no record")
+		c.Host("node-b").Run(`echo "$1" >/var/lib/picky`, script)
+		expect(c, "drill picky --yes --hold 4s", "", nil, 3, "the drill failed at node-b", "the group is online on node-a")
+		ownedBy(c, "picky", "node-a")
+		expect(c, "drill picky --dry-run", "", nil, 0, "node-b: failed", "node-c: no record")
 	}
 }
 
 func TestInterruptAndInterference(t *testing.T) {
-	ctx := bed.Begin(t, beside.Shop)
+	c := bed.Begin(t)
 	const line = "drill shop --yes --hold 5s"
 	for _, trigger := range []string{"moving demo/shop from node-a", "online on node-b"} {
-		expect(ctx, t, line, trigger, func(p *os.Process) { must(t, p.Signal(os.Interrupt)) }, 5, "Interrupted")
-		ownedBy(ctx, t, "shop", "node-a")
+		expect(c, line, trigger, func(p *os.Process) { c.Must(p.Signal(os.Interrupt)) }, 5, "Interrupted")
+		ownedBy(c, "shop", "node-a")
 	}
-	expect(ctx, t, line, "online on node-b", func(*os.Process) { must(t, bed.Cluster.Move(ctx, beside.Recovery, "shop", "node-c")) }, 4, "somebody else")
-	ownedBy(ctx, t, "shop", "node-c")
-	must(t, bed.Home(ctx, beside.Shop))
+	expect(c, line, "online on node-b", func(*os.Process) { c.Move("shop", "node-c") }, 4, "somebody else")
+	ownedBy(c, "shop", "node-c")
+	c.Must(c.Home(c.Ctx, beside.Shop))
 	// The hold is too long for the command to end by itself. Signals of different kinds cannot be merged into one.
-	expect(ctx, t, "drill shop --yes --hold 1h", "online on node-b", func(p *os.Process) {
-		must(t, errors.Join(p.Signal(os.Interrupt), p.Signal(syscall.SIGTERM)))
+	expect(c, "drill shop --yes --hold 1h", "online on node-b", func(p *os.Process) {
+		c.Must(errors.Join(p.Signal(os.Interrupt), p.Signal(syscall.SIGTERM)))
 	}, 4, "kubectl quorate move demo/shop node-a")
-	must(t, bed.Home(ctx, beside.Shop))
+	c.Must(c.Home(c.Ctx, beside.Shop))
 }
 
 func TestHistoryOutlivesEventsAndTheAPIServer(t *testing.T) {
-	ctx := bed.Begin(t, beside.Shop)
-	must(t, bed.Cluster.Move(ctx, beside.Recovery, "shop", "node-c"))
-	bed.Visited(t, ctx, beside.Shop)
-	must(t, bed.StopAPI(ctx))
-	_, err := bed.Kill(ctx, "node-c")
-	must(t, err)
-	heir := bed.Served(t, ctx, beside.Shop, "node-c").Host
-	must(t, bed.StartAPI(ctx))
-	must(t, bed.Cluster.WaitGroup(ctx, beside.Recovery, "shop", "the failover is in the history", func(g *v1alpha1.ResourceGroup) bool {
+	c := bed.Begin(t)
+	c.Move("shop", "node-c")
+	c.Visited(beside.Shop)
+	c.Must(c.StopAPI(c.Ctx))
+	c.PowerCut("node-c")
+	heir := c.Served(beside.Shop, "node-c").Host
+	c.Must(c.StartAPI(c.Ctx))
+	c.AwaitGroup("shop", "the failover is in the history", func(g *v1alpha1.ResourceGroup) bool {
 		return slices.ContainsFunc(g.Status.History, func(e v1alpha1.HistoryEntry) bool {
 			return e.Kind == v1alpha1.HistoryFailover && e.From == "node-c" && e.Downtime != nil && len(e.Proofs) > 0
 		})
-	}))
+	})
 
-	admin, err := observe.New(beside.AdminKubeconfig(t, bed.Lab), "demo")
-	must(t, err)
-	must(t, admin.DeleteAllOf(ctx, &eventsv1.Event{}, client.InNamespace("demo")))
-	expect(ctx, t, "events rg/shop", "", nil, 0,
+	admin := c.Admin()
+	c.Must(admin.DeleteAllOf(c.Ctx, &eventsv1.Event{}, client.InNamespace("demo")))
+	expect(c, "events rg/shop", "", nil, 0,
 		"planned move from node-a to node-c: Completed", "the group was reassigned from node-c to "+heir, "shop-disk ReservationPreempted")
 }

@@ -7,23 +7,21 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
 )
 
 func TestFilesFollowTheResource(t *testing.T) {
-	p := begin(t, "follow", v1alpha1.AutonomyDisabled)
+	p := startApp(bed.Begin(t), "follow", v1alpha1.AutonomyDisabled)
 
 	t.Log("a planned move carries the changes, with mode and the final save, and keeps the other host's own files")
 	p.run(a, "echo top-secret >setting; chmod 640 setting; mkdir -m 700 sub; ln -s ../setting sub/link; touch doomed")
-	must(t, bed.Cluster.Move(p.ctx, beside.Recovery, p.name, b))
+	p.Move(p.name, b)
 	p.awaitStart(b, "top-secret")
 	p.want(b, "stat -c %a setting sub; readlink sub/link; cat last-stop", "640\n700\n../setting\nstopped on node-a")
 	p.want(b, "tar -xOf /var/lib/quorate/checkpoints/backups/demo_follow/local-*.tar 2>/dev/null", "original of b")
 	p.want(b, "find /var/lib/quorate/checkpoints -perm /077", "")
 
 	t.Log("a change while the agent restarts is saved, not overwritten")
-	must(t, bed.KillProcess(p.ctx, b, "agent"))
+	p.Must(p.KillProcess(p.Ctx, b, "agent"))
 	p.run(b, "rm doomed")
 	p.change(b, "second-secret", a, b)
 
@@ -34,87 +32,87 @@ func TestFilesFollowTheResource(t *testing.T) {
 	}
 	p.run(b, "rm large")
 	shown, err := json.Marshal(p.awaitState(v1alpha1.CheckpointSaved))
-	must(t, err)
+	p.Must(err)
 	if strings.Contains(string(shown), "-secret") {
 		t.Errorf("the Resource shows the contents: %s", shown)
 	}
 	p.want(b, "grep -rla second-secret /var/log /run/quorate || true", "")
 
 	t.Log("the owner loses its power")
-	p.kill(b)
+	p.PowerCut(b)
 	p.awaitStart(a, "second-secret")
 	p.want(a, "ls", "last-stop\nsetting\nsub")
 }
 
 // An upgrade from the release that ignored checkpoints finds the same state: an accepted path without a permission.
 func TestWithoutPermission(t *testing.T) {
-	p := begin(t, "denied", v1alpha1.AutonomyDisabled)
-	must(t, allow(p.ctx, "/var/lib/other"))
-	defer func() { must(t, allow(p.ctx, root)) }()
+	p := startApp(bed.Begin(t), "denied", v1alpha1.AutonomyDisabled)
+	allow(p.Test, "/var/lib/other")
 	p.awaitState(v1alpha1.CheckpointInactive)
-	must(t, bed.Cluster.Move(p.ctx, beside.Recovery, p.name, b))
+	p.Move(p.name, b)
 	p.awaitStart(b, "original of b")
 
 	t.Log("with the permission, the files in use become the checkpoint")
-	must(t, allow(p.ctx, root))
-	p.await(a, "grep -qa 'original of b' /var/lib/quorate/checkpoints/"+p.awaitState(v1alpha1.CheckpointSaved).Identity()+".save")
+	allow(p.Test, root)
+	p.Host(a).Eventually("grep -qa 'original of b' /var/lib/quorate/checkpoints/" + p.awaitState(v1alpha1.CheckpointSaved).Identity() + ".save")
 	p.want(b, "cat setting; test -e /run/denied.started || echo not restarted", "original of b\nnot restarted")
 }
 
 func TestWithoutTheAPIServer(t *testing.T) {
-	p := begin(t, "no-api", v1alpha1.AutonomyEnabled)
-	for _, host := range bed.Hosts {
-		p.await(host, "gzip -cd /var/lib/quorate/journal.gz | grep -q settings/no-api")
+	p := startApp(bed.Begin(t), "no-api", v1alpha1.AutonomyEnabled)
+	for _, host := range p.Hosts {
+		p.Host(host).Eventually("gzip -cd /var/lib/quorate/journal.gz | grep -q settings/no-api")
 	}
-	must(t, bed.StopAPI(p.ctx))
-	must(t, observe.WaitJournal(p.ctx, beside.Recovery, bed, true, bed.Hosts...))
+	p.Must(p.StopAPI(p.Ctx))
+	p.AwaitJournal(true, p.Hosts...)
 	p.change(a, "during-the-outage", a, b)
-	p.kill(a)
+	p.PowerCut(a)
 	p.awaitStart(b, "during-the-outage")
 
 	t.Log("the only host that is up saves, and reboots")
 	p.change(b, "saved-alone", b)
-	p.kill(b)
-	must(t, bed.Start(p.ctx, b))
-	must(t, bed.StartAPI(p.ctx))
+	p.PowerCut(b)
+	p.PowerOn(b)
+	p.Must(p.StartAPI(p.Ctx))
 	p.awaitStart(b, "saved-alone")
 }
 
 func TestPowerLossWithOneHostReturning(t *testing.T) {
-	p := begin(t, "dark", v1alpha1.AutonomyDisabled)
+	p := startApp(bed.Begin(t), "dark", v1alpha1.AutonomyDisabled)
 	p.change(a, "before-the-power-loss", a, b)
 	// Frozen hosts cannot react to each other's death.
-	must(t, bed.Freeze(p.ctx, a))
-	p.kill(b, a)
-	must(t, bed.Start(p.ctx, b))
+	p.Must(p.Freeze(p.Ctx, a))
+	p.PowerCut(b)
+	p.PowerCut(a)
+	p.PowerOn(b)
 	p.awaitStart(b, "before-the-power-loss")
 }
 
 func TestAbsentHostWaitsForTheOperator(t *testing.T) {
-	p := begin(t, "stale", v1alpha1.AutonomyDisabled)
+	p := startApp(bed.Begin(t), "stale", v1alpha1.AutonomyDisabled)
 	quorum := &v1alpha1.QuorumConfig{ObjectMeta: demo}
-	p.patch(quorum, `{"spec": {"dynamicVotes": false}}`)
-	defer p.patch(quorum, `{"spec": {"dynamicVotes": true}}`)
-	for _, host := range bed.Hosts {
-		p.await(host, `grep -Eq '"dynamicVotes": ?false' /var/lib/quorate/cluster.json`)
+	p.Patch(quorum, `{"spec": {"dynamicVotes": false}}`)
+	defer p.Patch(quorum, `{"spec": {"dynamicVotes": true}}`)
+	for _, host := range p.Hosts {
+		p.Host(host).Eventually(`grep -Eq '"dynamicVotes": ?false' /var/lib/quorate/cluster.json`)
 	}
-	p.kill(b)
-	must(t, bed.Cluster.WaitNodes(p.ctx, beside.Recovery, v1alpha1.NodeDown, b))
+	p.PowerCut(b)
+	p.AwaitNodes(v1alpha1.NodeDown, b)
 	p.change(a, "only-on-a", a)
-	p.kill(a)
-	must(t, bed.Start(p.ctx, b))
+	p.PowerCut(a)
+	p.PowerOn(b)
 
 	r := p.awaitState(v1alpha1.CheckpointWaiting)
 	if c := r.Status.Checkpoint; !strings.Contains(c.Message, a) || !strings.Contains(c.Message, v1alpha1.AcceptCheckpointAnnotation+"="+c.Version) {
 		t.Errorf("the message does not give the choices: %s", c.Message)
 	}
 	p.want(b, "test -e /run/stale.started || echo not started", "not started")
-	p.patch(r, fmt.Sprintf(`{"metadata": {"annotations": {%q: %q}}}`, v1alpha1.AcceptCheckpointAnnotation, r.Status.Checkpoint.Version))
+	p.Patch(r, fmt.Sprintf(`{"metadata": {"annotations": {%q: %q}}}`, v1alpha1.AcceptCheckpointAnnotation, r.Status.Checkpoint.Version))
 	p.awaitStart(b, "seed")
 
 	t.Log("the old owner returns, and its save does not replace the new owner's")
 	p.change(b, "after-the-decision", b)
-	must(t, bed.Start(p.ctx, a))
-	p.await(a, "grep -qa after-the-decision /var/lib/quorate/checkpoints/*.save")
+	p.PowerOn(a)
+	p.Host(a).Eventually("grep -qa after-the-decision /var/lib/quorate/checkpoints/*.save")
 	p.want(b, "cat setting", "after-the-decision")
 }

@@ -1,27 +1,23 @@
 package checkpoints
 
 import (
-	"context"
-	"fmt"
 	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
 )
 
 func TestEmptiedDirectoryKeepsItsCheckpointAndACLs(t *testing.T) {
-	p := begin(t, "emptied", v1alpha1.AutonomyDisabled)
+	p := startApp(bed.Begin(t), "emptied", v1alpha1.AutonomyDisabled)
 	acls := p.run(a, "touch secret; chmod 600 secret; setfacl -m u:33:rw secret; setfacl -dm g:33:r .; getfacl -n . secret")
 	p.change(a, "good", a, b)
-	p.run(a, `mv "$PWD" "$PWD.old"; mkdir "$0"`)
+	p.run(a, `mv "$PWD" "$PWD.old"; mkdir "$1"`)
 	if r := p.awaitState(v1alpha1.CheckpointFailed); !strings.HasSuffix(r.Status.Checkpoint.Message, ".accept)") {
 		t.Errorf("the message lacks the choices: %s", r.Status.Checkpoint.Message)
 	}
-	must(t, bed.Cluster.Move(p.ctx, beside.Recovery, p.name, b))
+	p.Move(p.name, b)
 	p.awaitStart(b, "good")
 	p.want(b, "getfacl -n . secret", acls)
 }
@@ -40,24 +36,17 @@ spec: {groupName: wiped, type: LoopbackDisk, loopbackDisk: {file: /array/disk-3.
 
 // A host that has never had the disk knows from the Resource's status that it has held data.
 func TestWipedLoopbackDiskIsNotFormattedAgain(t *testing.T) {
-	p := &app{t: t, ctx: t.Context(), name: "wiped"}
+	p := &app{Test: bed.Begin(t), name: "wiped"}
 	await := func(what string, met func(*v1alpha1.ResourceStatus) bool) {
-		must(t, observe.Wait(p.ctx, beside.Recovery, what, func(ctx context.Context) (bool, string, error) {
-			r, err := bed.Cluster.Resource(ctx, p.name)
-			if err != nil {
-				return false, "", err
-			}
-			return met(&r.Status), fmt.Sprintf("%+v", r.Status), nil
-		}))
+		p.AwaitResource(p.name, what, func(r *v1alpha1.Resource) bool { return met(&r.Status) })
 	}
-	must(t, bed.Home(p.ctx, beside.Shop, beside.News))
-	beside.Create(t, p.ctx, bed.Cluster, loopback, func(context.Context) {})
+	p.Create(loopback)
 	await("the disk is provisioned", func(s *v1alpha1.ResourceStatus) bool { return s.Provisioned })
 	disk := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Name: p.name, Namespace: "demo"}}
-	p.patch(disk, `{"spec": {"desiredState": "Offline"}}`)
+	p.Patch(disk, `{"spec": {"desiredState": "Offline"}}`)
 	await("the disk is offline", func(s *v1alpha1.ResourceStatus) bool { return s.State == v1alpha1.ResourceOffline })
 	p.run(a, "dd if=/dev/zero of=/array/disk-3.img bs=1M count=$(($(stat -c %s /array/disk-3.img) >> 20)) conv=notrunc")
-	p.patch(disk, `{"spec": {"desiredState": "Online", "possibleOwners": ["node-b"]}}`)
+	p.Patch(disk, `{"spec": {"desiredState": "Online", "possibleOwners": ["node-b"]}}`)
 	await("the start is refused", func(s *v1alpha1.ResourceStatus) bool {
 		return s.Node == b && strings.Contains(s.Message, "has held data")
 	})

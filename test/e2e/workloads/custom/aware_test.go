@@ -1,16 +1,16 @@
 package custom
 
 import (
-	"context"
 	"fmt"
 	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype/container/containertest"
 	"github.com/quorate/quorate/test/e2e/beside"
-	"github.com/quorate/quorate/test/observe"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 const (
@@ -36,7 +36,7 @@ func awareImage(t *testing.T) string {
 	image.Files["aware.sh"], image.Files["bin/curl"] = "testdata/aware.sh", "/usr/bin/curl"
 	image.Links["bin/sleep"], image.Links["bin/id"] = "busybox", "busybox"
 	libraries, err := exec.CommandContext(t.Context(), "ldd", "/usr/bin/curl").Output()
-	must(t, err)
+	beside.Must(t, err)
 	for _, path := range regexp.MustCompile(`/\S+`).FindAllString(string(libraries), -1) {
 		image.Files[path[1:]] = path
 	}
@@ -44,75 +44,70 @@ func awareImage(t *testing.T) string {
 }
 
 // awaitStatus waits until each application has read its own status on the host, and has reported it back.
-func awaitStatus(t *testing.T, ctx context.Context, host string) (epoch int64) {
-	t.Helper()
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "aware", host))
-	g, err := bed.Cluster.Group(ctx, "aware")
-	must(t, err)
+func awaitStatus(c *e2etest.Test, host string) (epoch int64) {
+	c.Helper()
+	c.AwaitOnline("aware", host)
+	g := c.Group("aware")
 	for _, name := range applications {
-		awaitMessage(t, ctx, name, fmt.Sprintf(`4711 {"cluster":"demo","namespace":"demo","group":"aware","resource":%q,"owner":%q,"epoch":%d,"state":"Online"`,
+		c.AwaitMessage(name, fmt.Sprintf(`4711 {"cluster":"demo","namespace":"demo","group":"aware","resource":%q,"owner":%q,"epoch":%d,"state":"Online"`,
 			name, host, g.Status.Assignment.Epoch))
 	}
 	return g.Status.Assignment.Epoch
 }
 
 func TestClusterAware(t *testing.T) {
-	ctx := bed.Begin(t, beside.Site{Group: "aware"})
-	must(t, bed.Home(ctx))
+	c := bed.Begin(t)
 	hosts, image := []string{"node-b", "node-c"}, awareImage(t)
-	install(t, ctx, "/opt/quorate/aware.sh", read(t, "testdata/aware.sh"), hosts...)
-	install(t, ctx, drivers+"aware", awareDriver, hosts...)
-	t.Cleanup(func() { beside.StopContainerd(context.Background(), bed.Lab, hosts...) })
+	install(c, "/opt/quorate/aware.sh", c.ReadFile("testdata/aware.sh"), hosts...)
+	install(c, drivers+"aware", awareDriver, hosts...)
+	c.Defer(func(c *e2etest.Test) { beside.StopContainerd(c.Ctx, c.Lab, hosts...) })
 	for _, host := range hosts {
-		must(t, bed.RunSystemd(ctx, host, "aware.service", awareUnit))
-		beside.RunContainerd(t, ctx, bed.Lab, host)
-		beside.ImportImage(t, ctx, bed.Lab, host, image)
+		c.Must(c.RunSystemd(c.Ctx, host, "aware.service", awareUnit))
+		beside.RunContainerd(t, c.Ctx, c.Lab, host)
+		beside.ImportImage(t, c.Ctx, c.Lab, host, image)
 	}
-	beside.Create(t, ctx, bed.Cluster, read(t, "testdata/aware.yaml"), func(context.Context) {})
-	t.Cleanup(func() { // so that the deletion does not wait
+	c.Create(c.ReadFile("testdata/aware.yaml"))
+	c.Defer(func(c *e2etest.Test) { // so that the deletion does not wait
 		for _, host := range hosts {
-			shell(t, context.Background(), host, "touch /tmp/prepared")
+			c.Host(host).Exec("touch", "/tmp/prepared")
 		}
 	})
-	first := awaitStatus(t, ctx, "node-c")
+	first := awaitStatus(c, "node-c")
 
 	// The applications' user gets nothing from their sockets outside their cgroups. Root does.
 	const ask = `for s in /run/quorate-apps/*/api.sock; do %s curl -fs --unix-socket $s http://localhost/v1/status || true; done`
-	if out := shell(t, ctx, "node-c", fmt.Sprintf(ask, "")); strings.Count(out, "epoch") != len(applications) {
+	if out := c.Host("node-c").Run(fmt.Sprintf(ask, "")); strings.Count(out, "epoch") != len(applications) {
 		t.Errorf("root got %s", out)
 	}
-	if out := shell(t, ctx, "node-c", "for s in /run/quorate-apps/*/api.sock; do "+asUser+
+	if out := c.Host("node-c").Run("for s in /run/quorate-apps/*/api.sock; do " + asUser +
 		"sh -c 'test -w $0 || echo unreachable; curl -fs --unix-socket $0 http://localhost/v1/status || true' $s; done"); out != "" {
 		t.Errorf("a process outside the resources got %s", out)
 	}
 
 	// After an agent restart, the same processes hear of the move. The address stays until the last one is prepared.
 	const leaders = "pgrep -u 4711 -f '[a]ware.sh' | xargs ps -o sid= -p | sort -u"
-	before := shell(t, ctx, "node-c", leaders)
-	restartAgent(t, ctx, "node-c")
-	awaitStatus(t, ctx, "node-c")
+	before := c.Host("node-c").Run(leaders)
+	restartAgent(c, "node-c")
+	awaitStatus(c, "node-c")
 	moved := make(chan error, 1)
-	go func() { moved <- bed.Cluster.Move(ctx, 2*beside.Recovery, "aware", "node-b") }()
-	eventually(t, ctx, "node-c", "test $("+fmt.Sprintf(ask, "")+` | grep -c '"reason":"Move","secondsLeft":0}') = 4`)
-	if after := shell(t, ctx, "node-c", "ip -o addr | grep -q 10.77.2.109/; "+leaders); after != before || len(strings.Fields(after)) != len(applications) {
+	go func() { moved <- c.Cluster.Move(c.Ctx, 2*beside.Recovery, "aware", "node-b") }()
+	c.Host("node-c").Eventually("test $(" + fmt.Sprintf(ask, "") + ` | grep -c '"reason":"Move","secondsLeft":0}') = 4`)
+	if after := c.Host("node-c").Run("ip -o addr | grep -q 10.77.2.109/; " + leaders); after != before || len(strings.Fields(after)) != len(applications) {
 		t.Errorf("the applications' sessions were %q, and are %q", before, after)
 	}
-	shell(t, ctx, "node-c", "touch /tmp/prepared")
-	must(t, <-moved)
-	if second := awaitStatus(t, ctx, "node-b"); second <= first {
+	c.Host("node-c").Run("touch /tmp/prepared")
+	c.Must(<-moved)
+	if second := awaitStatus(c, "node-b"); second <= first {
 		t.Errorf("the epoch went from %d to %d", first, second)
 	}
-	shell(t, ctx, "node-c", `test -z "$(ls /run/quorate-apps)"`)
+	c.Host("node-c").Run(`test -z "$(ls /run/quorate-apps)"`)
 
 	// A reported failure restarts that application alone.
-	shell(t, ctx, "node-b", "touch /tmp/sick")
-	must(t, observe.Wait(ctx, beside.Recovery, "plain has restarted", func(ctx context.Context) (bool, string, error) {
-		r, err := bed.Cluster.Resource(ctx, "plain")
-		return err == nil && r.Status.Restarts > 0, "", err
-	}))
-	shell(t, ctx, "node-b", "rm /tmp/sick")
+	c.Host("node-b").Run("touch /tmp/sick")
+	c.AwaitResource("plain", "has restarted", func(r *v1alpha1.Resource) bool { return r.Status.Restarts > 0 })
+	c.Host("node-b").Run("rm /tmp/sick")
 	for _, name := range applications[1:] {
-		if r := awaitMessage(t, ctx, name, "degraded"); r.Status.Restarts > 0 {
+		if r := c.AwaitMessage(name, "degraded"); r.Status.Restarts > 0 {
 			t.Errorf("%s was restarted", name)
 		}
 	}

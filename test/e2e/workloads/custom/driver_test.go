@@ -2,69 +2,62 @@ package custom
 
 import (
 	"context"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
-	"github.com/quorate/quorate/test/observe"
 )
 
 // awaitFinding waits until `kubectl quorate validate` prints the text.
-func awaitFinding(t *testing.T, ctx context.Context, text string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, beside.Recovery, "validate prints "+text, func(ctx context.Context) (bool, string, error) {
-		c := exec.CommandContext(ctx, filepath.Join(os.Getenv("QUORATE_BIN"), "kubectl-quorate"), "validate", "-o", "json")
-		c.Env = append(os.Environ(), "KUBECONFIG="+bed.Kubeconfig())
-		out, _ := c.CombinedOutput() // it exits with 1 when a check fails
-		return strings.Contains(string(out), text), string(out), nil
-	}))
+func awaitFinding(c *e2etest.Test, text string) {
+	c.Helper()
+	c.Await("validate prints "+text, func(context.Context) (bool, string, error) {
+		out, _ := c.TryQuorate("validate", "-o", "json") // it exits with 1 when a check fails
+		return strings.Contains(out, text), out, nil
+	})
 }
 
 // The sample runs the example driver through an agent restart, a blackout, a crash of its worker and a power cut.
 func TestSample(t *testing.T) {
-	ctx := bed.Begin(t, beside.Site{Group: "intake"})
+	c := bed.Begin(t)
 	const files = "/srv/quorate/intake/files"
-	install(t, ctx, drivers+"directory-watcher", read(t, config+"/drivers/directory-watcher"), "node-b", "node-c")
-	shell(t, ctx, "node-b", "quorate-agent driver test directory-watcher directory=/tmp/drop command=/bin/true")
-	beside.Create(t, ctx, bed.Cluster, read(t, config+"/samples/custom.yaml"), func(context.Context) {})
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "intake", "node-c"))
-	awaitFinding(t, ctx, "(MissingTool): install what is missing on node-a")
+	install(c, drivers+"directory-watcher", c.ReadFile(config+"/drivers/directory-watcher"), "node-b", "node-c")
+	c.Host("node-b").Run("quorate-agent driver test directory-watcher directory=/tmp/drop command=/bin/true")
+	c.Create(c.ReadFile(config + "/samples/custom.yaml"))
+	c.AwaitOnline("intake", "node-c")
+	awaitFinding(c, "(MissingTool): install what is missing on node-a")
 	process := func(host, name string) {
 		t.Helper()
-		shell(t, ctx, host, "echo data >"+files+"/.new; mv "+files+"/.new "+files+"/incoming/"+name)
-		eventually(t, ctx, host, "test -e "+files+"/done/"+name+" && grep -q "+name+" /run/quorate/logs/demo.intake-watcher.log")
+		c.Host(host).Run("echo data >" + files + "/.new; mv " + files + "/.new " + files + "/incoming/" + name)
+		c.Host(host).Eventually("test -e " + files + "/done/" + name + " && grep -q " + name + " /run/quorate/logs/demo.intake-watcher.log")
 	}
-	worker := func() string { return shell(t, ctx, "node-c", "cat /run/quorate/custom/*/state/pid") }
+	worker := func() string { return c.Host("node-c").Run("cat /run/quorate/custom/*/state/pid") }
 	process("node-c", "first")
 	before := worker()
 
-	restartAgent(t, ctx, "node-c")
-	for _, host := range bed.Hosts[1:] {
-		must(t, bed.Cut(ctx, lab.Link{A: host, B: "all"}))
+	restartAgent(c, "node-c")
+	for _, host := range c.Hosts[1:] {
+		c.Must(c.Cut(c.Ctx, lab.Link{A: host, B: "all"}))
 	}
-	eventually(t, ctx, "node-c", "grep -qx 'frozen 1' /sys/fs/cgroup/quorate/custom-*/service/cgroup.events")
-	for _, host := range bed.Hosts[1:] {
-		must(t, bed.Heal(ctx, lab.Link{A: host, B: "all"}))
+	c.Host("node-c").Eventually("grep -qx 'frozen 1' /sys/fs/cgroup/quorate/custom-*/service/cgroup.events")
+	for _, host := range c.Hosts[1:] {
+		c.Must(c.Heal(c.Ctx, lab.Link{A: host, B: "all"}))
 	}
 	process("node-c", "second")
 	if after := worker(); after != before {
 		t.Errorf("the worker was process %s, and is %s after an agent restart and a blackout", before, after)
 	}
 
-	shell(t, ctx, "node-c", "kill -9 "+before)
-	eventually(t, ctx, "node-c", "grep -vx "+before+" /run/quorate/custom/*/state/pid")
+	c.Host("node-c").Run("kill -9 " + before)
+	c.Host("node-c").Eventually("grep -vx " + before + " /run/quorate/custom/*/state/pid")
 	process("node-c", "third")
 
-	_, err := bed.Kill(ctx, "node-c")
-	must(t, err)
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "intake", "node-b"))
+	c.PowerCut("node-c")
+	c.AwaitOnline("intake", "node-b")
 	process("node-b", "fourth")
-	eventually(t, ctx, "node-b", "cd "+files+"/done && test -e first -a -e second -a -e third")
+	c.Host("node-b").Eventually("cd " + files + "/done && test -e first -a -e second -a -e third")
 }
 
 // flagDriver is not contained: its resource is a file, which only the driver can remove.
@@ -105,23 +98,22 @@ spec:
 
 // When the agent hangs, the guardian has the driver terminate the resource, with the secret parameter of its start.
 func TestGuardianTerminates(t *testing.T) {
-	ctx := bed.Begin(t, beside.Site{Group: "flag"})
-	must(t, bed.Home(ctx))
-	install(t, ctx, drivers+"flag", flagDriver, bed.Hosts...)
-	shell(t, ctx, "node-a", "touch /run/refuse")
-	shell(t, ctx, "node-b", "touch /run/gate")
-	must(t, bed.Cluster.Create(ctx, beside.Objects(t, flagSecret)[0]))
-	beside.Create(t, ctx, bed.Cluster, flagGroup, func(ctx context.Context) { shell(t, ctx, "node-b", "test ! -e /run/secret-flag") })
-	awaitMessage(t, ctx, "flag-file", "waiting for the gate")
-	shell(t, ctx, "node-c", "touch /run/gate")
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "flag", "node-c"))
-	awaitFinding(t, ctx, "this host is unsuitable (InvalidSpec): correct the resource's spec, or remove node-a")
+	c := bed.Begin(t)
+	install(c, drivers+"flag", flagDriver, c.Hosts...)
+	c.Host("node-a").Run("touch /run/refuse")
+	c.Host("node-b").Run("touch /run/gate")
+	c.Must(c.Cluster.Create(c.Ctx, beside.Objects(t, flagSecret)[0]))
+	c.Create(flagGroup, func(c *e2etest.Test) { c.Host("node-b").Run("test ! -e /run/secret-flag") })
+	c.AwaitMessage("flag-file", "waiting for the gate")
+	c.Host("node-c").Run("touch /run/gate")
+	c.AwaitOnline("flag", "node-c")
+	awaitFinding(c, "this host is unsuitable (InvalidSpec): correct the resource's spec, or remove node-a")
 
-	shell(t, ctx, "node-c", "test -e /run/secret-flag; kill -STOP $(pgrep -f '[q]uorate-agent run')")
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "flag", "node-b"))
+	c.Host("node-c").Run("test -e /run/secret-flag; kill -STOP $(pgrep -f '[q]uorate-agent run')")
+	c.AwaitOnline("flag", "node-b")
 	// The gate in /run shows that the host was not reset.
-	shell(t, ctx, "node-c", "test ! -e /run/secret-flag -a -e /run/gate")
-	must(t, bed.Cluster.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeUp, "node-c"))
+	c.Host("node-c").Run("test ! -e /run/secret-flag -a -e /run/gate")
+	c.AwaitUp("node-c")
 }
 
 const brokenGroup = `
@@ -147,9 +139,8 @@ esac >&3
 
 // Each broken driver fails its own resource with a clear message, and the shop on the same host keeps running.
 func TestBrokenDrivers(t *testing.T) {
-	ctx := bed.Begin(t, beside.Shop)
-	must(t, bed.Home(ctx, beside.Shop))
-	before := bed.Visited(t, ctx, beside.Shop)
+	c := bed.Begin(t)
+	before := c.Visited(beside.Shop)
 	cases := map[string]struct{ fault, want string }{
 		"hangs":    {"online) setsid sleep 4711 & sleep 4711", "no progress for"},
 		"nonsense": {"online) echo lorem ipsum", `"lorem ipsum" is not a reply to online`},
@@ -159,15 +150,13 @@ func TestBrokenDrivers(t *testing.T) {
 	}
 	var manifests []string
 	for name, tc := range cases {
-		install(t, ctx, drivers+name, strings.Replace(brokenDriver, "FAULT", tc.fault, 1), "node-a")
+		install(c, drivers+name, strings.Replace(brokenDriver, "FAULT", tc.fault, 1), "node-a")
 		manifests = append(manifests, strings.ReplaceAll(brokenGroup, "NAME", name))
 	}
-	beside.Create(t, ctx, bed.Cluster, strings.Join(manifests, "---"), func(context.Context) {})
+	c.Create(strings.Join(manifests, "---"))
 	for name, tc := range cases {
-		awaitMessage(t, ctx, name, tc.want)
+		c.AwaitMessage(name, tc.want)
 	}
-	eventually(t, ctx, "node-a", "! pgrep -fx 'sleep 4711' && test $(du -sm /run/quorate/logs | cut -f 1) -lt 20")
-	if after := bed.Visited(t, ctx, beside.Shop); after.Host != before.Host || after.PID != before.PID {
-		t.Errorf("the shop was %+v, and is %+v", before, after)
-	}
+	c.Host("node-a").Eventually("! pgrep -fx 'sleep 4711' && test $(du -sm /run/quorate/logs | cut -f 1) -lt 20")
+	c.WantSameProcess(before, c.Visited(beside.Shop))
 }

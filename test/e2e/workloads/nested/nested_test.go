@@ -4,17 +4,15 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/install"
 	"github.com/quorate/quorate/test/observe"
@@ -42,257 +40,230 @@ func newCluster(plane *innerPlane, name, address, firstHost, secondHost string) 
 }
 
 func TestContainerClusters(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
-	defer cancel()
-	beside.Audit(t, bed.Lab)
-	prepareHosts(t, ctx)
-	plane := startInnerPlane(t, ctx)
+	c := bed.Begin(t)
+	prepareHosts(c)
+	plane := startInnerPlane(c)
 
-	t.Run("one host", func(t *testing.T) {
-		c := newCluster(plane, "wiki", "10.77.2.170", "node-a", "node-a")
-		c.create(t, ctx, "one-host")
-		c.restartAgents(t, ctx)
-		c.hangOwner(t, ctx)
-		c.stopOwner(t, ctx)
-		c.stopAll(t, ctx)
+	c.Step("one host", func(c *e2etest.Test) {
+		inner := newCluster(plane, "wiki", "10.77.2.170", "node-a", "node-a")
+		inner.create(c, "one-host")
+		inner.restartAgents(c)
+		inner.hangOwner(c)
+		inner.stopOwner(c)
+		inner.stopAll(c)
 	})
-	t.Run("one host, private network", func(t *testing.T) {
-		c := newCluster(plane, "desk", "172.30.0.170", "node-b", "node-b")
-		c.client = "node-b"
-		c.edits = []string{"wiki-heartbeat", "wiki-heartbeat", "wiki", "desk", "node-a", "node-b", "Bridged", "Private", "10.77.2.", "172.30.0."}
-		c.create(t, ctx, "one-host")
-		c.stopOwner(t, ctx)
-		c.stopAll(t, ctx)
+	c.Step("one host, private network", func(c *e2etest.Test) {
+		inner := newCluster(plane, "desk", "172.30.0.170", "node-b", "node-b")
+		inner.client = "node-b"
+		inner.edits = []string{"wiki-heartbeat", "wiki-heartbeat", "wiki", "desk", "node-a", "node-b", "Bridged", "Private", "10.77.2.", "172.30.0."}
+		inner.create(c, "one-host")
+		inner.stopOwner(c)
+		inner.stopAll(c)
 	})
-	t.Run("two hosts", func(t *testing.T) {
-		c := newCluster(plane, "blog", "10.77.2.180", "node-a", "node-b")
-		c.create(t, ctx, "two-hosts")
-		c.refuseOneHost(t, ctx)
-		c.killOwner(t, ctx, c.visit(t, ctx).Host)
-		c.preemptOwner(t, ctx)
-		owner := c.visit(t, ctx).Host
-		_, err := bed.Kill(ctx, c.hosts[owner])
-		must(t, err)
-		c.failsOver(t, ctx, owner)
+	c.Step("two hosts", func(c *e2etest.Test) {
+		inner := newCluster(plane, "blog", "10.77.2.180", "node-a", "node-b")
+		inner.create(c, "two-hosts")
+		inner.refuseOneHost(c)
+		inner.killOwner(c, inner.visit(c).Host)
+		inner.preemptOwner(c)
+		owner := inner.visit(c).Host
+		c.PowerCut(inner.hosts[owner])
+		inner.failsOver(c, owner)
 	})
 }
 
 // create applies a sample, and waits until the inner cluster can survive the loss of a node.
-func (c *cluster) create(t *testing.T, ctx context.Context, sample string) {
-	t.Helper()
-	t.Cleanup(func() { c.dump(t) })
+func (inner *cluster) create(c *e2etest.Test, sample string) {
+	c.Helper()
+	c.OnFailure(inner.logNodes)
 	// The lab shares the machine's kernel, so no agent in it may even try a real reset. The package scsi tests that in a guest.
-	edit := strings.NewReplacer(append(c.edits, "[quorate-agent, run,", "[quorate-agent, run, --sysrq-trigger=,")...)
+	edit := strings.NewReplacer(append(inner.edits, "[quorate-agent, run,", "[quorate-agent, run, --sysrq-trigger=,")...)
 	read := func(file string) string {
-		manifests, err := os.ReadFile(samples + "/" + sample + "/" + file)
-		must(t, err)
-		return edit.Replace(string(manifests))
+		manifests := c.ReadFile(samples + "/" + sample + "/" + file)
+		return edit.Replace(manifests)
 	}
-	must(t, c.plane.admin.Run(ctx, read("inner.yaml"), "apply", "-f", "-"))
-	for node, host := range c.hosts {
-		kubeconfig, err := os.ReadFile(c.plane.kubeconfig(t, install.Agent(node)))
-		must(t, err)
-		shell(t, ctx, host, `mkdir -p $1; printf %s "$2" >$1/kubeconfig`, "/srv/quorate/nodes/"+node+"/etc", string(kubeconfig))
+	c.Must(inner.plane.admin.Run(c.Ctx, read("inner.yaml"), "apply", "-f", "-"))
+	for node, host := range inner.hosts {
+		kubeconfig := c.ReadFile(inner.plane.kubeconfig(c, install.Agent(node)))
+		c.Host(host).Run(`mkdir -p $1; printf %s "$2" >$1/kubeconfig`, "/srv/quorate/nodes/"+node+"/etc", kubeconfig)
 	}
-	for _, object := range beside.Objects(t, read("containers.yaml")) {
-		must(t, bed.Cluster.Create(ctx, object))
-	}
-	c.settle(t, ctx)
+	c.Apply(read("containers.yaml"))
+	inner.settle(c)
 }
 
-func (c *cluster) dump(t *testing.T) {
-	t.Helper()
-	if !t.Failed() {
-		return
+func (inner *cluster) logNodes(c *e2etest.Test) {
+	for node, host := range inner.hosts {
+		log, _ := c.Host(host).Try("tail -n 40 /run/quorate/log*/*" + node + "*")
+		c.Logf("%s:\n%s", node, log)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	for node, host := range c.hosts {
-		if r, err := bed.Cluster.Resource(ctx, node); err == nil {
-			log, _ := bed.Exec(ctx, host, "sh", "-c", "tail -n 40 /run/quorate/log*/*"+node+"*")
-			t.Logf("%s: %s %s\n%s", node, r.Status.State, r.Status.Message, log)
-		}
-	}
-	if g, err := c.plane.Group(ctx, c.site.Group); err == nil {
-		t.Log(observe.Describe(g))
+	if g, err := inner.plane.Group(c.Ctx, inner.site.Group); err == nil {
+		c.Log(observe.Describe(g))
 	}
 }
 
 // settle waits until both nodes and the witness vote, and the page is served.
-func (c *cluster) settle(t *testing.T, ctx context.Context) {
-	t.Helper()
-	for node := range c.hosts {
-		must(t, c.plane.WaitNodes(ctx, beside.Recovery, v1alpha1.NodeUp, node))
+func (inner *cluster) settle(c *e2etest.Test) {
+	c.Helper()
+	for node := range inner.hosts {
+		c.Must(inner.plane.WaitNodes(c.Ctx, beside.Recovery, v1alpha1.NodeUp, node))
 	}
-	must(t, observe.Wait(ctx, beside.Recovery, "all three votes count", func(ctx context.Context) (bool, string, error) {
+	c.Await("all three votes count", func(ctx context.Context) (bool, string, error) {
 		var q v1alpha1.QuorumConfig
-		err := c.plane.Get(ctx, client.ObjectKey{Name: c.site.Group}, &q)
+		err := inner.plane.Get(ctx, client.ObjectKey{Name: inner.site.Group}, &q)
 		return q.Status.VotesPresent == 3 && q.Status.Witness != nil && q.Status.Witness.Votes, fmt.Sprintf("%+v", q.Status), err
-	}))
-	must(t, c.plane.WaitOnline(ctx, beside.Recovery, c.site.Group, ""))
-	c.visit(t, ctx)
+	})
+	c.Must(inner.plane.WaitOnline(c.Ctx, beside.Recovery, inner.site.Group, ""))
+	inner.visit(c)
 }
 
 // visit loads the page, and checks that no acknowledged visit was lost.
-func (c *cluster) visit(t *testing.T, ctx context.Context) beside.Visit {
-	t.Helper()
+func (inner *cluster) visit(c *e2etest.Test) beside.Visit {
+	c.Helper()
 	var v beside.Visit
-	must(t, observe.Wait(ctx, beside.Recovery, c.site.Group+" is served", func(ctx context.Context) (bool, string, error) {
-		out, err := bed.Exec(ctx, c.client, "curl", "-sS", "--max-time", "2", c.site.URL)
+	c.Await(inner.site.Group+" is served", func(ctx context.Context) (bool, string, error) {
+		out, err := c.Exec(ctx, inner.client, "curl", "-sS", "--max-time", "2", inner.site.URL)
 		return err == nil && json.Unmarshal([]byte(out), &v) == nil, fmt.Sprint(out, err), nil
-	}))
-	if v.Count <= c.visits {
-		t.Fatalf("%s counts %d visits after %d were acknowledged", v.Host, v.Count, c.visits)
+	})
+	if v.Count <= inner.visits {
+		c.Fatalf("%s counts %d visits after %d were acknowledged", v.Host, v.Count, inner.visits)
 	}
-	c.visits = v.Count
+	inner.visits = v.Count
 	return v
 }
 
-func (c *cluster) peer(node string) string {
+func (inner *cluster) peer(node string) string {
 	if name, first := strings.CutSuffix(node, "-1"); first {
 		return name + "-2"
 	}
-	return c.site.Group + "-1"
+	return inner.site.Group + "-1"
 }
 
-func (c *cluster) failsOver(t *testing.T, ctx context.Context, from string) {
-	t.Helper()
-	must(t, c.plane.WaitOnline(ctx, beside.Recovery, c.site.Group, c.peer(from)))
-	if v := c.visit(t, ctx); v.Host != c.peer(from) {
-		t.Fatalf("%s serves the page, want %s", v.Host, c.peer(from))
+func (inner *cluster) failsOver(c *e2etest.Test, from string) {
+	c.Helper()
+	c.Must(inner.plane.WaitOnline(c.Ctx, beside.Recovery, inner.site.Group, inner.peer(from)))
+	if v := inner.visit(c); v.Host != inner.peer(from) {
+		c.Fatalf("%s serves the page, want %s", v.Host, inner.peer(from))
 	}
 }
 
 // cgroup is the directory of a container's cgroup on its host, which is also what the outer agent freezes.
-func cgroup(t *testing.T, ctx context.Context, node string) string {
-	t.Helper()
-	r, err := bed.Cluster.Resource(ctx, node)
-	must(t, err)
+func cgroup(c *e2etest.Test, node string) string {
+	c.Helper()
+	r := c.Resource(node)
 	return "/sys/fs/cgroup/quorate/container-" + string(r.UID)
 }
 
 // restartAgents kills the agent of the owner's host, and then the one in its container. Their successors adopt what runs.
-func (c *cluster) restartAgents(t *testing.T, ctx context.Context) {
-	t.Helper()
-	before := c.visit(t, ctx)
-	must(t, bed.KillProcess(ctx, c.hosts[before.Host], "agent"))
-	eventually(t, ctx, c.hosts[before.Host], "the outer agent has adopted the containers", "grep 'Adopted the groups' /var/log/agent.log")
+func (inner *cluster) restartAgents(c *e2etest.Test) {
+	c.Helper()
+	before := inner.visit(c)
+	c.Must(c.KillProcess(c.Ctx, inner.hosts[before.Host], "agent"))
+	// Wait until the outer agent has adopted the containers.
+	c.Host(inner.hosts[before.Host]).Eventually("grep 'Adopted the groups' /var/log/agent.log")
 	// The container's first process has the same command line, and is older.
 	newest := fmt.Sprintf("pgrep -n -f '^quorate-agent run .*--node %s'", before.Host)
-	agent := shell(t, ctx, c.hosts[before.Host], newest)
-	shell(t, ctx, c.hosts[before.Host], "kill -KILL "+agent)
-	eventually(t, ctx, c.hosts[before.Host], "a new agent runs", fmt.Sprintf("test $(%s) -gt %s", newest, agent))
-	c.settle(t, ctx)
-	if after := c.visit(t, ctx); after.Host != before.Host || after.PID != before.PID {
-		t.Errorf("the restart of an agent restarted the application: %+v, then %+v", before, after)
-	}
+	agent := c.Host(inner.hosts[before.Host]).Run(newest)
+	c.Host(inner.hosts[before.Host]).Run("kill -KILL " + agent)
+	// Wait until a new agent runs.
+	c.Host(inner.hosts[before.Host]).Eventually(fmt.Sprintf("test $(%s) -gt %s", newest, agent))
+	inner.settle(c)
+	c.WantSameProcess(before, inner.visit(c))
 }
 
 // freeze freezes a container as the outer agent does, and checks that this includes the application.
-func (c *cluster) freeze(t *testing.T, ctx context.Context, node string) {
-	t.Helper()
-	dir := cgroup(t, ctx, node)
-	shell(t, ctx, c.hosts[node], "echo 1 >$1/cgroup.freeze", dir)
-	eventually(t, ctx, c.hosts[node], "the application is frozen", "grep -x 'frozen 1' "+dir+"/quorate/*/cgroup.events")
+func (inner *cluster) freeze(c *e2etest.Test, node string) {
+	c.Helper()
+	dir := cgroup(c, node)
+	c.Host(inner.hosts[node]).Run("echo 1 >$1/cgroup.freeze", dir)
+	// Wait until the application is frozen.
+	c.Host(inner.hosts[node]).Eventually("grep -x 'frozen 1' " + dir + "/quorate/*/cgroup.events")
 }
 
 // hangOwner freezes the owner with its loopback file mounted. The kernel could still write its cache back, so the successor must wait.
-func (c *cluster) hangOwner(t *testing.T, ctx context.Context) {
-	t.Helper()
-	owner := c.visit(t, ctx).Host
-	c.freeze(t, ctx, owner)
-	must(t, observe.Wait(ctx, beside.Recovery, "the successor finds the file in use", func(ctx context.Context) (bool, string, error) {
-		r, err := c.plane.Resource(ctx, c.site.Group+"-disk")
+func (inner *cluster) hangOwner(c *e2etest.Test) {
+	c.Helper()
+	owner := inner.visit(c).Host
+	inner.freeze(c, owner)
+	c.Await("the successor finds the file in use", func(ctx context.Context) (bool, string, error) {
+		r, err := inner.plane.Resource(ctx, inner.site.Group+"-disk")
 		if err != nil {
 			return false, "", err
 		}
 		return strings.Contains(r.Status.Message, "still in use on this host"), fmt.Sprintf("%+v", r.Status), nil
-	}))
-	shell(t, ctx, c.hosts[owner], "! grep /srv/quorate/wiki /proc/$(head -n 1 $1/init/cgroup.procs)/mountinfo", cgroup(t, ctx, c.peer(owner)))
-	c.killOwner(t, ctx, owner)
+	})
+	c.Host(inner.hosts[owner]).Run("! grep /srv/quorate/wiki /proc/$(head -n 1 $1/init/cgroup.procs)/mountinfo", cgroup(c, inner.peer(owner)))
+	inner.killOwner(c, owner)
 }
 
 // preemptOwner freezes the owner with a passed-through disk mounted. The successor fences it with the reservation.
-func (c *cluster) preemptOwner(t *testing.T, ctx context.Context) {
-	t.Helper()
-	owner := c.visit(t, ctx).Host
-	c.freeze(t, ctx, owner)
-	c.failsOver(t, ctx, owner)
-	_, err := bed.Exec(ctx, c.hosts[owner], "sh", "-c",
-		"echo late | dd conv=fsync of=/proc/$(head -n 1 "+cgroup(t, ctx, owner)+"/init/cgroup.procs)/root/srv/quorate/blog/late")
+func (inner *cluster) preemptOwner(c *e2etest.Test) {
+	c.Helper()
+	owner := inner.visit(c).Host
+	inner.freeze(c, owner)
+	inner.failsOver(c, owner)
+	_, err := c.Host(inner.hosts[owner]).Try(
+		"echo late | dd conv=fsync of=/proc/$(head -n 1 " + cgroup(c, owner) + "/init/cgroup.procs)/root/srv/quorate/blog/late")
 	if err == nil || !strings.Contains(err.Error(), "Input/output error") && !strings.Contains(err.Error(), "Read-only") {
-		t.Errorf("a write through the old owner's mount: %v", err)
+		c.Errorf("a write through the old owner's mount: %v", err)
 	}
-	c.killOwner(t, ctx, owner)
+	inner.killOwner(c, owner)
 }
 
 // killOwner kills a container. The outer cluster restarts it, and the inner cluster sees a node that has rebooted.
-func (c *cluster) killOwner(t *testing.T, ctx context.Context, node string) {
-	t.Helper()
-	before, err := c.plane.Node(ctx, node)
-	must(t, err)
-	shell(t, ctx, c.hosts[node], "echo 1 >$1/cgroup.kill", cgroup(t, ctx, node))
-	must(t, observe.Wait(ctx, beside.Recovery, node+" has rebooted", func(ctx context.Context) (bool, string, error) {
-		now, err := c.plane.Node(ctx, node)
+func (inner *cluster) killOwner(c *e2etest.Test, node string) {
+	c.Helper()
+	before, err := inner.plane.Node(c.Ctx, node)
+	c.Must(err)
+	c.Host(inner.hosts[node]).Run("echo 1 >$1/cgroup.kill", cgroup(c, node))
+	c.Await(node+" has rebooted", func(ctx context.Context) (bool, string, error) {
+		now, err := inner.plane.Node(ctx, node)
 		if err != nil {
 			return false, "", err
 		}
 		was, is := before.Status.Agent, now.Status.Agent
 		return is.BootID != was.BootID && is.Incarnation > was.Incarnation && now.Status.Generation > before.Status.Generation, fmt.Sprintf("%+v", is), nil
-	}))
-	c.settle(t, ctx)
+	})
+	inner.settle(c)
 }
 
 // stopOwner takes the owner's container offline in the outer cluster. Its agent moves the group first.
-func (c *cluster) stopOwner(t *testing.T, ctx context.Context) {
-	t.Helper()
-	owner := c.visit(t, ctx).Host
-	setState(t, ctx, owner, v1alpha1.DesiredOffline, v1alpha1.GroupOffline)
-	c.failsOver(t, ctx, owner)
-	g, err := c.plane.Group(ctx, c.site.Group)
-	must(t, err)
+func (inner *cluster) stopOwner(c *e2etest.Test) {
+	c.Helper()
+	owner := inner.visit(c).Host
+	c.SetDesiredState(owner, v1alpha1.DesiredOffline)
+	inner.failsOver(c, owner)
+	g, err := inner.plane.Group(c.Ctx, inner.site.Group)
+	c.Must(err)
 	if f := g.Status.LastFailover; f != nil && f.Epoch == g.Status.Assignment.Epoch && len(f.Proofs) > 0 {
-		t.Errorf("the group failed over, and did not move: %s", observe.Describe(g))
+		c.Errorf("the group failed over, and did not move: %s", observe.Describe(g))
 	}
-}
-
-func setState(t *testing.T, ctx context.Context, group string, desired v1alpha1.DesiredState, state v1alpha1.GroupState) {
-	t.Helper()
-	g, err := bed.Cluster.Group(ctx, group)
-	must(t, err)
-	must(t, bed.Cluster.Patch(ctx, g, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"desiredState":%q}}`, desired))))
-	must(t, bed.Cluster.WaitGroup(ctx, beside.Recovery, group, string(state), func(g *v1alpha1.ResourceGroup) bool { return g.Status.State == state }))
 }
 
 // refuseOneHost edits a container so that it would join its peer's host. The edit is refused, and the container keeps running.
-func (c *cluster) refuseOneHost(t *testing.T, ctx context.Context) {
-	t.Helper()
+func (inner *cluster) refuseOneHost(c *e2etest.Test) {
+	c.Helper()
 	setOwner := func(host string) {
-		r, err := bed.Cluster.Resource(ctx, "blog-2")
-		must(t, err)
-		must(t, bed.Cluster.Patch(ctx, r, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"possibleOwners":[%q]}}`, host))))
+		r := c.Resource("blog-2")
+		c.Patch(r, fmt.Sprintf(`{"spec":{"possibleOwners":[%q]}}`, host))
 	}
-	before := shell(t, ctx, "node-b", "head -n 1 $1/init/cgroup.procs", cgroup(t, ctx, "blog-2"))
+	before := c.Host("node-b").Run("head -n 1 $1/init/cgroup.procs", cgroup(c, "blog-2"))
 	setOwner("node-a")
-	must(t, observe.Wait(ctx, beside.Recovery, "the edit is refused", func(ctx context.Context) (bool, string, error) {
-		r, err := bed.Cluster.Resource(ctx, "blog-2")
-		if err != nil {
-			return false, "", err
-		}
+	c.AwaitResource("blog-2", "the edit is refused", func(r *v1alpha1.Resource) bool {
 		accepted := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionAccepted)
-		return accepted != nil && accepted.Reason == v1alpha1.ResourceReasonDiskInUse, fmt.Sprint(accepted), nil
-	}))
+		return accepted != nil && accepted.Reason == v1alpha1.ResourceReasonDiskInUse
+	})
 	setOwner("node-b")
-	shell(t, ctx, "node-b", "grep -x $1 $2/init/cgroup.procs", before, cgroup(t, ctx, "blog-2"))
+	c.Host("node-b").Run("grep -x $1 $2/init/cgroup.procs", before, cgroup(c, "blog-2"))
 }
 
 // stopAll takes both containers of a host offline, the second with the group running in it.
-func (c *cluster) stopAll(t *testing.T, ctx context.Context) {
-	t.Helper()
-	for node := range c.hosts {
-		setState(t, ctx, node, v1alpha1.DesiredOffline, v1alpha1.GroupOffline)
+func (inner *cluster) stopAll(c *e2etest.Test) {
+	c.Helper()
+	for node := range inner.hosts {
+		c.SetDesiredState(node, v1alpha1.DesiredOffline)
 	}
-	eventually(t, ctx, c.hosts[c.site.Group+"-1"], "no loop device, mount, process or cgroup is left", fmt.Sprintf(
+	// Wait until no loop device, mount, process or cgroup is left.
+	c.Host(inner.hosts[inner.site.Group+"-1"]).Eventually(fmt.Sprintf(
 		`! cat /sys/block/loop*/loop/backing_file /proc/[0-9]*/mountinfo | grep -e shared-%[1]s -e /srv/quorate/%[1]s &&
-! pgrep -a quorate-visits && ! ls -d /sys/fs/cgroup/quorate/container-*`, c.site.Group))
+! pgrep -a quorate-visits && ! ls -d /sys/fs/cgroup/quorate/container-*`, inner.site.Group))
 }

@@ -13,11 +13,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/quorate/quorate/pkg/resourcetype/container/containertest"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/controlplane"
 	"github.com/quorate/quorate/test/lab/install"
@@ -30,60 +32,34 @@ const (
 	samples = config + "/samples/container-clusters"
 )
 
-var (
-	bed  *beside.Bed
-	must = beside.Must
-)
+var bed = &e2etest.Suite{Options: lab.Options{Name: "nested", Hosts: 2}, Samples: "container-clusters/outer", Timeout: 8 * time.Minute}
 
-func TestMain(m *testing.M) {
-	os.Exit(beside.Main(m, lab.Options{Name: "nested", Hosts: 2}, samples+"/outer", func(ctx context.Context, b *beside.Bed) error {
-		bed = b
-		return b.Home(ctx)
-	}))
-}
-
-func shell(t *testing.T, ctx context.Context, host, script string, args ...string) string {
-	t.Helper()
-	out, err := bed.Exec(ctx, host, append([]string{"sh", "-ec", script, "sh"}, args...)...)
-	if err != nil {
-		t.Fatalf("on %s: %s: %v: %s", host, script, err, out)
-	}
-	return strings.TrimSpace(out)
-}
-
-// eventually waits until a script succeeds on a host.
-func eventually(t *testing.T, ctx context.Context, host, what, script string) {
-	t.Helper()
-	must(t, observe.Wait(ctx, beside.Recovery, what, func(ctx context.Context) (bool, string, error) {
-		out, err := bed.Exec(ctx, host, "sh", "-ec", script)
-		return err == nil, out, nil
-	}))
-}
+func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
 // prepareHosts gives each host a bridge on the clients' network, containerd and the nodes' image.
-func prepareHosts(t *testing.T, ctx context.Context) {
-	t.Helper()
-	image := beside.SaveImage(t, nodeImage(t, ctx))
-	for _, host := range bed.Hosts {
-		shell(t, ctx, host, `ip link add br0 address $(cat /sys/class/net/lan0/address) type bridge; ip link set br0 up
+func prepareHosts(c *e2etest.Test) {
+	c.Helper()
+	image := beside.SaveImage(c.T, nodeImage(c))
+	for _, host := range c.Hosts {
+		c.Host(host).Run(`ip link add br0 address $(cat /sys/class/net/lan0/address) type bridge; ip link set br0 up
 for a in $(ip -o addr show dev lan0 scope global | awk '{print $4}'); do ip addr del $a dev lan0; ip addr add $a dev br0; done
 ip link set lan0 master br0; mkdir -p /srv/quorate/shared-wiki /srv/quorate/shared-desk`)
-		beside.RunContainerd(t, ctx, bed.Lab, host)
-		beside.ImportImage(t, ctx, bed.Lab, host, image)
+		beside.RunContainerd(c.T, c.Ctx, c.Lab, host)
+		beside.ImportImage(c.T, c.Ctx, c.Lab, host, image)
 	}
 }
 
 // nodeImage has the agent, the application, and the ext4 tools with their libraries.
-func nodeImage(t *testing.T, ctx context.Context) containertest.Image {
-	t.Helper()
+func nodeImage(c *e2etest.Test) containertest.Image {
+	c.Helper()
 	image := containertest.Box("quorate.test/cluster-node:1")
 	for _, program := range []string{"quorate-agent", "quorate-visits"} {
 		image.Files["bin/"+program] = filepath.Join(os.Getenv("QUORATE_BIN"), program)
 	}
 	for _, tool := range []string{"mkfs.ext4", "e2fsck", "resize2fs"} {
 		image.Files["bin/"+tool] = "/sbin/" + tool
-		out, err := exec.CommandContext(ctx, "ldd", "/sbin/"+tool).Output()
-		must(t, err)
+		out, err := exec.CommandContext(c.Ctx, "ldd", "/sbin/"+tool).Output()
+		c.Must(err)
 		for _, library := range regexp.MustCompile(`/\S+`).FindAllString(string(out), -1) {
 			image.Files[library[1:]] = library
 		}
@@ -102,37 +78,34 @@ type innerPlane struct {
 	admin install.Kubectl
 }
 
-func startInnerPlane(t *testing.T, ctx context.Context) *innerPlane {
-	t.Helper()
-	pid, err := bed.PID(lab.Client)
-	must(t, err)
-	p := &innerPlane{dir: t.TempDir(), enter: []string{"nsenter", "--net", "--target", strconv.Itoa(pid)}}
+func startInnerPlane(c *e2etest.Test) *innerPlane {
+	c.Helper()
+	pid, err := c.PID(lab.Client)
+	c.Must(err)
+	p := &innerPlane{dir: c.TempDir(), enter: []string{"nsenter", "--net", "--target", strconv.Itoa(pid)}}
 	p.authority, err = pki.NewAuthority("inner")
-	must(t, err)
+	c.Must(err)
 	plane, err := controlplane.New(p.authority, lab.ControlPlaneDir(), p.dir, []controlplane.Server{{Host: lab.Client, IP: "10.77.2.250"}}, false)
-	must(t, err)
+	c.Must(err)
 	p.urls = plane.URLs("")
-	p.startServers(t, plane)
+	p.startServers(c, plane)
 
 	p.admin = install.Kubectl{Path: filepath.Join(p.dir, "kubectl"), Kubeconfig: plane.AdminKubeconfig(), CacheDir: filepath.Join(p.dir, "cache")}
 	kubectl, err := filepath.Abs(plane.Kubectl())
-	must(t, err)
-	must(t, os.WriteFile(p.admin.Path, fmt.Appendf(nil, "#!/bin/sh\nexec %s %q \"$@\"\n", strings.Join(p.enter, " "), kubectl), 0o700))
-	must(t, observe.Wait(ctx, 2*beside.Recovery, "the inner API server is ready", func(ctx context.Context) (bool, string, error) {
-		err := p.admin.Run(ctx, "", "get", "--raw", "/readyz")
-		return err == nil, fmt.Sprint(err), nil
-	}))
-	must(t, install.System(ctx, p.admin, config, "wiki"))
-	must(t, p.admin.Run(ctx, fmt.Sprintf(innerObjects, p.secretOf(t, plane.AdminKubeconfig())), "apply", "-f", "-"))
-	p.start(t, "manager", filepath.Join(os.Getenv("QUORATE_BIN"), "quorate-manager"), "--kubeconfig", p.kubeconfig(t, install.Manager()))
+	c.Must(err)
+	c.Must(os.WriteFile(p.admin.Path, fmt.Appendf(nil, "#!/bin/sh\nexec %s %q \"$@\"\n", strings.Join(p.enter, " "), kubectl), 0o700))
+	c.Within(2*beside.Recovery).Eventually("the inner API server is ready", func(ctx context.Context) error { return p.admin.Run(ctx, "", "get", "--raw", "/readyz") })
+	c.Must(install.System(c.Ctx, p.admin, config, "wiki"))
+	c.Must(p.admin.Run(c.Ctx, fmt.Sprintf(innerObjects, p.secretOf(c, plane.AdminKubeconfig())), "apply", "-f", "-"))
+	p.start(c, "manager", filepath.Join(os.Getenv("QUORATE_BIN"), "quorate-manager"), "--kubeconfig", p.kubeconfig(c, install.Manager()))
 
-	operator, err := clientcmd.BuildConfigFromFlags("", p.kubeconfig(t, install.Operator()))
-	must(t, err)
+	operator, err := clientcmd.BuildConfigFromFlags("", p.kubeconfig(c, install.Operator()))
+	c.Must(err)
 	operator.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return bed.Dial(ctx, lab.Client, network, address)
+		return c.Dial(ctx, lab.Client, network, address)
 	}
 	p.Cluster, err = observe.NewForConfig(operator, "demo")
-	must(t, err)
+	c.Must(err)
 	return p
 }
 
@@ -157,16 +130,14 @@ subjects: [{apiGroup: rbac.authorization.k8s.io, kind: Group, name: "quorate:age
 `
 
 // secretOf quotes a file's content for a manifest.
-func (p *innerPlane) secretOf(t *testing.T, file string) string {
-	t.Helper()
-	content, err := os.ReadFile(file)
-	must(t, err)
-	return strconv.Quote(string(content))
+func (p *innerPlane) secretOf(c *e2etest.Test, file string) string {
+	c.Helper()
+	return strconv.Quote(c.ReadFile(file))
 }
 
 // startServers runs etcd and the API server with the lab's flags, but with the machine's paths.
-func (p *innerPlane) startServers(t *testing.T, plane *controlplane.ControlPlane) {
-	t.Helper()
+func (p *innerPlane) startServers(c *e2etest.Test, plane *controlplane.ControlPlane) {
+	c.Helper()
 	paths := []string{"=/run/", "=" + p.dir + "/"}
 	for _, bind := range plane.Binds() {
 		paths = append(paths, bind.Target, bind.Source)
@@ -176,28 +147,28 @@ func (p *innerPlane) startServers(t *testing.T, plane *controlplane.ControlPlane
 		for _, arg := range process.Args[1:] {
 			args = append(args, strings.NewReplacer(paths...).Replace(arg))
 		}
-		p.start(t, process.Name, args...)
+		p.start(c, process.Name, args...)
 	}
 }
 
 // start runs a program in the client host's network until the test ends.
-func (p *innerPlane) start(t *testing.T, name string, args ...string) {
-	t.Helper()
+func (p *innerPlane) start(c *e2etest.Test, name string, args ...string) {
+	c.Helper()
 	runtime.LockOSThread() // the program dies with the thread that starts it
-	log, err := os.Create(bed.LogFile(lab.Client, "inner-"+name))
-	must(t, err)
-	cmd := exec.CommandContext(t.Context(), p.enter[0], append(p.enter[1:], args...)...)
+	log, err := os.Create(c.LogFile(lab.Client, "inner-"+name))
+	c.Must(err)
+	cmd := exec.CommandContext(c.Context(), p.enter[0], append(p.enter[1:], args...)...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	must(t, cmd.Start())
-	t.Cleanup(func() {
+	c.Must(cmd.Start())
+	c.Cleanup(func() {
 		_ = cmd.Wait() // the context has killed it
 		_ = log.Close()
 	})
 }
 
-func (p *innerPlane) kubeconfig(t *testing.T, id pki.Identity) string {
-	t.Helper()
+func (p *innerPlane) kubeconfig(c *e2etest.Test, id pki.Identity) string {
+	c.Helper()
 	path := filepath.Join(p.dir, id.User+".kubeconfig")
-	must(t, p.authority.WriteKubeconfig(path, p.urls, id))
+	c.Must(p.authority.WriteKubeconfig(path, p.urls, id))
 	return path
 }

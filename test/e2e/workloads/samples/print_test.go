@@ -3,7 +3,6 @@ package samples
 import (
 	"testing"
 
-	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -21,23 +20,22 @@ printf '%s\n' '<Printer sink>' 'DeviceURI file:///dev/null' 'State Stopped' 'Acc
 
 // The printer is off while jobs queue up. The power is cut directly after the last job is acknowledged.
 func TestPrintServer(t *testing.T) {
-	ctx := begin(t)
-	apply(t, ctx, "print-server.yaml")
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "print", "node-c"))
-	run(t, ctx, "node-c", "/usr/sbin/lpadmin -h /srv/quorate/print/cups.sock -p office -E -v '"+printerURI+"'")
-	run(t, ctx, lab.Client, `mkdir /run/documents; cd /run/documents
+	c := bed.Begin(t)
+	apply(c, "print-server.yaml")
+	c.AwaitOnline("print", "node-c")
+	c.Host("node-c").Run("/usr/sbin/lpadmin -h /srv/quorate/print/cups.sock -p office -E -v '" + printerURI + "'")
+	c.Host(lab.Client).Run(`mkdir /run/documents; cd /run/documents
 for i in 1 2 3 4 5 6; do head -c 100000 /dev/urandom >$i; done
 for i in 1 2 3 4 5; do lp -h 10.77.2.161 -d office -o raw $i; done`)
-	_, err := bed.Kill(ctx, "node-c")
-	must(t, err)
+	c.PowerCut("node-c")
 
-	must(t, bed.Cluster.WaitOnline(ctx, beside.Recovery, "print", "node-b"))
-	run(t, ctx, lab.Client, "lp -h 10.77.2.161 -d office -o raw /run/documents/6")
+	c.AwaitOnline("print", "node-b")
+	c.Host(lab.Client).Run("lp -h 10.77.2.161 -d office -o raw /run/documents/6")
 	const want = "office-1 office-2 office-3 office-4 office-5 office-6"
-	if got := run(t, ctx, lab.Client, "echo $(lpstat -h 10.77.2.161 -o | cut -d' ' -f1)"); got != want {
+	if got := c.Host(lab.Client).Run("echo $(lpstat -h 10.77.2.161 -o | cut -d' ' -f1)"); got != want {
 		t.Fatalf("the queue after the failover is %q, want %q", got, want)
 	}
-	run(t, ctx, lab.Client, switchPrinterOn)
-	await(t, ctx, lab.Client, `queue=$(lpstat -h 10.77.2.161 -o); echo "$queue"; test -z "$queue"`)
-	run(t, ctx, lab.Client, `for i in 1 2 3 4 5 6; do cmp /run/documents/$i /run/printer/spool/d0000$i-001; done`)
+	c.Host(lab.Client).Run(switchPrinterOn)
+	c.Host(lab.Client).Eventually(`queue=$(lpstat -h 10.77.2.161 -o); echo "$queue"; test -z "$queue"`)
+	c.Host(lab.Client).Run(`for i in 1 2 3 4 5 6; do cmp /run/documents/$i /run/printer/spool/d0000$i-001; done`)
 }

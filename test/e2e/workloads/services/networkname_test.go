@@ -2,12 +2,11 @@ package services
 
 import (
 	"strings"
-	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 const missingProgram = `
@@ -36,54 +35,56 @@ var (
 	}
 )
 
-func (c cluster) useNetworkName(t *testing.T) {
+func useNetworkName(c *e2etest.Test) {
 	const host = "node-b"
-	ctx, manifests := t.Context(), read(t, "testdata/named.yaml")
-	c.copyTo(t, host, "testdata/units", "/etc/systemd/system")
-	c.run(t, host, "install -d /var/lib/named; cd /var/lib/named; touch hardened forking; chmod 666 *; install -d -o daemon /var/lib/outside; systemctl daemon-reload")
+	manifests := c.ReadFile("testdata/named.yaml")
+	copyTo(c, host, "testdata/units", "/etc/systemd/system")
+	c.Host(host).Run("install -d /var/lib/named; cd /var/lib/named; touch hardened forking; chmod 666 *; install -d -o daemon /var/lib/outside; systemctl daemon-reload")
 	// probed compares the lines that a unit has written since the last call.
 	probed := func(when, resource string, want ...string) {
-		t.Helper()
-		got := c.run(t, host, "cd /var/lib/named; cat "+resource+"; : >"+resource)
+		c.Helper()
+		got := c.Host(host).Run("cd /var/lib/named; cat " + resource + "; : >" + resource)
 		if diff := cmp.Diff(want, strings.Split(got, "\n")); diff != "" {
-			t.Errorf("%s, %s (-want +got):\n%s", resource, when, diff)
+			c.Errorf("%s, %s (-want +got):\n%s", resource, when, diff)
 		}
-		c.checkHostName(t, host)
+		checkHostName(c, host)
 	}
 
-	c.create(t, manifests)
-	must(t, c.Cluster.WaitOnline(ctx, beside.Recovery, "named", host))
+	c.Apply(manifests)
+	c.AwaitOnline("named", host)
 	probed("start", "hardened", hardenedStart...)
 	probed("start", "forking", forkingStart...)
-	c.await(t, host, "journalctl -o cat -u named-forking -t sh | grep -qx forking")
+	c.Host(host).Eventually("journalctl -o cat -u named-forking -t sh | grep -qx forking")
 
-	must(t, c.KillProcess(ctx, host, "agent"))
-	c.run(t, host, "systemctl reload named-hardened")
+	c.Must(c.KillProcess(c.Ctx, host, "agent"))
+	c.Host(host).Run("systemctl reload named-hardened")
 	probed("reload during an agent restart", "hardened", "reload"+asDaemon)
-	c.await(t, host, "quorate-agent status")
-	c.run(t, host, "systemctl kill --signal=KILL 'quorate-name-*'; systemctl reload named-hardened")
+	c.Host(host).Eventually("quorate-agent status")
+	c.Host(host).Run("systemctl kill --signal=KILL 'quorate-name-*'; systemctl reload named-hardened")
 	probed("reload after the helper was killed", "hardened", "reload"+asDaemon)
 
 	// The forced stop that follows the crash can leave the old drop-in loaded. The next start must use the edited unit file.
 	// The old helper can outlive the stop too. The unit "keep" makes sure that it does.
-	c.run(t, host, `systemd-run --unit keep --property "$(grep ^Wants= /run/systemd/system/named-forking.service.d/zz-quorate.conf)" sleep infinity`)
-	c.run(t, host, "sed -i 's/probe started/probe edited/' /etc/systemd/system/named-forking.service; kill -KILL $(cat /run/named-forking.pid)")
-	c.await(t, host, "grep -qx 'edited"+asRoot+"' /var/lib/named/forking")
-	c.awaitResource(t, "forking", "is restarted", func(s *v1alpha1.ResourceStatus) bool { return s.State == v1alpha1.ResourceOnline && s.Restarts == 1 })
-	c.run(t, host, "systemctl stop keep")
+	c.Host(host).Run(`systemd-run --unit keep --property "$(grep ^Wants= /run/systemd/system/named-forking.service.d/zz-quorate.conf)" sleep infinity`)
+	c.Host(host).Run("sed -i 's/probe started/probe edited/' /etc/systemd/system/named-forking.service; kill -KILL $(cat /run/named-forking.pid)")
+	c.Host(host).Eventually("grep -qx 'edited" + asRoot + "' /var/lib/named/forking")
+	c.AwaitResource("forking", "is restarted", func(r *v1alpha1.Resource) bool {
+		return r.Status.State == v1alpha1.ResourceOnline && r.Status.Restarts == 1
+	})
+	c.Host(host).Run("systemctl stop keep")
 
-	must(t, c.Reboot(ctx, host))
-	c.await(t, host, "systemctl is-active named-hardened")
-	must(t, c.Cluster.WaitOnline(ctx, beside.Recovery, "named", host))
+	c.Must(c.Reboot(c.Ctx, host))
+	c.Host(host).Eventually("systemctl is-active named-hardened")
+	c.AwaitOnline("named", host)
 	probed("reboot", "hardened", append(hardenedStop, hardenedStart...)...)
 
-	c.create(t, missingProgram)
-	c.awaitResource(t, "missing", "fails to start", func(s *v1alpha1.ResourceStatus) bool {
-		return s.State == v1alpha1.ResourceFailed && strings.Contains(s.Message, "did not start")
+	c.Apply(missingProgram)
+	c.AwaitResource("missing", "fails to start", func(r *v1alpha1.Resource) bool {
+		return r.Status.State == v1alpha1.ResourceFailed && strings.Contains(r.Status.Message, "did not start")
 	})
 
-	beside.Delete(t, ctx, c.Cluster, manifests+"---"+missingProgram)
+	c.Delete(manifests + "---" + missingProgram)
 	probed("stop", "hardened", hardenedStop...)
-	c.awaitNothingLeft(t, host)
-	c.run(t, host, "! systemctl show named-hardened named-forking | grep run-named")
+	awaitNothingLeft(c, host)
+	c.Host(host).Run("! systemctl show named-hardened named-forking | grep run-named")
 }
