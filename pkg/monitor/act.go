@@ -92,7 +92,7 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 				break
 			}
 			stop := g.pauseIfSlow(t, a)
-			err = g.call(ctx, t, a, inst, found, &result)
+			err = g.callWithOutput(ctx, t, a, inst, found, &result)
 			stop()
 		}
 		g.finish(a, began, result, err)

@@ -31,8 +31,8 @@ func (g *group) probes(inst *resourcetype.Instance) v1alpha1.Health {
 func quick(h v1alpha1.Health) *v1alpha1.Probe    { return h.LooksAlive }
 func thorough(h v1alpha1.Health) *v1alpha1.Probe { return probing.Readiness(h.LooksAlive, h.IsAlive) }
 
-// probed returns a check that runs the type's own check and then the selected probe.
-func (g *group) probed(own healthCheck, selected func(v1alpha1.Health) *v1alpha1.Probe) healthCheck {
+// withProbe returns a check that runs the type's own check and then the selected probe.
+func (g *group) withProbe(own healthCheck, selected func(v1alpha1.Health) *v1alpha1.Probe) healthCheck {
 	return func(ctx context.Context, inst *resourcetype.Instance) error {
 		if err := own(ctx, inst); err != nil {
 			return err

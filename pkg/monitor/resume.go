@@ -91,7 +91,7 @@ func (g *group) adopt(ctx context.Context, t resourcetype.Type, inst *resourcety
 	}
 	err = t.Adopt(ctx, inst)
 	if err == nil && found.starting {
-		err = g.probed(t.IsAlive, thorough)(ctx, inst) // a resource that was starting is online only if it serves
+		err = g.withProbe(t.IsAlive, thorough)(ctx, inst) // a resource that was starting is online only if it serves
 	}
 	if err != nil && found.resumable {
 		return g.adopted(inst, false, nil) == nil, err

@@ -37,7 +37,7 @@ func TestWatch(t *testing.T) {
 	if took := time.Since(began); took > 100*time.Millisecond {
 		t.Errorf("the end was seen after %v", took)
 	}
-	if want := "web.service is not running: it is failed, signal (status 9); for its output, run journalctl -u web.service"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "web.service is not running: it is failed, signal (status 9)"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("the watch says %v, want %q", err, want)
 	}
 	if _, open := <-failed; open {

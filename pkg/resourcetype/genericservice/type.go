@@ -271,7 +271,7 @@ func started(u *systemd.Unit, result string) error {
 	return fmt.Errorf("%s did not start: %s", u.Name, ended(u))
 }
 
-// ended says how a unit ended, and where to read on.
+// ended says how a unit ended.
 func ended(u *systemd.Unit) string {
 	how := u.Active
 	if u.Result != "" && u.Result != "success" {
@@ -280,7 +280,7 @@ func ended(u *systemd.Unit) string {
 	if u.MainStatus != 0 {
 		how += fmt.Sprintf(" (status %d)", u.MainStatus)
 	}
-	return fmt.Sprintf("it is %s; for its output, run journalctl -u %s", how, u.Name)
+	return "it is " + how
 }
 
 const (

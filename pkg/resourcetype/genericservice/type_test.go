@@ -252,7 +252,7 @@ func TestStartFails(t *testing.T) {
 		prepare func(*fake)
 		want    string
 	}{
-		"ends":        {func(f *fake) { f.result, f.unit.Result, f.unit.MainStatus = "failed", "exit-code", 3 }, "did not start: it is failed, exit-code (status 3); for its output, run journalctl -u web.service"},
+		"ends":        {func(f *fake) { f.result, f.unit.Result, f.unit.MainStatus = "failed", "exit-code", 3 }, "did not start: it is failed, exit-code (status 3)"},
 		"dependency":  {func(f *fake) { f.result = "dependency" }, "a unit that it requires has failed"},
 		"queued":      {func(f *fake) { f.queued = true }, "deadline exceeded"},
 		"overridden":  {func(f *fake) { f.file.DropIns = []string{"/etc/systemd/system/web.service.d/zzz.conf"} }, "another file overrides the same settings of web.service"},
