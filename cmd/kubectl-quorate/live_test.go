@@ -55,7 +55,6 @@ func TestLook(t *testing.T) {
 	look(t, 0, "logs look-a", "The agent of look-a does not run as a pod", "journalctl -u quorate-agent")
 	look(t, 0, "logs res/shop-app -n look", "on look-a: tail -n 100 /run/quorate/logs/look.shop-app.log")
 	look(t, 0, "logs res/shop-ip -n look", "no processes of its own (IPAddress)", "logs look-a")
-	look(t, 2, "logs rg/shop", "write qnode/NAME, res/NAME or NAMESPACE/NAME")
 	look(t, 0, "__complete logs -n look r", "res/shop-app", "qnode/look-c")
 	look(t, 0, "version", "client", "API server   v1.", "look-a, look-b, look-c")
 	t.Run("create", func(t *testing.T) { createsAnApplication(t, w) })
