@@ -44,7 +44,7 @@ func TestBackoffEndsAfterAStableTime(t *testing.T) {
 func TestRecoveredGroupRegainsItsThresholdOnceStable(t *testing.T) {
 	for lasted, want := range map[time.Duration]int{time.Minute: 1, 2 * time.Minute: 0} {
 		g := &v1alpha1.ResourceGroup{Status: v1alpha1.ResourceGroupStatus{Failures: []v1alpha1.GroupFailure{{Kind: v1alpha1.FailureResourceFailed}}}}
-		g.Status = Group(&GroupFacts{Group: g, Model: &model.Group{}, Decision: &policy.Decision{Kind: policy.Recover, ResetWhenStable: true}, Now: now})
+		g.Status = *Group(&GroupFacts{Group: g, Model: &model.Group{}, Decision: &policy.Decision{Kind: policy.Recover, ResetWhenStable: true}, Now: now})
 		g.Status.State, g.Status.Since = v1alpha1.GroupOnline, second(now)
 		if got := Group(&GroupFacts{Group: g, Model: &model.Group{}, Now: now.Add(lasted)}).Failures; len(got) != want {
 			t.Errorf("after %s: %+v, want %d failures", lasted, got, want)
