@@ -2,6 +2,7 @@ package fileshare
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -19,10 +21,11 @@ import (
 // online joins the server. A server starts only when the shares that come online together have all joined, because an NFS
 // client takes the answer of a server that lacks its share as final (O36).
 func (s *share) online(ctx context.Context) error {
+	s.timeout = cmp.Or(s.inst.PendingTimeout, s.timeout)
 	_ = os.Remove(s.refusalPath(s.inst.Resource.UID))
 	err := s.join(ctx)
-	if err == nil {
-		return nil
+	if err == nil || proc.Detached(ctx) {
+		return err
 	}
 	s.releasePeers()
 	if st, loadErr := s.load(); loadErr == nil && st.running() == nil && s.servesOthers(st) {
@@ -55,7 +58,7 @@ func (s *share) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*changeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.patience())
 	defer cancel()
 	s.inst.GoesOn(ctx, "waiting for the group's %s server", s.spec.Protocol)
 	deadline := time.Now().Add(s.backend.Traits().Gather)
@@ -91,11 +94,18 @@ func (s *share) join(ctx context.Context) error {
 	}
 }
 
+// patience is how long a start or stop may take in all: another share's change of the server may come before its own.
+func (s *share) patience() time.Duration { return s.timeout + max(s.timeout, changeTimeout) }
+
 func (s *share) resetIfDead(ctx context.Context, st *state) error {
-	if st.Started && st.running() != nil {
-		return s.reset(ctx, st)
+	if !st.Started || st.running() == nil {
+		return nil
 	}
-	return nil
+	// A start holds the lock, so one that is unfinished here is an earlier agent's.
+	if s.inst.Resumed && !st.Ready && s.resume(ctx, st) == nil {
+		return nil
+	}
+	return s.reset(ctx, st)
 }
 
 // candidate checks the share's directory and the server's state, and describes the share as a member. What is wrong with them is
@@ -105,7 +115,7 @@ func (s *share) candidate(ctx context.Context) (m *member, created bool, err err
 		Resource: s.inst.Resource, Spec: *s.spec, NetworkName: s.inst.NetworkName, Addresses: s.inst.Addresses,
 		Mount: sharedisk.Holder(s.spec.Path, s.inst.Disks),
 	}
-	waiting, cancel := context.WithTimeout(ctx, 2*changeTimeout)
+	waiting, cancel := context.WithTimeout(ctx, s.patience())
 	defer cancel()
 	s.inst.GoesOn(waiting, "waiting for the group's %s server", s.spec.Protocol)
 	var stateMount string

@@ -1,6 +1,7 @@
 package fileshare
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -19,7 +20,8 @@ const (
 // offline leaves the server together with the peers. When a group moves, the server thus stops with all its shares in place, and
 // no client is told that its share is gone (O36).
 func (s *share) offline(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*changeTimeout)
+	s.timeout = cmp.Or(s.inst.PendingTimeout, s.timeout)
+	ctx, cancel := context.WithTimeout(ctx, s.patience())
 	defer cancel()
 	s.inst.GoesOn(ctx, "waiting for the group's %s server", s.spec.Protocol)
 	began := time.Now()
@@ -29,7 +31,7 @@ func (s *share) offline(ctx context.Context) error {
 			own := st.member(s.inst.Resource.UID)
 			limit := s.backend.Traits().Gather
 			if !s.othersStay(st) {
-				limit = changeTimeout // the group is stopping, and has to wait for the other shares anyway
+				limit = min(s.timeout, changeTimeout) // the group is stopping, and has to wait for the other shares anyway
 			}
 			waiting = own != nil && st.running() == nil && time.Since(began) < limit &&
 				slices.ContainsFunc(st.Members, func(m member) bool { return !m.Leaving && slices.Contains(s.inst.Peers, m.Resource.UID) })

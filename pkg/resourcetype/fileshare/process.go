@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
@@ -38,33 +38,33 @@ func (p process) exited() error { return fmt.Errorf("%s (process %d) %w", p.Name
 
 // open returns the process if it still runs.
 func (p process) open() (*pidfd.Process, error) {
-	proc, err := pidfd.Open(p.PID)
+	handle, err := pidfd.Open(p.PID)
 	switch {
 	case errors.Is(err, syscall.ESRCH) || errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.EINVAL):
 		return nil, p.exited()
 	case err != nil:
 		return nil, fmt.Errorf("looking for %s: %w", p.Name, err)
-	case proc.StartTime != p.StartTime || proc.Ended():
-		proc.Close()
+	case handle.StartTime != p.StartTime || handle.Ended():
+		handle.Close()
 		return nil, p.exited()
 	}
-	return proc, nil
+	return handle, nil
 }
 
 // follow calls end when the process has exited or cannot be watched, unless ctx ends first.
 func (p process) follow(ctx context.Context, end func(error)) {
-	proc, err := p.open()
+	handle, err := p.open()
 	if err != nil {
 		end(err)
 		return
 	}
-	err = proc.Follow(ctx, func(ended bool) {
+	err = handle.Follow(ctx, func(ended bool) {
 		if ended {
 			end(p.exited())
 		}
 	})
 	if err != nil {
-		proc.Close()
+		handle.Close()
 		end(err)
 	}
 }
@@ -82,13 +82,18 @@ func (st *state) running() error {
 	if !st.Ready {
 		return errors.New("the server is not running")
 	}
+	return st.alive()
+}
+
+// alive returns nil if none of the main processes that have been started has exited.
+func (st *state) alive() error {
 	for _, p := range st.essential() {
-		proc, err := p.open()
+		handle, err := p.open()
 		if errors.Is(err, errExited) {
 			return err
 		}
 		if err == nil { // any other error says nothing about the server
-			proc.Close()
+			handle.Close()
 		}
 	}
 	return nil
@@ -101,29 +106,22 @@ func (s *share) spawn(argv, env []string, files []*os.File) (process, error) {
 		return process{}, err
 	}
 	defer func() { _ = out.Close() }()
-	dir, err := s.cgroup.Open()
-	if err != nil {
-		return process{}, err
-	}
-	defer func() { _ = dir.Close() }()
-	cmd := &exec.Cmd{
-		Path: argv[0], Args: argv, Env: append([]string{defaultPath}, env...), Dir: "/", Stdout: out, Stderr: out, ExtraFiles: files,
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true, UseCgroupFD: true, CgroupFD: int(dir.Fd())},
-	}
 	if err := s.inst.MayStart(); err != nil {
 		return process{}, err
 	}
 	if s.cgroup.FreezeRequested() { // the start would block until the thaw
 		return process{}, errors.New("the server is frozen")
 	}
-	if err := cmd.Start(); err != nil {
+	child, err := proc.Start(proc.Command{
+		Path: argv[0], Args: argv[1:], Env: append([]string{defaultPath}, env...), CleanEnv: true,
+		Stdout: out, Stderr: out, ExtraFiles: files, Cgroup: s.cgroup,
+	})
+	if err != nil {
 		return process{}, fmt.Errorf("starting %s: %w", argv[0], err)
 	}
-	p := process{Name: filepath.Base(argv[0]), PID: cmd.Process.Pid}
-	// The agent is spared when memory runs out, but its servers are not.
-	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", p.PID), []byte("0"), 0)
+	p := process{Name: filepath.Base(argv[0]), PID: child.Pid}
 	p.StartTime, err = pidfd.StartTime(p.PID)
-	pidfd.Reap(cmd.Process, func(*os.ProcessState, error) {})
+	pidfd.Reap(child, func(*os.ProcessState, error) {})
 	return p, err
 }
 

@@ -14,11 +14,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
 const (
-	// changeTimeout is how long a server may take to start, or to take over a change.
+	// changeTimeout is share.timeout outside Online and Offline, which have the pending timeout.
 	changeTimeout = time.Minute
 	// stopTimeout is how long a server may take to exit before it is killed.
 	stopTimeout = 5 * time.Second
@@ -68,7 +69,7 @@ func (s *share) server(st *state, c configuration) *backend.Server {
 
 // drive calls a backend method that may start processes. Its context ends when a process of the server exits.
 func (s *share) drive(ctx context.Context, st *state, c configuration, f func(context.Context, *backend.Server) error) error {
-	ctx, stop := context.WithTimeout(ctx, changeTimeout)
+	ctx, stop := context.WithTimeout(ctx, s.timeout)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -116,6 +117,7 @@ func (s *share) start(ctx context.Context, st *state) (err error) {
 		return errors.New(problem.Message)
 	}
 	st.Started, st.Ready, st.Processes, st.Listening = true, false, nil, c.Addresses
+	st.Served = c // for resume
 	if err := errors.Join(s.save(st), os.MkdirAll(s.serverDir(), 0o755), s.cgroup.Create()); err != nil {
 		return err
 	}
@@ -126,6 +128,18 @@ func (s *share) start(ctx context.Context, st *state) (err error) {
 		return err
 	}
 	st.Ready, st.Served, st.Dirty = true, c, false
+	return s.save(st)
+}
+
+// resume waits for the server that an earlier agent was starting. It is then given its configuration again.
+func (s *share) resume(ctx context.Context, st *state) error {
+	if err := st.alive(); err != nil {
+		return err
+	}
+	if err := s.drive(ctx, st, st.Served, s.backend.Resume); err != nil {
+		return err
+	}
+	st.Ready, st.Dirty = true, true
 	return s.save(st)
 }
 
@@ -148,7 +162,7 @@ func (s *share) apply(ctx context.Context, st *state) error {
 		}
 		s.inst.Log.Info("Restarting the file server", "protocol", s.spec.Protocol, "reason", err.Error())
 		// The other shares depend on this start, so it goes on even if this share's checks are cancelled.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.timeout)
 		defer cancel()
 		s.askToStop(ctx, st)
 		return s.start(ctx, st)
@@ -178,8 +192,12 @@ func (s *share) askToStop(ctx context.Context, st *state) {
 	}
 }
 
-// reset kills the server and forgets its members. It writes nothing, so it works when the run directory is full.
+// reset kills the server and forgets its members. It writes nothing, so it works when the run directory is full. An exiting agent
+// leaves the server to the next one.
 func (s *share) reset(ctx context.Context, st *state) error {
+	if proc.Detached(ctx) {
+		return context.Cause(ctx)
+	}
 	if err := s.kill(ctx); err != nil {
 		return err
 	}

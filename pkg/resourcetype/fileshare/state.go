@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
@@ -34,6 +35,8 @@ type share struct {
 	dir     string
 	logPath string
 	cgroup  *cgroup.Cgroup
+	// timeout is how long the server may take to start, or to take over a change.
+	timeout time.Duration
 }
 
 // state is what this host knows about a server.
@@ -87,7 +90,7 @@ func (t *Type) shareOf(inst *resourcetype.Instance) (*share, error) {
 	return &share{
 		inst: inst, spec: spec, backend: b, secret: t.secret, dir: filepath.Join(base, name),
 		logPath: filepath.Join(base, filepath.Base(inst.Group.Namespace+"."+inst.Group.Name+"."+protocol+".log")),
-		cgroup:  cgroup.At(filepath.Join(inst.CgroupRoot, name)),
+		cgroup:  cgroup.At(filepath.Join(inst.CgroupRoot, name)), timeout: changeTimeout,
 	}, nil
 }
 
@@ -120,6 +123,9 @@ func (s *share) locked(ctx context.Context, f func(*state) error) error {
 		return fmt.Errorf("waiting for another change of the %s server: %w", s.spec.Protocol, err)
 	}
 	defer unlock()
+	if proc.Detached(ctx) { // another share has left its work to the next agent
+		return context.Cause(ctx)
+	}
 	st, err := s.load()
 	if err != nil {
 		return err

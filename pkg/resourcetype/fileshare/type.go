@@ -29,6 +29,7 @@ var (
 	_ resourcetype.Freezable  = (*Type)(nil)
 	_ resourcetype.Checker    = (*Type)(nil)
 	_ resourcetype.Pooled     = (*Type)(nil)
+	_ resourcetype.Resumer    = (*Type)(nil)
 )
 
 // New returns the type.
@@ -70,6 +71,9 @@ func (t *Type) Pool(raw json.RawMessage) string {
 	}
 	return string(spec.Protocol)
 }
+
+// Resumes implements resourcetype.Resumer.
+func (t *Type) Resumes() {}
 
 // with calls f with the share that inst stands for.
 func (t *Type) with(ctx context.Context, inst *resourcetype.Instance, f func(*share, context.Context) error) error {

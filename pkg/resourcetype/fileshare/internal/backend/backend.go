@@ -36,6 +36,8 @@ type Backend interface {
 	// Start writes the configuration for srv.Shares, starts the processes with srv.Spawn, and returns when the server answers.
 	// ctx is cancelled if one of the processes exits.
 	Start(ctx context.Context, srv *Server) error
+	// Resume finishes a Start that an earlier agent began. It fails if that has not spawned all processes.
+	Resume(ctx context.Context, srv *Server) error
 	// Apply makes the running server serve exactly srv.Shares, and returns when that is in effect. Clients of a removed share lose
 	// their open files; no other client notices. srv.Listening are the addresses with which the server was started.
 	Apply(ctx context.Context, srv *Server, before []Share) error

@@ -93,7 +93,7 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 	if r.Version3 = rpcbindAnswers(ctx) && portIsFree(ctx, r.Address, mountPort); r.Version3 {
 		defer lockRpcbind(ctx, srv)()
 	}
-	err = errors.Join(prepareRecovery(srv.StateDir), configure(srv, r, exports))
+	err = errors.Join(prepareRecovery(srv.StateDir), configure(srv, r, exports), r.loaded(srv, exports))
 	if err != nil {
 		return err
 	}
@@ -106,15 +106,34 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 	if _, err := srv.Spawn(argv, env); err != nil {
 		return err
 	}
+	if err := awaitAnswer(ctx, r.Address); err != nil {
+		return err
+	}
+	go hastenGrace(srv.Log, srv.PIDs[0], srv.LogPath, offset, time.Duration(r.Grace)*time.Second)
+	r.serveAddresses(srv)
+	if r.Version3 {
+		awaitRegistration(ctx, srv.LogPath, offset)
+	}
+	return r.loaded(srv, exports)
+}
+
+// Resume implements backend.Backend. The Apply that follows serves the other addresses.
+func (*Backend) Resume(ctx context.Context, srv *backend.Server) error {
+	if len(srv.PIDs) == 0 {
+		return errors.New(program + " was not started")
+	}
+	r, err := loadRun(srv)
+	if err != nil {
+		return err
+	}
+	return awaitAnswer(ctx, r.Address)
+}
+
+func awaitAnswer(ctx context.Context, address netip.Addr) error {
 	for {
-		err := answers(ctx, r.Address)
+		err := answers(ctx, address)
 		if err == nil {
-			go hastenGrace(srv.Log, srv.PIDs[0], srv.LogPath, offset, time.Duration(r.Grace)*time.Second)
-			r.serveAddresses(srv)
-			if r.Version3 {
-				awaitRegistration(ctx, srv.LogPath, offset)
-			}
-			return r.loaded(srv, exports)
+			return nil
 		}
 		if tick.Sleep(ctx, poll) != nil {
 			return fmt.Errorf("the server does not answer: %w", err)

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -104,30 +105,46 @@ func (samba) Start(ctx context.Context, srv *backend.Server) error {
 		return err
 	}
 	env := append(environment(srv), run.Member.environment(srv.RunDir)...)
-	if run.Member != nil && run.Member.IDs.Backend != "" {
-		return startWithoutWinbind(ctx, srv, env)
+	if run.hidesWinbind() {
+		if err := os.RemoveAll(winbindLink(srv)); err != nil {
+			return err
+		}
+		env = append(env, "SELFTEST_WINBINDD_SOCKET_DIR="+filepath.Join(winbindLink(srv), "winbindd"))
 	}
-	return startServer(ctx, srv, env)
-}
-
-// startWithoutWinbind hides winbindd from smbd until smbd answers. With an id mapping for a named domain, winbindd maps no id until
-// it has asked a domain controller for that domain's SID, and smbd maps the guest's ids before it listens.
-func startWithoutWinbind(ctx context.Context, srv *backend.Server, env []string) error {
-	link := filepath.Join(srv.RunDir, "w") // the path of a socket must be short
-	if err := os.RemoveAll(link); err != nil {
-		return err
-	}
-	if err := startServer(ctx, srv, append(env, "SELFTEST_WINBINDD_SOCKET_DIR="+filepath.Join(link, "winbindd"))); err != nil {
-		return err
-	}
-	return os.Symlink(".", link)
-}
-
-func startServer(ctx context.Context, srv *backend.Server, env []string) error {
 	if err := spawnServer(srv, env); err != nil {
 		return fmt.Errorf("starting smbd: %w", err)
 	}
-	return await(ctx, func() error { return probeAll(ctx, srv.Addresses) })
+	return finishStart(ctx, srv, run)
+}
+
+func (samba) Resume(ctx context.Context, srv *backend.Server) error {
+	ns, err := openNamespace(srv) // only smbd has one
+	if err != nil {
+		return err
+	}
+	defer ns.Close()
+	run, err := loadRunState(srv)
+	if err != nil {
+		return err
+	}
+	return finishStart(ctx, srv, run)
+}
+
+// hidesWinbind reports whether smbd must not see winbindd until smbd answers. With an id mapping for a named domain, winbindd maps no
+// id until it has asked a domain controller for that domain's SID, and smbd maps the guest's ids before it listens.
+func (run *runState) hidesWinbind() bool { return run.Member != nil && run.Member.IDs.Backend != "" }
+
+// winbindLink reveals winbindd. The path of a socket must be short.
+func winbindLink(srv *backend.Server) string { return filepath.Join(srv.RunDir, "w") }
+
+func finishStart(ctx context.Context, srv *backend.Server, run *runState) error {
+	if err := await(ctx, func() error { return probeAll(ctx, srv.Addresses) }); err != nil || !run.hidesWinbind() {
+		return err
+	}
+	if err := os.Symlink(".", winbindLink(srv)); !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	return nil
 }
 
 func spawnServer(srv *backend.Server, env []string) error {
@@ -140,7 +157,7 @@ func spawnServer(srv *backend.Server, env []string) error {
 		return err
 	}
 	argv := []string{findProgram("smbd"), "--foreground", "--no-process-group", "--configfile=" + configPath(srv)}
-	return ns.run(func() error {
+	return proc.InNamespace(ns.File, func() error {
 		_, err := srv.Spawn(argv, env)
 		return err
 	})

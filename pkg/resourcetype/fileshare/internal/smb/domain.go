@@ -1,21 +1,17 @@
 package smb
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
@@ -194,24 +190,20 @@ func missingForDomain(spec *v1alpha1.FileShare) []resourcetype.Problem {
 	return missing
 }
 
-// runTool runs one of Samba's programs and returns its output. An error contains the output on one line.
+// runTool runs one of Samba's programs and returns its output. An error contains the output on one line. The program dies with the
+// agent: a join that outlived it could reset the password of a later join.
 func runTool(ctx context.Context, env []string, name string, args ...string) (string, error) {
-	const maxMessage = 400
-	cmd := exec.CommandContext(ctx, findProgram(name), args...)
-	cmd.Env, cmd.Dir, cmd.WaitDelay = slices.Concat(env, []string{"LC_ALL=C.UTF-8"}), "/", time.Second
-	// A join that outlived its agent could reset the password of a later join. The signal is tied to the starting thread.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setsid: true}
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	out, err := cmd.CombinedOutput()
-	switch {
+	var out proc.Buffer
+	err := proc.Run(ctx, proc.Command{
+		Path: findProgram(name), Args: args, Env: slices.Concat(env, []string{"LC_ALL=C.UTF-8"}), CleanEnv: true, Stdout: &out, Stderr: &out,
+	})
+	switch summary := proc.Summary(out.String()); {
 	case err == nil:
-		return string(out), nil
+		return out.String(), nil
 	case ctx.Err() != nil:
 		return "", fmt.Errorf("%s did not finish: %w", name, context.Cause(ctx))
-	case len(bytes.TrimSpace(out)) == 0:
-		return "", fmt.Errorf("%s: %w", name, err)
+	case summary != "":
+		return "", fmt.Errorf("%s: %s", name, summary)
 	}
-	text := strings.Join(strings.Fields(string(out)), " ")
-	return "", fmt.Errorf("%s: %s", name, strings.ToValidUTF8(text[max(0, len(text)-maxMessage):], "?"))
+	return "", fmt.Errorf("%s: %w", name, err)
 }

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -60,7 +61,7 @@ func inDirectory(path string, use func(dir string) error) error {
 // so smbd refuses its clients.
 func (ns namespace) mountExports(srv *backend.Server) error {
 	missing := sources(srv.Shares)
-	err := ns.run(func() error {
+	err := proc.InNamespace(ns.File, func() error {
 		maps.DeleteFunc(missing, func(point, _ string) bool {
 			var stat unix.Statx_t
 			return unix.Statx(unix.AT_FDCWD, point, unix.AT_STATX_DONT_SYNC, 0, &stat) == nil && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
@@ -102,7 +103,7 @@ func (ns namespace) mount(points []string, missing map[string]string) error {
 			return err
 		}
 	}
-	return ns.run(func() error {
+	return proc.InNamespace(ns.File, func() error {
 		for point, fd := range trees {
 			if err := os.MkdirAll(point, 0); err != nil {
 				return err
@@ -125,7 +126,7 @@ func (ns namespace) unmountOthers(ctx context.Context, shares []backend.Share) e
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
 	wanted := sources(shares)
-	return ns.run(func() error {
+	return proc.InNamespace(ns.File, func() error {
 		entries, err := os.ReadDir(exportsDir)
 		if err != nil {
 			return err

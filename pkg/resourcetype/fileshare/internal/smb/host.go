@@ -1,7 +1,6 @@
 package smb
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
@@ -77,10 +77,8 @@ func environment(srv *backend.Server) []string {
 // control sends a message to smbd, which passes it on to the process of each client.
 func control(ctx context.Context, srv *backend.Server, message ...string) error {
 	args := append([]string{"--configfile=" + filepath.Join(srv.RunDir, controlFile), "--", "smbd"}, message...)
-	if out, err := exec.CommandContext(ctx, findProgram("smbcontrol"), args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("smbcontrol %s: %w: %s", message[0], err, bytes.TrimSpace(out))
-	}
-	return nil
+	_, err := proc.Output(ctx, proc.Command{Path: findProgram("smbcontrol"), Args: args})
+	return err
 }
 
 // noneRunning returns nil once smbd's main process has exited. Samba removes the pid file as its last step.

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -31,7 +31,7 @@ func newNamespace(srv *backend.Server) (ns namespace, err error) {
 	if err := os.MkdirAll(exportsDir, 0o755); err != nil {
 		return ns, fmt.Errorf("creating the mount point of the SMB shares: %w", err)
 	}
-	err = onOwnThread(func() (err error) {
+	err = proc.OnOwnThread(func() (err error) {
 		if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 			return err
 		}
@@ -71,35 +71,6 @@ func openNamespace(srv *backend.Server) (namespace, error) {
 		return namespace{}, errors.Join(err, file.Close())
 	}
 	return namespace{file}, nil
-}
-
-// run calls f in the namespace. Processes that f starts inherit it, and goroutines do not.
-func (ns namespace) run(f func() error) error {
-	return onOwnThread(func() error {
-		if err := unix.Setns(int(ns.Fd()), unix.CLONE_NEWNS); err != nil {
-			return fmt.Errorf("entering the mount namespace of smbd: %w", err)
-		}
-		return f()
-	})
-}
-
-// onOwnThread calls f on a thread that may change its mount namespace, and that ends afterwards.
-func onOwnThread(f func() error) error {
-	done := make(chan error)
-	go func() {
-		runtime.LockOSThread()
-		if unix.Gettid() == unix.Getpid() { // the main thread never ends, and /proc/self describes it
-			defer runtime.UnlockOSThread()
-			done <- onOwnThread(f)
-			return
-		}
-		err := unix.Unshare(unix.CLONE_FS)
-		if err == nil {
-			err = f()
-		}
-		done <- err
-	}()
-	return <-done
 }
 
 // dropMounts unmounts what the calling thread's namespace does not need in order to reach paths. A copy of a mount would keep
