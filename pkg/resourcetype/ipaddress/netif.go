@@ -211,10 +211,17 @@ func remove(ip netip.Addr) error {
 			}
 			return fmt.Errorf("inspecting interface %d: %w", a.LinkIndex, err)
 		}
-		a.Label, a.Broadcast = "", nil
-		if err := netlink.AddrDel(link, &a); err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) {
-			return fmt.Errorf("removing %s from %s: %w", ip, link.Attrs().Name, err)
+		if err := removeFrom(link, a); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+func removeFrom(link netlink.Link, a netlink.Addr) error {
+	a.Label, a.Broadcast = "", nil
+	if err := netlink.AddrDel(link, &a); err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) {
+		return fmt.Errorf("removing %s from %s: %w", a.IP, link.Attrs().Name, err)
 	}
 	return nil
 }
