@@ -1,6 +1,7 @@
 package networkloadbalancer
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/netrepair"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/balance"
@@ -213,6 +215,9 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := t.drain(ctx, inst, &r); err != nil {
 		return err
 	}
+	if proc.Detached(ctx) { // the next agent goes on draining
+		return context.Cause(ctx)
+	}
 	return t.Terminate(ctx, inst)
 }
 
@@ -238,7 +243,7 @@ func (t *Type) drain(ctx context.Context, inst *resourcetype.Instance, r *record
 			inst.Log.Info("Drain timeout expired; closing the remaining connections", "connections", left, "after", b.DrainTimeout.Duration.String())
 			return filter.CutConnections(ctx)
 		}
-		if time.Since(shown) > drainShown {
+		if time.Since(shown) > min(drainShown, cmp.Or(inst.PendingTimeout/3, drainShown)) {
 			inst.Report("draining %d connections, for at most %s", left, b.DrainTimeout.Duration)
 			shown = time.Now()
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/dnsupdate"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
@@ -222,6 +223,9 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	case <-r.done:
 		return nil
 	case <-ctx.Done():
+		if proc.Detached(ctx) { // Adopt continues the registration
+			return context.Cause(ctx)
+		}
 		err := cmp.Or(r.trouble(), ctx.Err())
 		return errors.Join(fmt.Errorf("%s is not registered, and dns.required is set: %w", rec.Name, err), t.Terminate(context.WithoutCancel(ctx), inst))
 	}
