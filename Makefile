@@ -99,7 +99,7 @@ image: ## Build the container image into bin/quorate-image.tar, with a bill of m
 browser: ## Install Chromium and fonts, for the web console's tests (QUORATE_CHROMIUM=path uses another build).
 	@hack/setup.sh browser
 
-.PHONY: setup-if-possible source-controlplane etcdutl prometheus stock-host-pacemaker gcc
+.PHONY: setup-if-possible source-controlplane etcdutl prometheus stock-host-pacemaker stock-host-servers gcc
 setup-if-possible:
 	@. hack/env.sh; hack/setup.sh || [ $$? -eq $$UNFIT ]
 
@@ -114,6 +114,9 @@ prometheus:
 
 stock-host-pacemaker: setup nfpm
 	@hack/stock-host.sh pacemaker
+
+stock-host-servers: setup nfpm
+	@hack/stock-host.sh servers
 
 gcc:
 	@hack/setup.sh gcc:/usr/bin/gcc libc6-dev:/usr/include/stdlib.h
@@ -135,6 +138,10 @@ test-ui: SUITE_VARIABLES = QUORATE_SCREENSHOTS='$(abspath $(SCREENSHOTS))'
 .PHONY: test-replicated
 test-replicated: ## All test-replicated suites.
 	@hack/test-full.sh $(filter test-replicated-%,$(SUITES))
+
+.PHONY: test-contract
+test-contract: ## All test-contract suites: one table of rules against every resource type.
+	@hack/test-full.sh $(filter test-contract-%,$(SUITES))
 
 .PHONY: test-full
 test-full: ## Every suite, one after the other; takes hours.

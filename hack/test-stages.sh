@@ -8,6 +8,9 @@ provide() { [ -n "${QUORATE_TEST_PARTIAL:-}" ] || make --no-print-directory "$@"
 
 stage_failover() { only ./test/e2e TestHostKill TestIsolation; }
 
+# Every resource type has an entry in the table of make test-contract. This needs no lab.
+stage_contract_table() { only ./test/e2e/contract TestTableIsComplete; }
+
 # Tests in ./test/e2e that docs/guarantees.md cites. CI always runs them.
 cited() { tests_in ./test/e2e | grep -Fxf <(grep -oE '\bTest\w+' docs/guarantees.md); }
 
@@ -107,6 +110,7 @@ stage_mutants() {
 named_packages() {
   local stage
   echo ./test/e2e
+  echo ./test/e2e/contract
   for stage in $(hack/suites.sh stages long); do
     if [[ $stage == e2e:* ]]; then
       echo "./test/e2e/${stage#e2e:}"
@@ -154,6 +158,9 @@ stage_replicated() { each_below "./test/e2e/replicated/$1"; }
 stage_postgres_lab() { go_test ./test/e2e/replicated/postgres -skip '^TestDataSafety$'; }
 
 stage_data_safety_directed() { go_test ./test/e2e/replicated/postgres/servers -run '^Test(Damage|Archive|Restore|Diverged|PromotionUses)'; }
+
+# contract:TEST runs the table on one kind of host. RUN selects a rule, or RULE/TYPE.
+stage_contract() { RUN="^$1\$/${RUN:-}" go_test ./test/e2e/contract; }
 
 stage_ui() { each_below ./test/e2e/ui; }
 
