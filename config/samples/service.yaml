@@ -27,4 +27,6 @@ spec:
   groupName: front
   type: GenericService
   dependsOn: [{name: front-ip}]
+  health:
+    looksAlive: {http: {host: 192.168.7.70, port: 80, path: /}}
   genericService: {unit: nginx.service}

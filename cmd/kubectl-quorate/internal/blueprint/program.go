@@ -45,7 +45,7 @@ func healthSection() Section {
 		Hint: "A TCP port that must accept connections at the group's address. Without it, Quorate checks only that the process runs.",
 	}, {
 		Name: "health-path", Label: "HTTP path", Example: "/healthz", When: given("health-port", "with a health check port"),
-		Hint: "A path on that port that must answer an HTTP GET.", paths: []string{"spec.genericApplication.health", "spec.container.isAlive"},
+		Hint: "A path on that port that must answer an HTTP GET.", paths: []string{"spec.genericApplication.health", "spec.container.isAlive", "spec.health"},
 	}}}
 }
 
@@ -92,10 +92,10 @@ func serviceWizard() *Wizard {
 	return &Wizard{
 		Kind: "service", Title: "systemd service",
 		Summary:  "A systemd unit that runs on one host at a time, with its disk and address.",
-		Examples: []string{"front -n demo --unit nginx.service --address 10.77.2.153"},
+		Examples: []string{"front -n demo --unit nginx.service --address 10.77.2.153 --health-port 80 --health-path /"},
 		Sections: []Section{
 			groupSection("my-service", v1alpha1.GroupModeFailover), {Title: "Service", Fields: []Field{unitField()}},
-			addressSection(nil, false), diskSection(nil), dnsSection(), placementSection(),
+			addressSection(nil, false), diskSection(nil), healthSection(), dnsSection(), placementSection(),
 		},
 		build: func(d *draft) {
 			d.addServer()
@@ -156,7 +156,10 @@ func (d *draft) addService() {
 		unit += ".service"
 	}
 	d.prepare("Install the service on every host, and disable it there, so that only Quorate starts it.", shellquote.Join("systemctl", "disable", "--now", "--", unit))
-	d.addResource("service", v1alpha1.TypeGenericService, v1alpha1.ResourceParameters{GenericService: &v1alpha1.GenericService{Unit: unit}}, d.foundation()...)
+	r := d.addResource("service", v1alpha1.TypeGenericService, v1alpha1.ResourceParameters{GenericService: &v1alpha1.GenericService{Unit: unit}}, d.foundation()...)
+	if probe := d.probe(); probe != nil {
+		r.Spec.Health = &v1alpha1.Health{IsAlive: probe}
+	}
 }
 
 func (d *draft) addContainer() {

@@ -45,7 +45,7 @@ var golden = map[string]string{
 	"virtual-server": "virtual-server intranet -n demo --address fd77:2::150 --dns-server ns1.example.org --dns-zone example.org --dns-secret tsig --offline",
 	"application": "application wiki -n demo --address 10.77.2.152 --disk /array/disk-3.img --health-port 80 --health-path /healthz --run-as www-data " +
 		"--preferred-owners node-b,node-a --failback Immediate --env 'A=b: c' --secret-env PIN=wiki/pin --memory 512Mi --command '/bin/wiki --title \"$(x) y\"'",
-	"service":        "service front -n demo --group shop --unit nginx --description 'The shop: its front end'",
+	"service":        "service front -n demo --group shop --unit nginx --health-port 80 --health-path / --description 'The shop: its front end'",
 	"container":      "container sessions -n locked --image docker.io/valkey/valkey:8 --address 10.77.2.70 --disk /array/locked-1.img --health-port 6379 --pull-secret registry",
 	"file-share":     "file-share sales -n demo --address 10.77.2.181 --disk /array/disk-4.img --format-size 64Mi",
 	"file-share-nfs": "file-share design -n demo --protocol NFS --read-only --address 10.77.2.182 --disk /dev/disk/by-id/wwn-0x2 --fs-type xfs",

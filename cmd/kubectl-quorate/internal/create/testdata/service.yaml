@@ -12,4 +12,10 @@ spec:
   genericService:
     unit: nginx.service
   groupName: shop
+  health:
+    isAlive:
+      http:
+        host: 10.77.2.101
+        path: /
+        port: 80
   type: GenericService
