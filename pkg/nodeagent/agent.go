@@ -35,6 +35,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/shutdown"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/storageprobe"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/strays"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/runstate"
 )
@@ -94,6 +95,7 @@ type agent struct {
 	diskTest   *storageprobe.Runner
 	forcer     *override.Forcer
 	shutdown   *shutdown.Coordinator
+	strays     *strays.Watcher
 }
 
 // Run runs the agent until ctx ends. It then returns without stopping anything: the next agent takes over what runs, and the
@@ -204,6 +206,8 @@ func (a *agent) serve(ctx context.Context, now func() time.Duration, loops *sync
 		return err
 	}
 	renewals.run(func(ctx context.Context) { a.lease.RenewAddresses(ctx, a.guard, a.renewalStep) })
+	a.initStrays()
+	loops.Go(func() { a.strays.Run(ctx) })
 	for _, loop := range a.loops(now) {
 		loops.Go(func() { loop(ctx) })
 	}

@@ -73,6 +73,7 @@ func (o apiObserver) ObjectChanged(obj kube.Object) {
 	a.forcer.ObjectChanged(obj)
 	a.diskTest.ObjectChanged(obj)
 	a.scanner.ObjectChanged(obj)
+	a.strays.ObjectChanged(obj)
 	a.balancers.ObjectChanged(obj)
 	a.tickles.ObjectChanged(obj)
 	a.promotions.ObjectChanged(obj)
