@@ -51,6 +51,10 @@ type Call struct {
 	// Cgroup is created for the driver and its children. Unless the action is Online, they are killed and the cgroup is removed
 	// when the driver exits. If it is nil, only the driver's process group is killed.
 	Cgroup *cgroup.Cgroup
+	// JobDir, together with Cgroup, lets the call outlive this process as a proc.Job. If that job has been started, Run waits for it.
+	JobDir string
+	// WithoutNetwork runs the driver in an empty network namespace.
+	WithoutNetwork bool
 	// Output receives standard output and standard error; nil discards them.
 	Output *os.File
 	// OnProgress receives progress messages, and OnLeftovers the ids of the children that are killed. Both may be nil.
@@ -77,7 +81,7 @@ func (c *Call) Run(ctx context.Context) (Reply, error) {
 	if ctx.Err() != nil { // a late health check must not recreate the cgroup of a stopped resource
 		return Reply{}, fmt.Errorf("%s was cancelled: %w", c, context.Cause(ctx))
 	}
-	defer c.cleanUp(context.WithoutCancel(ctx))
+	defer c.cleanUp(ctx)
 	replies, err := c.prepare()
 	if err != nil {
 		return Reply{}, fmt.Errorf("%s %w: %w", c, ErrNotRun, err)
@@ -98,9 +102,14 @@ func (c *Call) Run(ctx context.Context) (Reply, error) {
 	return reply, nil
 }
 
+// leftRunning reports whether the next agent continues the call.
+func (c *Call) leftRunning(ctx context.Context) bool {
+	return proc.Detached(ctx) && proc.Job{Dir: c.JobDir}.Started()
+}
+
 func (c *Call) cleanUp(ctx context.Context) {
-	if c.Cgroup != nil && c.Action != Online {
-		ctx, cancel := context.WithTimeout(ctx, killTimeout)
+	if c.Cgroup != nil && c.Action != Online && !c.leftRunning(ctx) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), killTimeout)
 		defer cancel()
 		_ = c.Cgroup.Kill(ctx) // the caller kills the parent cgroup when the resource stops, and reports what is left then
 	}
@@ -113,19 +122,33 @@ func (c *Call) prepare() (*replyFile, error) {
 			return nil, err
 		}
 	}
+	if c.JobDir != "" {
+		job := proc.Job{Dir: c.JobDir, Cgroup: c.Cgroup}
+		if replies, err := openReplyFile(job); err == nil || job.Started() { // a full run directory must not prevent a stop
+			return replies, err
+		}
+	}
 	return newReplyFile()
 }
 
 // execute runs the driver's process, and returns nil or a *proc.ExitError if it has ended by itself.
-func (c *Call) execute(ctx context.Context, replies *os.File, onStart func(pid int)) error {
+func (c *Call) execute(ctx context.Context, replies *replyFile, onStart func(pid int)) error {
 	cmd := proc.Command{
 		Path: c.Path, Args: []string{string(c.Action)}, Env: c.environment(), CleanEnv: true,
-		ExtraFiles: []*os.File{replies}, Cgroup: c.Cgroup, OnStart: onStart,
+		ExtraFiles: []*os.File{replies.File}, Cgroup: c.Cgroup, OnStart: onStart,
 	}
 	if c.Output != nil {
 		cmd.Stdout, cmd.Stderr = c.Output, c.Output
 	}
-	err := proc.Run(ctx, cmd)
+	var err error
+	switch {
+	case replies.job.Dir != "":
+		_, err = replies.job.Run(ctx, cmd)
+	case c.WithoutNetwork:
+		err = proc.WithoutNetwork(func() error { return proc.Run(ctx, cmd) })
+	default:
+		err = proc.Run(ctx, cmd)
+	}
 	if _, ran := errors.AsType[*proc.ExitError](err); ran || err == nil || ctx.Err() != nil {
 		return err
 	}
@@ -156,7 +179,7 @@ func (c *Call) await(ctx context.Context, replies *replyFile) (reply Reply, err 
 	exited, done := make(chan error, 1), make(chan struct{})
 	go func() {
 		defer close(done)
-		exited <- c.execute(running, replies.File, func(pid int) { group.Store(int64(pid)) })
+		exited <- c.execute(running, replies, func(pid int) { group.Store(int64(pid)) })
 	}()
 	defer func() {
 		kill()
@@ -164,7 +187,7 @@ func (c *Call) await(ctx context.Context, replies *replyFile) (reply Reply, err 
 		case <-done:
 		case <-time.After(killTimeout):
 		}
-		if pid := int(group.Load()); pid != 0 && (err != nil || c.Cgroup == nil) {
+		if pid := int(group.Load()); pid != 0 && (err != nil || c.Cgroup == nil) && !c.leftRunning(ctx) {
 			_ = unix.Kill(-pid, unix.SIGKILL) // the children of a driver that has exited
 		}
 	}()

@@ -2,11 +2,15 @@ package driver
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/proc"
 )
 
 // burst is the growth of a reply, in bytes, that is parsed at once. A driver that floods its reply must not fill the memory.
@@ -16,6 +20,8 @@ const burst = 64 << 10
 // truncates it.
 type replyFile struct {
 	*os.File
+	// job is the zero value if the file is in memory.
+	job proc.Job
 	// size, modified and messages describe the file as it was last parsed.
 	size     int64
 	modified time.Time
@@ -36,6 +42,27 @@ func newReplyFile() (*replyFile, error) {
 		return nil, os.NewSyscallError("fcntl", err)
 	}
 	return &replyFile{File: file}, nil
+}
+
+// openReplyFile returns the file in a job's directory. It reserves room, so that a result fits even if the directory fills up.
+func openReplyFile(job proc.Job) (*replyFile, error) {
+	const room = 16 << 10
+	flags := os.O_RDWR | os.O_CREATE | os.O_APPEND
+	if !job.Started() {
+		flags |= os.O_TRUNC
+	}
+	if err := os.MkdirAll(job.Dir, 0o700); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(filepath.Join(job.Dir, "reply"), flags, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, room); errors.Is(err, unix.ENOSPC) {
+		_ = file.Close()
+		return nil, os.NewSyscallError("fallocate", err)
+	}
+	return &replyFile{File: file, job: job}, nil
 }
 
 func (f *replyFile) reader() io.Reader { return io.NewSectionReader(f, 0, 1<<62) }

@@ -94,7 +94,8 @@ func (j Job) Run(ctx context.Context, c Command) (output string, err error) {
 		err := j.Wait(ctx, c.OnStart)
 		return j.Output(), err
 	}
-	if c.Cgroup = j.Cgroup; j.Cgroup != nil {
+	if j.Cgroup != nil {
+		c.Cgroup = j.Cgroup
 		if err := j.Cgroup.Create(); err != nil {
 			return "", err
 		}

@@ -28,6 +28,16 @@ func InNamespaceOf(pid int, kind string, f func() error) error {
 	return InNamespace(ns, f)
 }
 
+// WithoutNetwork calls f in a new network namespace, in which no address can be reached.
+func WithoutNetwork(f func() error) error {
+	return OnOwnThread(func() error {
+		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+			return fmt.Errorf("creating a network namespace: %w", err)
+		}
+		return f()
+	})
+}
+
 // OnOwnThread calls f on a thread that may change its namespaces, and that ends afterwards.
 func OnOwnThread(f func() error) error {
 	done := make(chan error)

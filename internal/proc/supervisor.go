@@ -10,15 +10,16 @@ import (
 )
 
 // supervisor is the shell script that runs a job's tool, because only a parent learns an exit status. %[1]d is the descriptor of the
-// gate, and %[2]d that of the record.
+// gate, and %[2]d that of the record. %[3]s closes the descriptors that the tool must not inherit.
 //
 //   - It waits at the gate until the agent has recorded the process. If the agent dies first, the gate closes and the tool never runs.
 //   - The command comes from the environment, so that a tool which searches the process list for its own name finds no second entry.
 //   - The traps keep it alive if the tool signals its process group. The tool does not inherit them.
+//   - The subshell leaves the script's descriptors in place. For a simple command, dash would move them meanwhile.
 const supervisor = `read -r _ <&%[1]d || exit 125
 eval "set -- $QUORATE_JOB"; unset QUORATE_JOB
 trap : HUP INT QUIT TERM USR1 USR2 ALRM PIPE
-"$@" %[1]d<&- %[2]d>&-
+(exec "$@" %[3]s)
 set -- $?
 echo "$1" >&%[2]d
 exit "$1"`
@@ -30,11 +31,17 @@ func supervised(c Command, gate, record *os.File) Command {
 	for i, word := range words {
 		words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 	}
-	gateFD := 3 + len(c.ExtraFiles)
+	own := slices.Concat(c.Held, []*os.File{gate, record})
+	firstFD := 3 + len(c.ExtraFiles)
+	gateFD := firstFD + len(c.Held)
+	closing := ""
+	for i := range own {
+		closing += fmt.Sprintf(" %d>&-", firstFD+i)
+	}
 	c.Path = "/bin/sh"
-	c.Args = []string{"-c", fmt.Sprintf(supervisor, gateFD, gateFD+1), "quorate-job"}
+	c.Args = []string{"-c", fmt.Sprintf(supervisor, gateFD, gateFD+1, closing), "quorate-job"}
 	c.Env = slices.Concat(env, []string{"QUORATE_JOB=" + strings.Join(words, " ")})
-	c.ExtraFiles = slices.Concat(c.ExtraFiles, []*os.File{gate, record})
+	c.ExtraFiles = slices.Concat(c.ExtraFiles, own)
 	return c
 }
 

@@ -2,6 +2,7 @@ package filesystem
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -34,29 +35,30 @@ type Checking struct {
 // far as that is safe, XFS needs nothing. Force looks at all of it; damage that XFS has is told and never repaired.
 func (t *Type) Check(ctx context.Context, c Checking) error {
 	with := t.preen
+	resumed := t.jobs.job(checkJob).Started()
 	switch {
 	case c.Policy == v1alpha1.FsckSkip:
 		return nil
 	case c.Policy == v1alpha1.FsckForce:
 		c.Report("running a full file system check of %s", c.Name)
-		if with = t.full; t.replay {
+		if with = t.full; t.replay && !resumed {
 			if err := t.replayLog(ctx, c); err != nil {
 				return err
 			}
 		}
-	case with != nil && (c.Found.Damaged || c.Found.Due):
+	case with != nil && (c.Found.Damaged || c.Found.Due || resumed):
 		c.Report("checking %s", c.Name)
 	default:
 		return nil
 	}
-	code, said, err := run(ctx, with.command, c.Device, c.Report)
+	code, said, err := t.jobs.run(ctx, checkJob, with.command, c.Device, c.Report)
 	if err == nil {
 		err = with.verdict(code, said, c.Name)
 	}
-	if err != nil {
-		return fmt.Errorf("%s %s: %w", strings.Join(with.command, " "), c.Device, err)
+	if _, damaged := errors.AsType[*damageError](err); damaged || err == nil {
+		return err
 	}
-	return nil
+	return fmt.Errorf("%s %s: %w", strings.Join(with.command, " "), c.Device, err)
 }
 
 // replayLog mounts a file system once, so that its log is replayed.
@@ -68,13 +70,23 @@ func (t *Type) replayLog(ctx context.Context, c Checking) error {
 	defer func() { _ = dir.Close() }()
 	_, data := mountOptions(t.options, c.Options)
 	if err := unix.Mount(c.Device, fdPath(int(dir.Fd())), t.name, unix.MS_NODEV|unix.MS_NOSUID|unix.MS_NOEXEC, data); err != nil {
-		return fmt.Errorf("replaying the log of %s by mounting it on %s: %w%s", c.Name, c.MountPath, err, t.advice(c.Device, c.Name, err))
+		return t.withAdvice(c.Device, c.Name, fmt.Errorf("replaying the log of %s by mounting it on %s: %w", c.Name, c.MountPath, err))
 	}
 	return Unmount(ctx, c.MountPath)
 }
 
-// byHand is what an operator does who repairs something: only the host that holds the disk may write to it.
-const byHand = "set the resource's desiredState to Offline and, on the node where it failed to start, run %s; then set it Online again"
+// damageError says that a file system needs a repair by hand. The command comes first, because status shortens long messages. Only
+// the host that holds the disk may write to it.
+type damageError struct {
+	command string
+	cause   error
+}
+
+func (e *damageError) Error() string {
+	return fmt.Sprintf("run %s on the node where it failed, while the resource's desiredState is Offline, or restore a backup: %v", e.command, e.cause)
+}
+
+func (e *damageError) Unwrap() error { return e.cause }
 
 // e2fsckVerdict goes by the exit status of e2fsck(8), which is a sum: 1 repaired, 2 repaired and a mounted file system must be mounted
 // anew, which this one is not, 4 errors are left, 8 could not work, 16 wrong usage, 32 cancelled, 128 a library is missing.
@@ -84,8 +96,8 @@ func e2fsckVerdict(code int, said, name string) error {
 	case code&^repaired == 0:
 		return nil
 	case code&left != 0:
-		return fmt.Errorf("the file system has errors that are not safe to repair automatically (exit status %d: %s). To repair it, "+
-			byHand+", or restore it from a backup", code, finding(said), "e2fsck -f "+name)
+		return &damageError{"e2fsck -f " + name,
+			fmt.Errorf("the file system has errors that are not safe to repair automatically (exit status %d: %s)", code, finding(said))}
 	case code&failed != 0:
 		return fmt.Errorf("the check could not run (exit status %d: %s): the disk may be unresponsive, or its superblock is damaged; check the kernel "+
 			"log and run e2fsck -n %s", code, finding(said), name)
@@ -99,8 +111,8 @@ func xfsRepairVerdict(code int, said, name string) error {
 	case 0:
 		return nil
 	case 1:
-		return fmt.Errorf("the file system is damaged (%s), and Quorate never repairs XFS automatically. To repair it, "+byHand+
-			", or restore it from a backup; fsck: Auto mounts it as it is", xfsFinding(said), "xfs_repair "+name)
+		return &damageError{"xfs_repair " + name,
+			fmt.Errorf("the file system is damaged (%s), and Quorate never repairs XFS automatically; fsck: Auto mounts it as it is", xfsFinding(said))}
 	}
 	return fmt.Errorf("exit status %d: %s", code, lastLine(said))
 }

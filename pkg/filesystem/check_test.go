@@ -56,9 +56,10 @@ func TestRunReports(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 4*reportInterval)
 			defer cancel()
+			var jobs Jobs
 			var reports atomic.Int32
 			begin := time.Now()
-			_, _, err := run(ctx, tc.command, tc.last, func(string, ...any) { reports.Add(1) })
+			_, _, err := jobs.run(ctx, checkJob, tc.command, tc.last, func(string, ...any) { reports.Add(1) })
 			if !errors.Is(err, context.DeadlineExceeded) || time.Since(begin) > 10*reportInterval {
 				t.Errorf("run() = %v after %v, want that it was ended", err, time.Since(begin))
 			}
@@ -68,10 +69,10 @@ func TestRunReports(t *testing.T) {
 			}
 		})
 	}
-	if code, _, err := run(t.Context(), []string{"false"}, "", func(string, ...any) {}); code != 1 || err != nil {
+	if code, _, err := (Jobs{}).run(t.Context(), checkJob, []string{"false"}, "", func(string, ...any) {}); code != 1 || err != nil {
 		t.Errorf("false: %d, %v", code, err)
 	}
-	if _, _, err := run(t.Context(), []string{"no-such-program"}, "", func(string, ...any) {}); err == nil {
+	if _, _, err := (Jobs{}).run(t.Context(), checkJob, []string{"no-such-program"}, "", func(string, ...any) {}); err == nil {
 		t.Error("a program that is not there ran")
 	}
 }
@@ -84,11 +85,14 @@ func TestExitIsNotProgress(t *testing.T) {
 		t.Fatal(err)
 	}
 	reports := 0
-	watchWork(ctx, cmd.Process.Pid, "sleep", func(string, ...any) {
+	onStart, stop := watchWork(ctx, "sleep", func(string, ...any) {
 		reports++
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
+	onStart(cmd.Process.Pid)
+	<-ctx.Done()
+	stop()
 	if reports > 1 {
 		t.Errorf("%d reports, want none after the exit", reports)
 	}

@@ -27,6 +27,7 @@ type Type struct {
 	grow []string
 	// options are mount options that go before the spec's.
 	options []string
+	jobs    Jobs
 }
 
 // Tools are the programs that the type needs to be checked and, as is asked for, made and grown.
@@ -162,7 +163,7 @@ func (t *Type) Format(ctx context.Context, device string, size int64, uuid strin
 		id = []string{t.identify + uuid}
 	}
 	command := append(slices.Clip(t.mkfs), id...)
-	code, said, err := run(ctx, command, device, report)
+	code, said, err := t.jobs.run(ctx, formatJob, command, device, report)
 	if err == nil && code != 0 {
 		err = fmt.Errorf("exit status %d: %s", code, lastLine(said))
 	}

@@ -39,7 +39,7 @@ func (t *Type) Grow(ctx context.Context, p Place, may func() error, report func(
 		return g, err
 	}
 	g.To = g.From
-	if g.Device-g.From < growSlack {
+	if g.Device-g.From < growSlack && !t.jobs.job(growJob).Started() {
 		return g, nil
 	}
 	if err := may(); err != nil {
@@ -49,7 +49,7 @@ func (t *Type) Grow(ctx context.Context, p Place, may func() error, report func(
 	if t.name == "xfs" {
 		what = p.Path // of XFS it is the mount that grows
 	}
-	code, said, err := run(ctx, t.grow, what, report)
+	code, said, err := t.jobs.run(ctx, growJob, t.grow, what, report)
 	if err == nil && code != 0 {
 		err = fmt.Errorf("exit status %d: %s", code, refusal(said))
 	}

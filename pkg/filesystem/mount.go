@@ -11,6 +11,8 @@ import (
 
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // shutdownCommand is FS_IOC_SHUTDOWN of ext4 and XFS: _IOR('X', 125, __u32). From then on nothing reaches the disk.
@@ -149,25 +151,24 @@ func (t *Type) Mount(device, name, path string, options []string) error {
 	defer func() { _ = dir.Close() }()
 	flags, data := mountOptions(t.options, options)
 	if err := unix.Mount(device, fdPath(int(dir.Fd())), t.name, flags, data); err != nil {
-		return fmt.Errorf("mounting %s on %s with options %v: %w%s", device, path, options, err, t.advice(device, name, err))
+		return t.withAdvice(device, name, fmt.Errorf("mounting %s on %s with options %v: %w", device, path, options, err))
 	}
 	return nil
 }
 
-// advice is what an operator can do about a mount that failed.
-func (t *Type) advice(device, name string, err error) string {
+// withAdvice adds what an operator can do to the error of a mount.
+func (t *Type) withAdvice(device, name string, err error) error {
+	const causes = "%w: the file system is damaged, or its disk is not responding; check the kernel log first"
 	damaged := errors.Is(err, unix.EUCLEAN) || errors.Is(err, unix.EIO)
 	switch {
 	case damaged && t.name == "xfs":
-		return ": the file system is damaged, or its disk is not responding; check the kernel log and run xfs_repair -n. To repair it, " +
-			fmt.Sprintf(byHand, "xfs_repair "+name)
+		return &damageError{"xfs_repair " + name, fmt.Errorf(causes+"; xfs_repair -n changes nothing", err)}
 	case damaged:
-		return ": the file system is damaged, or its disk is not responding; check the kernel log. fsck: Force repairs what is safe to " +
-			"repair; for the rest, " + fmt.Sprintf(byHand, "e2fsck -f "+name)
+		return &damageError{"e2fsck -f " + name, fmt.Errorf(causes+"; fsck: Force repairs what is safe to repair", err)}
 	case t.name == "xfs" && errors.Is(err, unix.EINVAL):
-		return twinAdvice(device)
+		return fmt.Errorf("%w%s", err, twinAdvice(device))
 	}
-	return ""
+	return err
 }
 
 // twinAdvice tells of a mounted file system with the same UUID, which keeps an XFS from being mounted: the two may be one disk on
@@ -235,10 +236,7 @@ func Unmount(ctx context.Context, path string) error {
 		if time.Since(begin) > patience || ctx.Err() != nil {
 			return fmt.Errorf("unmounting %s: it is in use: %w", path, err)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(5 * time.Millisecond):
-		}
+		_ = tick.Sleep(ctx, 5*time.Millisecond) // the next attempt reports the cancellation
 	}
 }
 

@@ -56,11 +56,44 @@ type Call struct {
 // Run carries an action out and waits for its end. A code that says that it did not succeed is a *Error; so is, for monitor, that it is not
 // running. At the end of ctx the action's processes are killed; what they had started into sessions of their own is the caller's to end.
 func (c *Call) Run(ctx context.Context) error {
+	if err := makeStateDir(); err != nil {
+		return err
+	}
+	from := size(c.Output)
+	return c.outcome(ctx, proc.Run(ctx, c.command()), from)
+}
+
+// RunJob is Run for an action that outlives this process, in the job's cgroup. If the job has been started, RunJob waits for that
+// action. adjust, if not nil, may change the command.
+func (c *Call) RunJob(ctx context.Context, job proc.Job, adjust func(*proc.Command)) error {
+	if err := makeStateDir(); err != nil {
+		return err
+	}
+	from := size(c.Output)
+	if job.Started() {
+		from = min(from, job.OutputOffset())
+	}
+	cmd := c.command()
+	cmd.SurvivesCaller = false // no later process could find an action that the job fails to record
+	if adjust != nil {
+		adjust(&cmd)
+	}
+	_, err := job.Run(ctx, cmd)
+	return c.outcome(ctx, err, from)
+}
+
+func makeStateDir() error {
 	if err := os.MkdirAll(stateDir, 0o1755); err != nil {
 		return fmt.Errorf("creating the state directory for OCF agents: %w", err)
 	}
-	from := size(c.Output)
-	err := proc.Run(ctx, c.command())
+	return nil
+}
+
+// outcome translates the error of an action's process. from is where its output begins.
+func (c *Call) outcome(ctx context.Context, err error, from int64) error {
+	if errors.Is(err, proc.ErrDetached) {
+		return fmt.Errorf("%s %s: %w", c.Agent, c.Action, err)
+	}
 	if err != nil && ctx.Err() != nil {
 		return c.late(ctx, from)
 	}

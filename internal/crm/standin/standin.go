@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/internal/crm"
+	"github.com/quorate/quorate/internal/proc"
 )
 
 const (
@@ -150,6 +151,25 @@ func Install(store crm.Store, path string) ([]string, error) {
 		// crm_mon_no_validation in ocf-shellfuncs passes Bash syntax to $SHELL.
 		"SHELL=/bin/bash",
 	}, nil
+}
+
+// Hold makes the stand-ins work for a job while no agent runs: the job's process holds this process's binary, and the links lead
+// there. The caller calls Install before, and both release and Install when the job has ended.
+func Hold(store crm.Store, cmd *proc.Command) (release func()) {
+	binary, err := os.Open("/proc/self/exe")
+	if err != nil {
+		return func() {}
+	}
+	fd := 3 + len(cmd.ExtraFiles) + len(cmd.Held)
+	cmd.Held = append(cmd.Held, binary)
+	cmd.OnStart = func(pid int) {
+		held := fmt.Sprintf("/proc/%d/fd/%d", pid, fd)
+		own, _ := binary.Stat()
+		if found, err := os.Stat(held); err == nil && os.SameFile(own, found) { // a job that could not be recorded holds nothing
+			_ = link(held, filepath.Join(string(store), "binary"))
+		}
+	}
+	return func() { _ = binary.Close() }
 }
 
 // link replaces a symbolic link atomically, because a missing one would let the PATH search reach a real command.

@@ -12,12 +12,11 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/driver"
-	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/scripted"
-	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 
 // shortTimeout bounds terminate, and the health checks of a resource with the default pendingTimeout.
@@ -74,6 +73,15 @@ func (s *subject) actionCgroup() *cgroup.Cgroup {
 	return cgroup.At(filepath.Join(s.actions().Path(), rand.Text()))
 }
 
+// job is the run of online or offline, which outlives the agent.
+func (s *subject) job(action driver.Action) proc.Job {
+	job := proc.Job{Dir: filepath.Join(s.files().Dir, "jobs", string(action)), Cgroup: s.service()}
+	if action == driver.Offline {
+		job.Cgroup = cgroup.At(s.record.Cgroup + "/offline")
+	}
+	return job
+}
+
 // empty reports whether the resource is known to have no processes.
 func (s *subject) empty() bool {
 	populated, err := s.service().Populated()
@@ -101,8 +109,6 @@ func (s *subject) checkTimeout() time.Duration {
 
 func (s *subject) terminateTimeout() time.Duration { return min(shortTimeout, s.pendingTimeout()) }
 
-func (s *subject) lastOutput() string { return printable.Line(outlog.Last(s.inst)) }
-
 // run runs an action. An error means that the driver has given no valid reply.
 func (s *subject) run(ctx context.Context, action driver.Action, timeout time.Duration) (driver.Reply, error) {
 	call, err := s.newCall(action, timeout)
@@ -114,10 +120,7 @@ func (s *subject) run(ctx context.Context, action driver.Action, timeout time.Du
 		_ = call.Output.Close()
 	}
 	s.files().PublishOutput(s.record.Secrets)
-	if err != nil {
-		return reply, fmt.Errorf("%w%s", err, s.lastOutput())
-	}
-	return reply, nil
+	return reply, err
 }
 
 // succeed runs an action, and returns an error unless its result is ok.
@@ -140,13 +143,14 @@ func (s *subject) newCall(action driver.Action, timeout time.Duration) (call *dr
 	if err == nil {
 		call.Output, err = s.files().OpenOutput(len(call.Secrets) > 0)
 	}
-	if action == driver.Online {
-		if call.Cgroup = s.service(); err != nil {
-			return nil, err
-		}
+	if action == driver.Online && err != nil {
+		return nil, err
 	}
-	// The monitor times starts and stops, because it suspends their timeouts during a storage pause.
-	call.CallerEnforcesTimeout = action == driver.Online || action == driver.Offline
+	if action == driver.Online || action == driver.Offline {
+		call.JobDir = s.job(action).Dir
+		call.Cgroup = s.job(action).Cgroup
+		call.CallerEnforcesTimeout = true // the monitor suspends the timeouts of starts and stops during a storage pause
+	}
 	call.Env = append(s.inst.Environment(), fmt.Sprint("QUORATE_EPOCH=", uint64(s.record.Epoch)), "QUORATE_STATE_DIR="+stateDir)
 	call.OnLeftovers = func(pids []int) {
 		s.inst.Log.Info("Killing the processes that a driver's action left behind", "action", string(action), "processes", pids)

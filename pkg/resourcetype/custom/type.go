@@ -1,16 +1,19 @@
 // Package custom is the resource type Custom, whose actions an out-of-tree driver carries out (package driver).
 //
-// A resource has one cgroup with two children. "service" holds the action online and whatever it starts. "actions" has a cgroup for
-// each other action, which is killed when the action ends. Only "service" is ever frozen, so the agent never forks into a frozen cgroup.
+// A resource has one cgroup with three children. "service" holds the action online and whatever it starts, and "offline" holds that
+// action. Both actions outlive the agent. "actions" has a cgroup for each other action, which is killed when the action ends. Only
+// "service" is ever frozen, so the agent never forks into a frozen cgroup.
 package custom
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/driver"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/scripted"
 )
@@ -23,6 +26,8 @@ type Type struct {
 	dirs   []string
 	vault  scripted.Vault
 	survey survey
+	// unchecked has, by UID, the time.Time since which a resource's health checks could not be run.
+	unchecked sync.Map
 }
 
 // New returns the type, for the drivers of this host.
@@ -34,18 +39,29 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	if err := s.terminate(ctx); err != nil {
-		return fmt.Errorf("cleaning up after an earlier start: %w", err)
+	if inst.Resumed && s.record.Started && s.check(ctx, driver.IsAlive) == nil {
+		return s.job(driver.Online).Forget() // the previous agent was waiting only for the resource's probes
 	}
-	err = s.prepare(ctx)
+	if proc.Detached(ctx) {
+		return context.Cause(ctx)
+	}
+	if resumed := inst.Resumed && s.record.Begun && s.job(driver.Online).Started(); !resumed {
+		if err := s.terminate(ctx); err != nil {
+			return fmt.Errorf("cleaning up after an earlier start: %w", err)
+		}
+		err = s.prepare(ctx)
+	}
 	if err == nil {
 		err = s.start(ctx)
 	}
-	if err != nil {
-		return errors.Join(err, s.terminate(context.WithoutCancel(ctx)))
+	if err == nil || proc.Detached(ctx) {
+		return err
 	}
-	return nil
+	return errors.Join(err, s.terminate(context.WithoutCancel(ctx)))
 }
+
+// Resumes implements resourcetype.Resumer.
+func (*Type) Resumes() {}
 
 // prepare fills the record, and runs the checks that precede a start.
 func (s *subject) prepare(ctx context.Context) error {
@@ -89,7 +105,7 @@ func (s *subject) start(ctx context.Context) error {
 	}
 	if s.record.Contained && s.empty() {
 		// Whatever it has started is outside the cgroup, where only the driver can stop it.
-		return errors.Join(fmt.Errorf(`driver %s declares "contained yes", but online left no process running%s`, s.record.Driver, s.lastOutput()),
+		return errors.Join(fmt.Errorf(`driver %s declares "contained yes", but online left no process running`, s.record.Driver),
 			s.succeed(ctx, driver.Offline, s.pendingTimeout()))
 	}
 	s.inst.Report("checking the resource's health")
@@ -97,7 +113,10 @@ func (s *subject) start(ctx context.Context) error {
 		return err
 	}
 	s.record.Started = true
-	return s.inst.Save(s.record)
+	if err := s.inst.Save(s.record); err != nil {
+		return err
+	}
+	return s.job(driver.Online).Forget()
 }
 
 // Offline has the driver stop the resource, and kills what is left.
@@ -105,6 +124,14 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	s, err := t.subject(inst)
 	if err != nil {
 		return err
+	}
+	if s.job(driver.Online).Started() { // a start that an earlier agent left must not go on during the stop
+		return s.terminate(ctx)
+	}
+	if !inst.Resumed {
+		if err := s.job(driver.Offline).Kill(ctx); err != nil {
+			return fmt.Errorf("ending an earlier stop of %s: %w", inst.Resource, err)
+		}
 	}
 	if s.record.Begun {
 		if err := s.succeed(ctx, driver.Offline, s.pendingTimeout()); err != nil {
@@ -143,6 +170,7 @@ func (s *subject) release(ctx context.Context) error {
 	if err := s.cgroup().Kill(ctx); err != nil {
 		return fmt.Errorf("killing %s: %w", s.inst.Resource, err)
 	}
+	s.unchecked.Delete(s.inst.Resource.UID)
 	secrets := s.record.Secrets
 	if s.record.Begun {
 		s.record = record{Cgroup: s.record.Cgroup}
@@ -163,8 +191,10 @@ func (t *Type) FreezerPath(inst *resourcetype.Instance) (string, bool) {
 }
 
 var (
-	_ resourcetype.Type      = (*Type)(nil)
-	_ resourcetype.Watcher   = (*Type)(nil)
-	_ resourcetype.Checker   = (*Type)(nil)
-	_ resourcetype.Freezable = (*Type)(nil)
+	_ resourcetype.Type       = (*Type)(nil)
+	_ resourcetype.Watcher    = (*Type)(nil)
+	_ resourcetype.Checker    = (*Type)(nil)
+	_ resourcetype.Freezable  = (*Type)(nil)
+	_ resourcetype.Resumer    = (*Type)(nil)
+	_ resourcetype.Maintainer = (*Type)(nil)
 )

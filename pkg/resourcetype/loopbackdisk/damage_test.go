@@ -107,14 +107,14 @@ func TestDamaged(t *testing.T) {
 		"ext4 in full":            {size: sized, fsck: "Force", damage: func(*testing.T, string) {}, clean: true},
 		"ext4 lost an inode":      {size: sized, damage: clearInode("data", true), clean: true},
 		"ext4 lost one unseen":    {size: sized, fsck: "Force", damage: clearInode("data", false), clean: true},
-		"ext4 lost its root":      {size: sized, damage: clearInode("<2>", true), want: "run e2fsck -f FILE; then set it Online"},
+		"ext4 lost its root":      {size: sized, damage: clearInode("<2>", true), want: "run e2fsck -f FILE on the node where it failed"},
 		"ext4 lost it unseen":     {size: sized, fsck: "Force", damage: clearInode("<2>", false), want: "not safe to repair"},
 		"ext4 cannot be helped":   {size: sized, damage: func(t *testing.T, f string) { markErrors(t, f); write(t, f, 1024+0x64, "\xff\xff\xff\xff") }, want: "e2fsck -p"},
 		"ext4 unknown features":   {size: sized, damage: func(t *testing.T, f string) { write(t, f, 1024+0x60, "\xff\xff\xff\xff") }, want: "mounting"},
 		"ext4 without groups":     {size: sized, damage: func(t *testing.T, f string) { write(t, f, 2048, strings.Repeat("\xa5", 2048)) }, want: "fsck: Force repairs"},
 		"ext4 not the backups":    {size: sized, fsck: "Force", damage: func(t *testing.T, f string) { write(t, f, 2048, strings.Repeat("\xa5", 2048)) }, want: "e2fsck -f"},
 		"xfs miscounts":           {size: xfsSized, fsck: "Force", damage: xfsDamage("sb 0", "icount 999"), want: "sb_icount 999"},
-		"xfs lost its root":       {size: xfsSized, damage: xfsDamage("inode 128", "core.size 9999"), want: "run xfs_repair FILE; then set it Online"},
+		"xfs lost its root":       {size: xfsSized, damage: xfsDamage("inode 128", "core.size 9999"), want: "run xfs_repair FILE on the node where it failed"},
 		"xfs lost it and is told": {size: xfsSized, fsck: "Force", damage: xfsDamage("inode 128", "core.size 9999"), want: "xfs_repair FILE"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -138,6 +138,10 @@ func TestDamaged(t *testing.T) {
 			if want := strings.ReplaceAll(tc.want, "FILE", d.file); want != "" {
 				if err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("Online() = %v, want %q in it", err, want)
+				}
+				const shownByStatus = 300
+				if at := strings.Index(fmt.Sprint(err), want); strings.HasPrefix(want, "run ") && at+len(want) > shownByStatus {
+					t.Errorf("the repair command comes late in %q", err)
 				}
 				d.idle(t)
 				if fsType == "xfs" && exec.Command("xfs_repair", "-n", d.file).Run() == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
 // formatting says that this node has begun to format a disk that was blank, and has not mounted it since: what an agent that is killed
@@ -67,7 +68,7 @@ func (f *formatting) covers(inst *resourcetype.Instance, file backing, found fil
 func (r *record) prepare(
 	ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk, found filesystem.Finding, file *os.File, device string,
 ) error {
-	fs, err := filesystem.Of(p.FSType)
+	fs, err := diskfault.FileSystem(inst, p.FSType)
 	if err != nil {
 		return err
 	}

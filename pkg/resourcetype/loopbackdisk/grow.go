@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
 func grows(p *v1alpha1.LoopbackDisk) bool { return p.Resize != v1alpha1.ResizeNone }
@@ -35,7 +36,7 @@ func (t *Type) Maintain(ctx context.Context, inst *resourcetype.Instance) error 
 }
 
 func (t *Type) grow(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk, place filesystem.Place) error {
-	fs, err := filesystem.Of(p.FSType)
+	fs, err := diskfault.FileSystem(inst, p.FSType)
 	if err != nil {
 		return err
 	}

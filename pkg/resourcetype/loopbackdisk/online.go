@@ -1,6 +1,7 @@
 package loopbackdisk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
 // Online mounts the disk, which Reserve has acquired: idle, right identity, checked, and with the lease and the reservation looked
@@ -17,6 +19,9 @@ import (
 func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	return faults(inst).Acquire(ctx, inst, func() error { return t.online(ctx, inst) })
 }
+
+// Resumes implements resourcetype.Resumer.
+func (*Type) Resumes() {}
 
 func (t *Type) online(ctx context.Context, inst *resourcetype.Instance) error {
 	p, err := params(inst)
@@ -55,7 +60,10 @@ func (t *Type) online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := r.prepare(ctx, inst, p, found, file, dev.Name()); err != nil {
 		return err
 	}
-	if err := t.mayWrite(ctx, inst); err != nil {
+	if err := cmp.Or(context.Cause(ctx), t.mayWrite(ctx, inst)); err != nil {
+		return err
+	}
+	if err := diskfault.Jobs(inst).Kill(ctx); err != nil { // a result that no step has needed
 		return err
 	}
 	fs, err := filesystem.Of(p.FSType)
@@ -77,7 +85,10 @@ func (t *Type) online(ctx context.Context, inst *resourcetype.Instance) error {
 
 // clear removes what an interrupted start has left at the mount path, and refuses anybody else's mount.
 func (t *Type) clear(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk) error {
-	if err := t.Terminate(ctx, inst); err != nil {
+	if err := diskfault.SettleJobs(ctx, inst); err != nil {
+		return err
+	}
+	if err := takeAway(ctx, inst); err != nil {
 		return err
 	}
 	return filesystem.Vacant(p.MountPath)
@@ -97,6 +108,9 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 }
 
 func (t *Type) offline(ctx context.Context, inst *resourcetype.Instance) error {
+	if err := diskfault.Jobs(inst).Kill(ctx); err != nil {
+		return err
+	}
 	r, err := load(inst)
 	if err != nil {
 		return err
@@ -139,8 +153,12 @@ func (t *Type) detached(inst *resourcetype.Instance) error {
 }
 
 // Terminate shuts the file system down, so that nothing more reaches the disk, and takes it from the name space. Processes that use
-// it get errors. The loop device goes with the last of them.
+// it get errors. The loop device goes with the last of them. A tool that works on the disk is killed.
 func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error {
+	return errors.Join(takeAway(ctx, inst), diskfault.Jobs(inst).Kill(ctx))
+}
+
+func takeAway(ctx context.Context, inst *resourcetype.Instance) error {
 	r, err := load(inst)
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
 // Name is the type's name in Resource.spec.type.
@@ -34,6 +35,7 @@ var (
 	_ resourcetype.Type     = (*Type)(nil)
 	_ resourcetype.Reserver = (*Type)(nil)
 	_ resourcetype.Watcher  = (*Type)(nil)
+	_ resourcetype.Resumer  = (*Type)(nil)
 
 	_ resourcetype.Maintainer = (*Type)(nil)
 
@@ -120,7 +122,8 @@ func (t *Type) reserve(ctx context.Context, inst *resourcetype.Instance) (resour
 		return none, err
 	}
 	earlier := holding.Earlier{Epoch: r.Epoch, Result: r.Result}
-	if r.Online && r.Epoch > 0 && r.Epoch <= inst.Epoch && r.mounted(p) {
+	inUse := r.Online && r.mounted(p) || diskfault.Jobs(inst).Preparing()
+	if inUse && r.Epoch > 0 && r.Epoch <= inst.Epoch {
 		if r.Result, err = t.disks.Advance(ctx, inst, []string{p.File}, earlier); err != nil {
 			return r.Result, err
 		}

@@ -1,6 +1,7 @@
 package ocf
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/crm"
 	"github.com/quorate/quorate/internal/crm/standin"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/ocf"
 	"github.com/quorate/quorate/pkg/runstate"
 )
@@ -84,23 +86,32 @@ func (s *subject) updateMember(ctx context.Context, c *crm.Clone, change func(*c
 }
 
 // runAsClone runs an action with the clone's variables and the stand-in commands. As in Pacemaker, actions never overlap.
-func (s *subject) runAsClone(ctx context.Context, call *ocf.Call) error {
+func (s *subject) runAsClone(ctx context.Context, call *ocf.Call, job proc.Job) error {
 	if !s.terminating {
 		unlock, err := s.store().Lock(ctx, "action")
 		if err != nil {
 			return fmt.Errorf("%s %s waited for another action: %w", s.agent, call.Action, err)
 		}
 		defer unlock()
+		if action := s.unfinished(); action != "" && (action != call.Action || job.Dir == "") {
+			return fmt.Errorf("%s %s cannot run yet: the previous agent's %s action has not finished", s.agent, call.Action, action)
+		}
 	}
 	c, err := s.storedClone()
 	if err != nil {
 		return err
+	}
+	if job.Started() { // the stand-ins that it was started with still work
+		return s.runCloneJob(ctx, call, job)
 	}
 	commands, err := standin.Install(s.store(), ocf.SearchPath)
 	if err != nil {
 		return err
 	}
 	call.Env = append(append(call.Env, c.Environment()...), commands...)
+	if job.Dir != "" {
+		return s.runCloneJob(ctx, call, job)
+	}
 	call.EndWithCaller = true  // the stand-ins end with this process
 	populated := s.populated() // under the lock, so that no other action is in the cgroup
 	err = call.Run(ctx)
@@ -108,6 +119,21 @@ func (s *subject) runAsClone(ctx context.Context, call *ocf.Call) error {
 		s.noteContained(populated)
 	}
 	return err
+}
+
+func (s *subject) runCloneJob(ctx context.Context, call *ocf.Call, job proc.Job) error {
+	release := func() {}
+	err := call.RunJob(ctx, job, func(cmd *proc.Command) {
+		if !job.Started() {
+			release = standin.Hold(s.store(), cmd)
+		}
+	})
+	release()
+	if errors.Is(err, proc.ErrDetached) {
+		return err
+	}
+	_, _ = standin.Install(s.store(), ocf.SearchPath) // for what the action has left running; the next action tries again
+	return cmp.Or(err, job.Forget())
 }
 
 // roleOf translates the outcome of a monitor action.
@@ -156,7 +182,7 @@ func (s *subject) endPromotion(ctx context.Context) error {
 // A service outside it has ended only if the agent confirms that.
 func (s *subject) kill(ctx context.Context) error {
 	contained := s.contained()
-	if err := s.cgroup.Kill(ctx); err != nil {
+	if err := s.killProcesses(ctx); err != nil {
 		return fmt.Errorf("killing %s: %w", s.inst.Resource, err)
 	}
 	if s.record.Begun {

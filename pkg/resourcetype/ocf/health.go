@@ -5,9 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/crm"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/ocf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/scripted"
@@ -15,7 +17,10 @@ import (
 )
 
 // run has the agent carry out an action, with the parameters of the start and its output in the resource's log.
-func (s *subject) run(ctx context.Context, c ocf.Call) error {
+func (s *subject) run(ctx context.Context, c ocf.Call) error { return s.runAs(ctx, c, proc.Job{}) }
+
+// runAs is run for an action that outlives the agent as the given job, unless that is the zero value.
+func (s *subject) runAs(ctx context.Context, c ocf.Call, job proc.Job) error {
 	var err error
 	if c.Secrets, err = s.secrets(); err != nil {
 		return err
@@ -33,7 +38,10 @@ func (s *subject) run(ctx context.Context, c ocf.Call) error {
 	c.Agent, c.Instance, c.Output = s.agent, s.name(), out
 	c.Env = append(s.inst.Environment(), c.Env...)
 	if s.promotable() {
-		return s.runAsClone(ctx, &c)
+		return s.runAsClone(ctx, &c, job)
+	}
+	if job.Dir != "" {
+		return c.RunJob(ctx, job, nil)
 	}
 	return c.Run(ctx)
 }
@@ -100,6 +108,9 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if !s.record.Begun {
 		return errors.New("the resource was not started on this host")
 	}
+	if action := s.unfinished(); action != "" {
+		return fmt.Errorf("%s %s has not finished", s.agent, action)
+	}
 	return s.monitor(ctx)
 }
 
@@ -146,4 +157,5 @@ var (
 	_ resourcetype.Watcher    = (*Type)(nil)
 	_ resourcetype.Checker    = (*Type)(nil)
 	_ resourcetype.Promotable = (*Type)(nil)
+	_ resourcetype.Resumer    = (*Type)(nil)
 )

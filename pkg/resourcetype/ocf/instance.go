@@ -42,6 +42,8 @@ type memory struct {
 	backoff time.Duration
 	// crashedPromoted is true if the last monitor action returned ocf.FailedPromoted.
 	crashedPromoted bool
+	// inherited is the action that the previous agent began and that has succeeded, until another action changes the role.
+	inherited string
 
 	mu sync.Mutex
 	// contacts are the last exchanges, by node.
@@ -218,7 +220,11 @@ func (i *local) act(ctx context.Context, action string, t *crm.Transition, env .
 	defer cancel()
 	i.inst.GoesOn(ctx, "%s %s is still running", i.agent, action)
 	defer i.reread()
-	return i.run(ctx, ocf.Call{Action: action, Timeout: timeout, Cgroup: dir, Env: append(env, t.Environment(i.clone)...)})
+	job := i.job(action)
+	if job.Dir != "" {
+		i.mem.inherited = ""
+	}
+	return i.runAs(ctx, ocf.Call{Action: action, Timeout: timeout, Cgroup: dir, Env: append(env, t.Environment(i.clone)...)}, job)
 }
 
 func (i *local) actionTimeout(ctx context.Context, action string) time.Duration {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/crm"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
@@ -33,7 +34,7 @@ func (t *Type) Promotes(spec json.RawMessage) bool {
 
 // Reconcile implements resourcetype.Promotable.
 func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) (resourcetype.InstanceState, error) {
-	i, err := t.local(ctx, inst, goal)
+	i, err := t.resume(ctx, inst, goal)
 	if err != nil {
 		return resourcetype.InstanceState{Role: v1alpha1.RoleStopped}, err
 	}
@@ -146,15 +147,16 @@ func (i *local) awaitsRecovery() bool {
 func (i *local) endRole(ctx context.Context) error {
 	t := i.plan(ctx, crm.Promoted)
 	t.Demote = i.onlySelf()
-	if err := i.demote(ctx, t); err != nil {
-		return errors.Join(err, i.kill(context.WithoutCancel(ctx)))
+	err := i.demote(ctx, t)
+	if err == nil || proc.Detached(ctx) {
+		return err
 	}
-	return nil
+	return errors.Join(err, i.kill(context.WithoutCancel(ctx)))
 }
 
 // Promote implements resourcetype.Promotable.
 func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
-	i, err := t.local(ctx, inst, goal)
+	i, err := t.resume(ctx, inst, goal)
 	if err != nil {
 		return err
 	}
@@ -174,6 +176,9 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 		return fmt.Errorf("not promoting %s: %w", i.agent, err)
 	}
 	if err = i.takeRole(ctx, role); err != nil {
+		if proc.Detached(ctx) {
+			return err // the stored role makes Terminate kill the instance, unless the next agent completes the promotion
+		}
 		return errors.Join(err, i.endPromotion(context.WithoutCancel(ctx)))
 	}
 	i.mem.failure, i.mem.backoff = nil, 0
@@ -182,6 +187,11 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 
 // takeRole promotes an instance that has the given role.
 func (i *local) takeRole(ctx context.Context, role crm.Role) error {
+	if role == crm.Promoted && i.mem.inherited == "promote" && i.self().Role == crm.Promoting && !i.outdated() {
+		t := i.plan(ctx, crm.Unpromoted)
+		t.Promote = i.onlySelf()
+		return i.completePromotion(ctx, t)
+	}
 	if role != crm.Unpromoted || i.outdated() {
 		t := i.plan(ctx, crm.Stopped)
 		t.Promote = i.onlySelf()
@@ -202,7 +212,7 @@ func (i *local) takeRole(ctx context.Context, role crm.Role) error {
 
 // Demote implements resourcetype.Promotable.
 func (t *Type) Demote(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
-	i, err := t.local(ctx, inst, goal)
+	i, err := t.resume(ctx, inst, goal)
 	if err != nil {
 		return err
 	}
@@ -222,7 +232,7 @@ func (t *Type) StopInstance(ctx context.Context, inst *resourcetype.Instance, go
 		return err
 	}
 	if s.record.Begun {
-		i, err := t.local(ctx, inst, goal)
+		i, err := t.resume(ctx, inst, goal)
 		if err != nil {
 			return err
 		}

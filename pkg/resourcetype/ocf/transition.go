@@ -48,10 +48,13 @@ func (i *local) demote(ctx context.Context, t *transition) error {
 		// The peers follow another node by now. Some agents, such as mysql, would stop replicating from it.
 		t = &transition{Transition: t.Transition}
 	}
-	i.notify(ctx, t, "pre", "demote", true)
-	if err := i.act(ctx, "demote", &t.Transition); err != nil {
-		return err
+	if i.mem.inherited != "demote" {
+		i.notify(ctx, t, "pre", "demote", true)
+		if err := i.act(ctx, "demote", &t.Transition); err != nil {
+			return err
+		}
 	}
+	i.mem.inherited = ""
 	role, detail := i.observe(ctx)
 	if role != crm.Unpromoted && role != crm.Stopped {
 		return fmt.Errorf("the demote action succeeded, but %w", detail)
@@ -133,6 +136,11 @@ func (i *local) promote(ctx context.Context, t *transition) error {
 	if err := i.act(ctx, "promote", &t.Transition); err != nil {
 		return i.refused(ctx, t, err)
 	}
+	return i.completePromotion(ctx, t)
+}
+
+// completePromotion follows a promote action that has succeeded.
+func (i *local) completePromotion(ctx context.Context, t *transition) error {
 	state, err := i.update(ctx, func(s *crm.State) { s.RecordPromotion(i.clone.Self, time.Now()) })
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/ocf"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -112,8 +113,29 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if s.promotable() {
 		return nil // Promote has done the work
 	}
+	resumed := inst.Resumed && s.record.Begun
+	if !resumed || !s.job("start").Started() {
+		if resumed && s.monitor(ctx) == nil {
+			return nil // the previous agent was waiting only for the resource's probes
+		}
+		if err := t.begin(ctx, s); err != nil {
+			return err
+		}
+	}
+	err = s.start(ctx)
+	if err == nil || proc.Detached(ctx) {
+		return err
+	}
+	return errors.Join(err, s.objection, t.Terminate(context.WithoutCancel(ctx), inst))
+}
+
+// begin does what precedes the start action.
+func (t *Type) begin(ctx context.Context, s *subject) error {
+	if proc.Detached(ctx) {
+		return context.Cause(ctx)
+	}
 	if s.record.Begun { // an interrupted start of this instance
-		if err := t.Terminate(ctx, inst); err != nil {
+		if err := t.Terminate(ctx, s.inst); err != nil {
 			return fmt.Errorf("cleaning up after an earlier start: %w", err)
 		}
 	}
@@ -121,11 +143,8 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 		return errors.Join(err, s.removePrivate())
 	}
 	s.record.Begun = true
-	if err := inst.Save(s.record); err != nil {
+	if err := s.inst.Save(s.record); err != nil {
 		return errors.Join(err, s.removePrivate())
-	}
-	if err := s.start(ctx); err != nil {
-		return errors.Join(err, s.objection, t.Terminate(context.WithoutCancel(ctx), inst))
 	}
 	return nil
 }
@@ -189,24 +208,16 @@ func (s *subject) notRunning(ctx context.Context) error {
 }
 
 func (s *subject) start(ctx context.Context) error {
-	if err := s.cgroup.Create(); err != nil {
-		return err
-	}
-	dir, err := s.cgroup.Open()
-	if err != nil {
-		return err
-	}
-	defer func() { _ = dir.Close() }()
 	timeout, done := s.allow(ctx, "start")
 	defer done()
 	if err := s.inst.MayStart(); err != nil {
 		return fmt.Errorf("not starting %s: %w", s.agent, err)
 	}
-	if err := s.run(ctx, ocf.Call{Action: "start", Timeout: timeout, Cgroup: dir}); err != nil {
+	if err := s.runAs(ctx, ocf.Call{Action: "start", Timeout: timeout}, s.job("start")); err != nil {
 		return err
 	}
 	s.noteContained(s.populated())
-	return nil
+	return s.job("start").Forget()
 }
 
 // Offline has the agent stop the resource, and kills what is left of it.
@@ -218,9 +229,17 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if s.promotable() {
 		return nil // Demote follows
 	}
+	if s.job("start").Started() { // a start that an earlier agent left must not go on during the stop
+		return t.Terminate(ctx, inst)
+	}
+	if !inst.Resumed {
+		if err := s.job("stop").Kill(ctx); err != nil {
+			return fmt.Errorf("ending an earlier stop of %s: %w", inst.Resource, err)
+		}
+	}
 	if s.record.Begun {
 		timeout, done := s.allow(ctx, "stop")
-		err := s.stopped(ctx, s.run(ctx, ocf.Call{Action: "stop", Timeout: timeout}))
+		err := s.stopped(ctx, s.runAs(ctx, ocf.Call{Action: "stop", Timeout: timeout}, s.job("stop")))
 		done()
 		if err != nil {
 			return err
@@ -239,7 +258,7 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	if s.promotable() {
 		return s.endPromotion(ctx)
 	}
-	if err := s.cgroup.Kill(ctx); err != nil {
+	if err := s.killProcesses(ctx); err != nil {
 		return fmt.Errorf("killing %s: %w", inst.Resource, err)
 	}
 	if s.record.Begun {
@@ -269,7 +288,7 @@ func (s *subject) stopped(ctx context.Context, err error) error {
 
 // gone removes the cgroup with what may be left in it, and notes that nothing is.
 func (s *subject) gone(ctx context.Context) error {
-	if err := s.cgroup.Kill(ctx); err != nil {
+	if err := s.killProcesses(ctx); err != nil {
 		return fmt.Errorf("stopping %s: %w", s.inst.Resource, err)
 	}
 	if s.record.Begun {

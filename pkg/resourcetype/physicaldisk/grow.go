@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
 // Maintain implements resourcetype.Maintainer: the file system grows with its device, if the spec says so, and one that is full is told.
@@ -16,7 +16,7 @@ func (t *Type) Maintain(ctx context.Context, inst *resourcetype.Instance) error 
 	}
 	place := t.place(p, r)
 	if p.Resize == v1alpha1.ResizeGrow && !place.ReadOnly {
-		fs, err := filesystem.Of(p.FSType)
+		fs, err := diskfault.FileSystem(inst, p.FSType)
 		if err != nil {
 			return err
 		}

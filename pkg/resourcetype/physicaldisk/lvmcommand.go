@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 )
 
 // allDevices makes LVM ignore the host's devices file, which lists only the disks that were added on this host.
@@ -23,7 +24,7 @@ func OwnerConfig(clusterID string, node model.NodeID) string {
 
 // tool runs a command for a volume group. One that hangs is left behind, and holds up only this volume group.
 func (l lvm) tool(ctx context.Context, group, name string, args ...string) ([]byte, error) {
-	return bounded.Do(ctx, "volume group "+group, toolLimit, func() ([]byte, error) {
+	return bounded.Do(ctx, "volume group "+group, blockio.Limit(ctx, toolLimit), func() ([]byte, error) {
 		out, err := l.run(ctx, name, args...)
 		if err != nil && strings.Contains(err.Error(), "unrecognized option '--devices'") {
 			return l.run(ctx, name, withFilter(args)...)

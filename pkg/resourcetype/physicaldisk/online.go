@@ -7,18 +7,24 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
 // Online makes the device usable, which Reserve has acquired: right identity, checked, mounted, with the lease and the reservation
 // looked at before each step that writes.
 func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
+	ctx = blockio.AllowPendingTimeout(ctx, inst)
 	return t.faults(inst).Acquire(ctx, inst, func() error { return t.online(ctx, inst) })
 }
+
+// Resumes implements resourcetype.Resumer.
+func (*Type) Resumes() {}
 
 func (t *Type) online(ctx context.Context, inst *resourcetype.Instance) error {
 	p, _, err := load(inst)
@@ -39,7 +45,11 @@ func (t *Type) online(ctx context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	if p.MountPath != "" {
-		if err := t.mount(ctx, inst, p, &r); err != nil {
+		err := t.mount(ctx, inst, p, &r)
+		if proc.Detached(ctx) {
+			return context.Cause(ctx) // the check goes on
+		}
+		if err != nil {
 			return errors.Join(err, t.Terminate(ctx, inst))
 		}
 	}
@@ -102,7 +112,7 @@ func (t *Type) refresh(ctx context.Context, inst *resourcetype.Instance, p *v1al
 
 // mount checks the file system and mounts it.
 func (t *Type) mount(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.PhysicalDisk, r *record) error {
-	fs, err := filesystem.Of(p.FSType)
+	fs, err := diskfault.FileSystem(inst, p.FSType)
 	if err != nil {
 		return err
 	}
@@ -142,7 +152,10 @@ func (t *Type) mount(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 
 // clear removes what an interrupted start has left, and refuses anybody else's mount.
 func (t *Type) clear(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.PhysicalDisk) error {
-	if err := t.Terminate(ctx, inst); err != nil || p.MountPath == "" {
+	if err := diskfault.SettleJobs(ctx, inst); err != nil {
+		return err
+	}
+	if err := t.takeAway(ctx, inst, filesystem.Jobs{}); err != nil || p.MountPath == "" {
 		return err
 	}
 	return filesystem.Vacant(p.MountPath)
@@ -158,12 +171,16 @@ func (t *Type) mayWrite(ctx context.Context, inst *resourcetype.Instance) error 
 
 // Offline unmounts, flushes what is cached and leaves the reservation parked (O15).
 func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
+	ctx = blockio.AllowPendingTimeout(ctx, inst)
 	return t.faults(inst).Release(ctx, inst, func() error { return t.offline(ctx, inst) })
 }
 
 func (t *Type) offline(ctx context.Context, inst *resourcetype.Instance) error {
 	p, r, err := load(inst)
 	if err != nil || r.Device == "" && r.Volume == nil {
+		return err
+	}
+	if err := diskfault.Jobs(inst).Kill(ctx); err != nil {
 		return err
 	}
 	if r.MountPath != "" && r.serves() {
@@ -205,20 +222,23 @@ func (t *Type) release(ctx context.Context, p *v1alpha1.PhysicalDisk, r record) 
 // it get errors. A volume that they keep from being deactivated can no longer be written through the file system; it is deactivated
 // when the disk is reserved the next time.
 func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error {
+	return t.takeAway(ctx, inst, diskfault.Jobs(inst))
+}
+
+// takeAway is Terminate, and kills the given jobs. That follows the start of the drain, because a tool may be waiting for queued I/O.
+func (t *Type) takeAway(ctx context.Context, inst *resourcetype.Instance, jobs filesystem.Jobs) error {
 	p, r, err := load(inst)
 	if err != nil {
-		return err
+		return errors.Join(err, jobs.Kill(ctx))
 	}
 	if r.Device != "" && t.place(p, r).Ours() {
 		t.drains.start(inst.Log, r)
 	}
 	if r.MountPath != "" && r.Device != "" {
-		if err := t.place(p, r).TakeAway(ctx); err != nil {
-			return err
-		}
+		err = t.place(p, r).TakeAway(ctx)
 	}
-	if r.Volume == nil {
-		return nil
+	if err := errors.Join(err, jobs.Kill(ctx)); err != nil || r.Volume == nil {
+		return err
 	}
 	t.serving.Delete(r.Volume.device())
 	if err := t.host.Deactivate(ctx, *r.Volume); err != nil {
@@ -301,6 +321,10 @@ func (t *Type) adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	_, r, err := load(inst)
 	if err != nil {
 		return err
+	}
+	if !r.Online && diskfault.Jobs(inst).Preparing() {
+		// The check keeps the disks busy. Other volumes on them can be reserved only if this process knows that it holds them.
+		return cmp.Or(t.disks.Adopt(ctx, inst, r.Disks, r.earlier()), errors.New("the file system check has not finished"))
 	}
 	if !r.Online || len(r.Disks) == 0 {
 		return errors.New("the disk was not online")

@@ -8,6 +8,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/internal/mpath"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/blockdev"
 )
 
@@ -90,10 +91,7 @@ func drain(ctx context.Context, log logr.Logger, r record, maps []blockdev.Devic
 				log.V(1).Info("Failed to turn off multipath queueing; the forced stop may hang", "disk", m.Path, "error", err.Error())
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(drainInterval):
-		}
+		_ = tick.Sleep(ctx, drainInterval) // the loop checks ctx
 	}
 	for m := range changed {
 		if err := mpath.SetQueueing(context.WithoutCancel(ctx), m, true); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
 // Name is the type's name in Resource.spec.type.
@@ -77,6 +78,7 @@ var (
 	_ resourcetype.Type     = (*Type)(nil)
 	_ resourcetype.Reserver = (*Type)(nil)
 	_ resourcetype.Watcher  = (*Type)(nil)
+	_ resourcetype.Resumer  = (*Type)(nil)
 
 	_ resourcetype.Maintainer = (*Type)(nil)
 
@@ -177,7 +179,8 @@ func (t *Type) reserve(ctx context.Context, inst *resourcetype.Instance) (resour
 	if err != nil {
 		return none, err
 	}
-	if r.Online && r.Epoch > 0 && r.Epoch <= inst.Epoch && r.serves() {
+	inUse := r.Online && r.serves() || diskfault.Jobs(inst).Preparing()
+	if inUse && r.Epoch > 0 && r.Epoch <= inst.Epoch {
 		if r.Result, err = t.disks.Advance(ctx, inst, r.Disks, r.earlier()); err != nil {
 			return r.Result, err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
@@ -60,8 +61,22 @@ func (d *disk) ownStatus() (drbd.Status, error) {
 	return s, err
 }
 
-// demote returns once the device takes no writes. It abandons a device that is frozen or stays open.
+// demote returns once the device takes no writes, and no tool works on it. A tool keeps the device open, so it is killed first. But
+// on a frozen device it exits only when the role has ended.
 func (d *disk) demote(ctx context.Context, p patience) error {
+	d.freeze.observe(false, time.Now())
+	jobs := diskfault.Jobs(d.inst)
+	limited, cancel := context.WithTimeout(ctx, p.shutdown)
+	defer cancel()
+	_ = jobs.Kill(limited)
+	if err := d.endRole(ctx, p); err != nil {
+		return err
+	}
+	return jobs.Kill(ctx)
+}
+
+// endRole returns once the device takes no writes. It abandons a device that is frozen or stays open.
+func (d *disk) endRole(ctx context.Context, p patience) error {
 	if s, err := d.ownStatus(); err != nil || !s.Primary {
 		return err
 	}

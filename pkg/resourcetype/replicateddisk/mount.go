@@ -1,6 +1,7 @@
 package replicateddisk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,6 +60,7 @@ func (d *disk) promoted() (drbd.Status, error) {
 
 // Online checks and mounts the file system of the promoted device.
 func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
+	ctx = blockio.AllowPendingTimeout(ctx, inst)
 	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
 		if _, err := d.promoted(); err != nil || d.spec.MountPath == "" {
 			return err
@@ -68,8 +70,11 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 }
 
 func (d *disk) mount(ctx context.Context) error {
-	fs, err := filesystem.Of(d.spec.FSType)
+	fs, err := diskfault.FileSystem(d.inst, d.spec.FSType)
 	if err != nil {
+		return err
+	}
+	if err := diskfault.SettleJobs(ctx, d.inst); err != nil {
 		return err
 	}
 	if err := d.place().TakeAway(ctx); err != nil {
@@ -94,7 +99,7 @@ func (d *disk) mount(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	if err := d.inst.MayStart(); err != nil {
+	if err := cmp.Or(context.Cause(ctx), d.inst.MayStart()); err != nil {
 		return err
 	}
 	return fs.Mount(path, path, d.spec.MountPath, d.spec.Options)
@@ -102,8 +107,9 @@ func (d *disk) mount(ctx context.Context) error {
 
 // Offline unmounts and flushes the device. While I/O is frozen it waits, because the agent is about to release the peer.
 func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
+	ctx = blockio.AllowPendingTimeout(ctx, inst)
 	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
-		_, err := bounded.Do(ctx, "unmount of "+d.device.Path(), unmountLimit, func() (struct{}, error) {
+		_, err := bounded.Do(ctx, "unmount of "+d.device.Path(), blockio.Limit(ctx, unmountLimit), func() (struct{}, error) {
 			return struct{}{}, d.faults().Release(ctx, inst, func() error { return d.unmount(ctx) })
 		})
 		return err
@@ -112,6 +118,9 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 
 func (d *disk) unmount(ctx context.Context) error {
 	if s, err := d.ownStatus(); err != nil || !s.Primary {
+		return err
+	}
+	if err := diskfault.Jobs(d.inst).Kill(ctx); err != nil {
 		return err
 	}
 	place := d.place()
@@ -152,7 +161,13 @@ func (t *Type) LooksAlive(_ context.Context, inst *resourcetype.Instance) error 
 }
 
 func (d *disk) looksAlive() error {
-	if _, err := d.promoted(); err != nil || d.spec.MountPath == "" {
+	s, err := d.promoted()
+	limit := cmp.Or(d.inst.PendingTimeout, v1alpha1.DefaultPendingTimeout)
+	if d.freeze.observe(err == nil && s.Frozen, time.Now()) > limit {
+		return fmt.Errorf("I/O on %s has been frozen for longer than pendingTimeout (%s): the replica does not answer, and the cluster has not "+
+			"recorded that it is out of sync; check the other nodes and the witness", d.device.Path(), limit)
+	}
+	if err != nil || d.spec.MountPath == "" {
 		return err
 	}
 	return d.place().Mounted()
@@ -172,7 +187,7 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 	return filesystem.Watch(ctx, d.looksAlive), nil
 }
 
-// IsAlive writes to the file system, or reads a raw device. A freeze is no failure: a restart would not end it.
+// IsAlive writes to the file system, or reads a raw device. A freeze is a failure only when it outlasts the pendingTimeout.
 func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
 		if err := d.looksAlive(); err != nil || d.frozen() {
@@ -232,7 +247,7 @@ func (d *disk) grow(ctx context.Context) error {
 	if d.spec.MountPath == "" || d.place().ReadOnly {
 		return nil
 	}
-	fs, err := filesystem.Of(d.spec.FSType)
+	fs, err := diskfault.FileSystem(d.inst, d.spec.FSType)
 	if err != nil {
 		return err
 	}

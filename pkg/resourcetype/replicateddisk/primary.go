@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
@@ -22,7 +23,7 @@ const primaryInterval = 250 * time.Millisecond
 // Promote implements resourcetype.Promotable.
 func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
 	return t.with(inst, goal, func(d *disk) error {
-		err := d.promote(ctx)
+		err := d.promote(blockio.AllowPendingTimeout(ctx, inst))
 		_, refused := errors.AsType[*resourcetype.RefusedError](err)
 		if _, ok := errors.AsType[*finding](err); ok && !refused {
 			return resourcetype.Unmet(model.PreconditionPromotable, err)
@@ -140,7 +141,7 @@ func (d *disk) format(ctx context.Context) error {
 	if !d.goal.Create || d.spec.FSType == "" || !d.marker(formatting).isSet() {
 		return nil
 	}
-	fs, err := filesystem.Of(d.spec.FSType)
+	fs, err := diskfault.FileSystem(d.inst, d.spec.FSType)
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,7 @@ var (
 	_ resourcetype.Flusher    = (*Type)(nil)
 	_ resourcetype.Staller    = (*Type)(nil)
 	_ resourcetype.Checker    = (*Type)(nil)
+	_ resourcetype.Resumer    = (*Type)(nil)
 )
 
 // New returns the type.
@@ -54,6 +55,9 @@ type memory struct {
 	started atomic.Bool
 	// body is the inspection of an attached device whose metadata an administrator has created.
 	body *drbd.Content
+
+	// freeze times the freeze of a primary.
+	freeze freezeTimer
 
 	// stamping is held while the stamp's file is open, and while the file system is being unmounted.
 	stamping     sync.Mutex
@@ -115,6 +119,9 @@ func (t *Type) with(inst *resourcetype.Instance, goal resourcetype.Goal, f func(
 
 // Promotes implements resourcetype.Promotable.
 func (*Type) Promotes(json.RawMessage) bool { return true }
+
+// Resumes implements resourcetype.Resumer.
+func (*Type) Resumes() {}
 
 // Stalls implements resourcetype.Staller.
 func (*Type) Stalls() {}

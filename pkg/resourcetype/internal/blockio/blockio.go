@@ -10,16 +10,35 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
+	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
 // LookLimit is how long the first read of a disk may take.
 const LookLimit = 20 * time.Second
 
+type allowanceKey struct{}
+
+// AllowPendingTimeout returns the context for a start or a stop. If the operator has set a pendingTimeout, no step of it is
+// abandoned earlier.
+func AllowPendingTimeout(ctx context.Context, inst *resourcetype.Instance) context.Context {
+	if inst.PendingTimeout == v1alpha1.DefaultPendingTimeout {
+		return ctx
+	}
+	return context.WithValue(ctx, allowanceKey{}, inst.PendingTimeout)
+}
+
+// Limit returns how long a step may take: its usual limit, or what AllowPendingTimeout allows if that is longer.
+func Limit(ctx context.Context, usual time.Duration) time.Duration {
+	allowed, _ := ctx.Value(allowanceKey{}).(time.Duration)
+	return max(usual, allowed)
+}
+
 // Look reports what is at the start of the device.
 func Look(ctx context.Context, device string) (filesystem.Finding, error) {
-	return bounded.Do(ctx, device, LookLimit, func() (filesystem.Finding, error) {
+	return bounded.Do(ctx, device, Limit(ctx, LookLimit), func() (filesystem.Finding, error) {
 		file, err := os.Open(device)
 		if err != nil {
 			return filesystem.Finding{}, err
@@ -34,7 +53,7 @@ const flushLimit = time.Minute
 
 // Flush waits until the disk has what was written to the device. A device that is gone has nothing in its cache.
 func Flush(ctx context.Context, device string) error {
-	_, err := bounded.Do(ctx, device, flushLimit, func() (struct{}, error) {
+	_, err := bounded.Do(ctx, device, Limit(ctx, flushLimit), func() (struct{}, error) {
 		fd, err := unix.Open(device, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 		if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ENXIO) {
 			return struct{}{}, nil

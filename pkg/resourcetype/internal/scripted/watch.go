@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/pidfd"
 )
@@ -50,10 +51,8 @@ func reaped(ctx context.Context, pid int) {
 	ctx, cancel := context.WithTimeout(ctx, reapTime)
 	defer cancel()
 	for unix.Kill(pid, 0) == nil {
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 5*time.Millisecond) != nil {
 			return
-		case <-time.After(5 * time.Millisecond):
 		}
 	}
 }

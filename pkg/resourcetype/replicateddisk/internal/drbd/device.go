@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/bounded"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 )
 
 // commandLimit allows for writing the bitmap of a large device.
@@ -190,9 +191,10 @@ func run(ctx context.Context, object, name string, args ...string) (string, erro
 	if err := ctx.Err(); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commandLimit)
+	limit := blockio.Limit(ctx, commandLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
-	return bounded.Do(ctx, object, commandLimit, func() (string, error) {
+	return bounded.Do(ctx, object, limit, func() (string, error) {
 		var out, problems proc.Buffer
 		err := proc.Run(ctx, proc.Command{
 			Path: name, Args: args, Env: []string{"DRBD_DONT_WARN_ON_VERSION_MISMATCH=1"}, Stdout: &out, Stderr: &problems,
