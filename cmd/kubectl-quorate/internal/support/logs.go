@@ -16,11 +16,13 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/output"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -36,29 +38,37 @@ type logsOptions struct {
 	tail   int64
 	since  time.Duration
 	follow bool
+	node   string
 }
 
 func logsCommand(env *cli.Env) *cobra.Command {
 	o := &logsOptions{Env: env}
 	c := &cobra.Command{
-		Use:     "logs [NODE | res/NAME]",
+		Use:     "logs [GROUP | res/NAME | NODE]",
 		GroupID: cli.GroupInspect,
-		Short:   "Show manager or agent logs, or locate a resource's output",
-		Long: `Without an argument, shows the managers' logs. With a node, shows its agent's log. If the manager or
+		Short:   "Show the output of a group or resource, or the logs of managers and agents",
+		Long: `With a group or a resource, shows the last output of its processes on the nodes that run it, standbys
+included. After a failover, --node shows the output on the former owner. The agents return at most
+128 KiB for each resource, through the API server. This needs the verbs create, get and delete on
+logrequests.quorate.io in the namespace.
+
+Without an argument, shows the managers' logs. With a node, shows its agent's log. If the manager or
 agent does not run as a pod, prints the command that reads the log on the host.
 
-With a resource, prints the command that reads its output on the host.`,
-		Example: `  kubectl quorate logs --since 10m
-  kubectl quorate logs node-a --follow
-  kubectl quorate logs res/shop-app -n demo`,
+A bare name is a node, a group or a resource, in that order. Write rg/NAME or res/NAME to choose.`,
+		Example: `  kubectl quorate logs shop -n demo
+  kubectl quorate logs res/shop-app -n demo --node node-a --tail 20
+  kubectl quorate logs --since 10m
+  kubectl quorate logs node-a --follow`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: o.complete,
 		RunE:              func(c *cobra.Command, args []string) error { return o.run(c, args) },
 	}
 	f := c.Flags()
-	f.Int64Var(&o.tail, "tail", 100, "number of recent lines to show; -1 shows all")
+	f.Int64Var(&o.tail, "tail", output.DefaultLines, "number of recent lines to show; -1 shows all")
 	f.DurationVar(&o.since, "since", 0, "show only lines newer than this duration")
 	f.BoolVar(&o.follow, "follow", false, "keep running and show new lines")
+	f.StringVar(&o.node, "node", "", "show the output of a group or resource on this node, such as a former owner")
 	return c
 }
 
@@ -66,11 +76,17 @@ func (o *logsOptions) run(c *cobra.Command, args []string) error {
 	if o.since < 0 || o.tail < -1 {
 		return errors.New("flags --since and --tail must not be negative, except for --tail -1")
 	}
+	if problems := validation.IsDNS1123Label(o.node); o.node != "" && len(problems) > 0 {
+		return fmt.Errorf("--node %q is not the name of a node", o.node)
+	}
 	own, err := newPodClient(o.Env)
 	if err != nil {
 		return err
 	}
 	ctx, out := c.Context(), c.OutOrStdout()
+	if len(args) == 0 && o.node != "" {
+		return errNodeFlag
+	}
 	if len(args) == 0 {
 		return withHostHint(o.managers(ctx, out, own), "if the manager runs as a service, run on its host: journalctl -u quorate-manager")
 	}
@@ -78,19 +94,45 @@ func (o *logsOptions) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	ref, err := o.ParseRef(args[0], cli.KindNode, cli.KindResource)
+	ref, err := o.ParseRef(args[0], cli.KindNode, cli.KindGroup, cli.KindResource)
 	if err != nil {
 		return err
 	}
-	if ref.Bare || ref.Kind == cli.KindNode {
-		return withHostHint(o.agent(ctx, out, api, own, ref.Name), "if the agent runs as a service, run on "+ref.Name+": journalctl -u quorate-agent")
+	w, err := o.resolve(ctx, api, ref)
+	switch {
+	case err != nil:
+		return err
+	case w != nil:
+		return o.showWorkload(c, api, w)
+	case o.node != "":
+		return errNodeFlag
 	}
-	r := &v1alpha1.Resource{}
-	if err := api.Get(ctx, load.ResourceKey(ctx, o.Env, api, ref), r); err != nil {
-		return fmt.Errorf("reading the resource: %w", err)
+	return withHostHint(o.agent(ctx, out, api, own, ref.Name), "if the agent runs as a service, run on "+ref.Name+": journalctl -u quorate-agent")
+}
+
+var errNodeFlag = errors.New("--node needs a group or a resource; for an agent's log, run kubectl quorate logs NODE")
+
+// resolve returns the group or resource that an argument names, or nil for a node.
+func (o *logsOptions) resolve(ctx context.Context, api client.Reader, ref cli.Ref) (*workload, error) {
+	if ref.Kind == cli.KindNode {
+		return nil, nil
 	}
-	_, err = io.WriteString(out, outputOf(r))
-	return err
+	var notNode error
+	if ref.Bare {
+		if notNode = api.Get(ctx, client.ObjectKey{Name: ref.Name}, &v1alpha1.Node{}); notNode == nil {
+			return nil, nil
+		}
+	}
+	w, err := o.findWorkload(ctx, api, ref)
+	switch {
+	case w != nil || err != nil:
+		return w, err
+	case apierrors.IsForbidden(notNode):
+		return nil, fmt.Errorf("group or resource %q not found, and you may not read nodes; check the name and --namespace", ref.Name)
+	case ref.Bare:
+		return nil, fmt.Errorf("node, group or resource %q not found; check the name and --namespace", ref.Name)
+	}
+	return nil, fmt.Errorf("group or resource %q not found in namespace %s", ref.Name, ref.Namespace)
 }
 
 // withHostHint adds to a permission error how to read the log without the API server.
@@ -179,31 +221,29 @@ func (o *logsOptions) show(ctx context.Context, out io.Writer, own *podClient, l
 	return errors.Join(errs...)
 }
 
-// outputOf says where the output of a resource's processes is.
-func outputOf(r *v1alpha1.Resource) string {
+// stateOf returns the roles of a resource's instances and its message, a line each.
+func stateOf(r *v1alpha1.Resource) string {
 	var b strings.Builder
-	nodes := []string{r.Status.Node}
-	for _, m := range r.Status.Members {
-		nodes = append(nodes, m.Node)
-	}
 	for i := range r.Status.Instances {
 		instance := &r.Status.Instances[i]
-		if !slices.Contains(nodes, instance.Node) {
-			nodes = append(nodes, instance.Node)
-		}
 		fmt.Fprintln(&b, strings.TrimSuffix(instance.Node+" is "+overview.Role(instance)+": "+printable.Line(overview.InstanceNote(instance)), ": "))
 	}
-	nodes = slices.DeleteFunc(nodes, func(n string) bool { return n == "" })
-	where := strings.Join(nodes, " and ")
 	if r.Status.Message != "" {
 		fmt.Fprintf(&b, "%s is %s: %s\n", r.Name, r.Status.State, r.Status.Message)
 	}
-	switch {
-	case where == "":
-		fmt.Fprintf(&b, "%s has not run on any node yet, so it has no output.\n", r.Name)
+	return b.String()
+}
+
+// hostCommand says how to read a resource's output on hosts whose agents do not return it.
+func hostCommand(r *v1alpha1.Resource, nodes []string) string {
+	var b strings.Builder
+	where := strings.Join(nodes, " and ")
+	switch app := r.Spec.GenericApplication; {
+	case app != nil && app.Output == v1alpha1.OutputJournal:
+		fmt.Fprintf(&b, "To read its output, run on %s: journalctl -t %s.%s\n", where, r.Namespace, r.Name)
 	case r.Spec.GenericService != nil:
 		fmt.Fprintf(&b, "To read its output, run on %s: journalctl -u %s\n", where, r.Spec.GenericService.Unit)
-	case r.Spec.GenericApplication != nil, r.Spec.OCF != nil, r.Spec.Custom != nil, r.Spec.Container != nil, r.Spec.PostgreSQL != nil:
+	case app != nil, r.Spec.OCF != nil, r.Spec.Custom != nil, r.Spec.Container != nil, r.Spec.PostgreSQL != nil:
 		path := outlog.Path(&resourcetype.Instance{RunDir: agentRunDir, Resource: resourcetype.Identity{Namespace: r.Namespace, Name: r.Name}})
 		fmt.Fprintf(&b, "To read its output, run on %s: tail -n 100 %s\n", where, path)
 	case r.Spec.ReplicatedDisk != nil:
@@ -217,12 +257,18 @@ func outputOf(r *v1alpha1.Resource) string {
 	return b.String()
 }
 
-// complete offers nodes, and the resources of the namespace.
+// complete offers nodes, and the groups and resources of the namespace.
 func (o *logsOptions) complete(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	offers, directive := load.CompleteResources(c, o.Env, args)
 	api, err := o.Client()
 	if err != nil || len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	var groups v1alpha1.ResourceGroupList
+	if api.List(c.Context(), &groups, client.InNamespace(load.CompletionNamespace(o.Env))) == nil {
+		for i := range groups.Items {
+			offers = append(offers, "rg/"+groups.Items[i].Name)
+		}
 	}
 	var nodes v1alpha1.NodeList
 	if api.List(c.Context(), &nodes) == nil {

@@ -58,8 +58,8 @@ func TestPodLogs(t *testing.T) {
 
 func TestLogOfAShare(t *testing.T) {
 	r := &v1alpha1.Resource{}
-	r.Namespace, r.Spec.GroupName, r.Spec.FileShare, r.Status.Node = "demo", "files", &v1alpha1.FileShare{Protocol: "SMB"}, "node-a"
-	if got := outputOf(r); !strings.Contains(got, "on node-a: tail -n 100 /run/quorate/shares/demo.files.smb.log") {
+	r.Namespace, r.Spec.GroupName, r.Spec.FileShare = "demo", "files", &v1alpha1.FileShare{Protocol: "SMB"}
+	if got := hostCommand(r, []string{"node-a"}); !strings.Contains(got, "on node-a: tail -n 100 /run/quorate/shares/demo.files.smb.log") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -76,6 +76,7 @@ func Register(ctx context.Context, server *web.Server, source feed.Source, env *
 	server.Get(drillPrefix+"/{object...}", a.drill)
 	a.Change(drillPrefix+"/{object...}", a.drill)
 	a.registerEditor()
+	server.Get(logsPrefix+"/{object...}", a.logs)
 	server.Get("/what-if/nodes/{name}", a.whatIf)
 	server.Get(activityPath, a.activities.listPage)
 	server.Get(activityPath+"/{id}", a.activities.page)

@@ -324,11 +324,11 @@ func TestToolbarFollowsTheState(t *testing.T) {
 	b := serve(t, demo(t), false)
 	for _, step := range []struct{ action, object, want string }{
 		{"", "cluster", "Start maintenance Edit"},
-		{"", "groups/demo/shop", "Move Drill Take offline Start maintenance Edit Delete " + drillSimulated},
-		{"", "resources/demo/shop-ip", "Take offline Simulate failure Edit Delete"},
-		{"offline", "resources/demo/shop-ip", "Bring online Edit Delete"},
-		{"offline", "groups/demo/shop", "Bring online Start maintenance Edit Delete"},
-		{"maintenance-on", "groups/demo/shop", "End maintenance Edit Delete"},
+		{"", "groups/demo/shop", "Move Drill Take offline Start maintenance Logs Edit Delete " + drillSimulated},
+		{"", "resources/demo/shop-ip", "Take offline Simulate failure Logs Edit Delete"},
+		{"offline", "resources/demo/shop-ip", "Bring online Logs Edit Delete"},
+		{"offline", "groups/demo/shop", "Bring online Start maintenance Logs Edit Delete"},
+		{"maintenance-on", "groups/demo/shop", "End maintenance Logs Edit Delete"},
 		{"", "nodes/node-c", "What if this node dies? Power off Drain Pause Start maintenance Edit"},
 		{"drain", "nodes/node-c", "What if this node dies? Power off Resume Start maintenance Edit"},
 		{"power-off", "nodes/node-c", "Power on Resume Start maintenance Edit"},

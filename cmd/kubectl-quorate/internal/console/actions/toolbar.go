@@ -26,9 +26,9 @@ func (a *Actions) Toolbar(r *web.Request, object client.Object) web.Toolbar {
 	case *v1alpha1.Node:
 		bar = nodeButtons(r, o)
 	case *v1alpha1.ResourceGroup:
-		bar = groupButtons(r, o)
+		bar = append(groupButtons(r, o), logsButton(o))
 	case *v1alpha1.Resource:
-		bar = resourceButtons(r, o)
+		bar = append(resourceButtons(r, o), logsButton(o))
 	}
 	if object.GetNamespace() != "" && snapshot.IsCore(object, r.State.Objects.Name) {
 		return bar // the manager derives the core group from the Cluster
@@ -103,10 +103,8 @@ func groupButtons(r *web.Request, g *v1alpha1.ResourceGroup) web.Toolbar {
 	case g.Spec.DesiredState == v1alpha1.DesiredOffline:
 		bar = append(bar, primary(button(r, verbOnline, g)))
 	default:
-		if g.Status.State == v1alpha1.GroupFailed {
-			b := primary(button(r, verbOnline, g))
-			b.Label = "Retry"
-			bar = append(bar, b)
+		if retriable(g) {
+			bar = append(bar, retryButton(r, g))
 		}
 		if !snapshot.Balanced(g) {
 			bar = append(bar, button(r, verbMove, g))
@@ -119,11 +117,26 @@ func groupButtons(r *web.Request, g *v1alpha1.ResourceGroup) web.Toolbar {
 	return append(bar, maintenanceButton(r, g, g.Spec.Maintenance))
 }
 
+func retryButton(r *web.Request, g *v1alpha1.ResourceGroup) web.Button {
+	b := primary(button(r, verbOnline, g))
+	b.Label = "Retry"
+	return b
+}
+
+// retriable reports whether a group has failed and is wanted online.
+func retriable(g *v1alpha1.ResourceGroup) bool {
+	return g.Status.State == v1alpha1.GroupFailed && !g.Spec.Maintenance && g.Spec.DesiredState != v1alpha1.DesiredOffline
+}
+
 func resourceButtons(r *web.Request, res *v1alpha1.Resource) web.Toolbar {
 	if res.Spec.DesiredState == v1alpha1.DesiredOffline {
 		return web.Toolbar{primary(button(r, verbOnline, res))}
 	}
-	bar := web.Toolbar{button(r, verbOffline, res)}
+	var bar web.Toolbar
+	if g := r.State.Objects.Group(snapshot.GroupKeyOf(snapshot.InEffect(res))); g != nil && retriable(g) {
+		bar = append(bar, retryButton(r, g))
+	}
+	bar = append(bar, button(r, verbOffline, res))
 	if res.Status.State == v1alpha1.ResourceOnline ||
 		slices.ContainsFunc(res.Status.Members, func(m v1alpha1.ResourceMember) bool { return m.State == v1alpha1.ResourceOnline }) {
 		bar = append(bar, button(r, verbFail, res))
