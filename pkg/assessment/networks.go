@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 )
 
 var networkChecks = []check{
@@ -211,14 +212,7 @@ func duplicateAddresses(s *scene) []Finding {
 		}
 	}
 	for _, r := range s.Resources {
-		address := ""
-		switch {
-		case r.Spec.IPAddress != nil:
-			address = r.Spec.IPAddress.Address
-		case r.Spec.NetworkLoadBalancer != nil:
-			address = r.Spec.NetworkLoadBalancer.ClusterIP
-		}
-		if p, err := netip.ParsePrefix(address); err == nil {
+		if p, err := netip.ParsePrefix(typespec.Describe(&r.Spec).VirtualIP); err == nil {
 			use(p.Addr().String(), resourceRef(r))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 )
 
 // restrictions recommends the options that an entry of allowedResourceTypes leaves unset. They are off by default because they can
@@ -24,8 +25,11 @@ func restrictions(s *scene) []Finding {
 	return found
 }
 
-func allowsAny(e *v1alpha1.AllowedResourceTypes, types ...v1alpha1.ResourceType) bool {
-	return slices.ContainsFunc(e.Types, func(t string) bool { return t == "*" || slices.Contains(types, v1alpha1.ResourceType(t)) })
+// allowsAny reports whether the entry allows a type that matches.
+func allowsAny(e *v1alpha1.AllowedResourceTypes, matches func(*typespec.Type) bool) bool {
+	return slices.ContainsFunc(typespec.Types, func(t *typespec.Type) bool {
+		return matches(t) && (slices.Contains(e.Types, "*") || slices.Contains(e.Types, string(t.Name)))
+	})
 }
 
 func missingRestrictions(e *v1alpha1.AllowedResourceTypes) []string {
@@ -35,16 +39,16 @@ func missingRestrictions(e *v1alpha1.AllowedResourceTypes) []string {
 			missing = append(missing, option)
 		}
 	}
-	mounts := len(e.MountRoots) > 0 && allowsAny(e, v1alpha1.TypePhysicalDisk, v1alpha1.TypeLoopbackDisk, v1alpha1.TypeReplicatedDisk)
-	containers := allowsAny(e, v1alpha1.TypeContainer)
+	mounts := len(e.MountRoots) > 0 && allowsAny(e, (*typespec.Type).IsDisk)
+	containers := allowsAny(e, func(t *typespec.Type) bool { return t.Name == v1alpha1.TypeContainer })
 	recommend(mounts, len(e.MountOptions) > 0, "mountOptions (such as [noatime])")
-	recommend(mounts || containers && len(e.MountRoots) > 0, e.ExclusivePaths, "exclusivePaths: true")
-	if e.ContainerClusterSupport || allowsAny(e, v1alpha1.TypeGenericApplication, v1alpha1.TypeGenericService, v1alpha1.TypeOCF, v1alpha1.TypeCustom) {
+	recommend(len(e.MountRoots) > 0 && allowsAny(e, func(t *typespec.Type) bool { return t.UsesPaths }), e.ExclusivePaths, "exclusivePaths: true")
+	if e.ContainerClusterSupport || allowsAny(e, func(t *typespec.Type) bool { return t.RunsAsRoot }) {
 		return missing // these types run as root on the hosts, which the remaining options cannot confine
 	}
 	recommend(mounts, slices.Contains(e.RequiredMountOptions, "nosuid") && slices.Contains(e.RequiredMountOptions, "nodev"),
 		"requiredMountOptions: [nosuid, nodev]")
-	recommend(allowsAny(e, v1alpha1.TypeContainer, v1alpha1.TypeIPAddress, v1alpha1.TypeNetworkLoadBalancer), len(e.AddressRanges) > 0, "addressRanges")
+	recommend(allowsAny(e, func(t *typespec.Type) bool { return t.UsesAddresses }), len(e.AddressRanges) > 0, "addressRanges")
 	recommend(containers, len(e.ContainerNetworks) > 0, "containerNetworks (without Host, if possible)")
 	recommend(containers, slices.Contains(e.RequiredDropCapabilities, v1alpha1.CapabilityNetRaw), "requiredDropCapabilities: [NET_RAW]")
 	return missing

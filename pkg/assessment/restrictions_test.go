@@ -14,6 +14,7 @@ func TestRecommendedRestrictions(t *testing.T) {
 		`{types: [NetworkName]}`:                             "",
 		`{types: [IPAddress]}`:                               "addressRanges",
 		`{types: [IPAddress], addressRanges: [10.0.0.0/28]}`: "",
+		`{types: [PostgreSQL], mountRoots: [/srv]}`:          "exclusivePaths",
 		`{types: ["*"], mountRoots: [/srv]}`:                 "mountOptions exclusivePaths",
 		`{types: [Container]}`:                               "addressRanges containerNetworks requiredDropCapabilities",
 		`{types: [PhysicalDisk], mountRoots: [/srv], mountOptions: [ro], exclusivePaths: true, requiredMountOptions: [nodev]}`: "requiredMountOptions",

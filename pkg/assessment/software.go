@@ -1,13 +1,12 @@
 package assessment
 
 import (
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/nfsconf"
-	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -77,7 +76,7 @@ func remedy(reason, node string) string {
 func (s *scene) neededBy(n *v1alpha1.Node, p *v1alpha1.AgentProblem) (names []string, here bool) {
 	elsewhere := false
 	for _, r := range s.Resources {
-		if !concerns(r, p) {
+		if p.Object != "" && !typespec.Needs(&r.Spec, p) {
 			continue
 		}
 		if slices.Contains(s.owners[snapshot.GroupKeyOf(r)], n) {
@@ -87,32 +86,4 @@ func (s *scene) neededBy(n *v1alpha1.Node, p *v1alpha1.AgentProblem) (names []st
 		}
 	}
 	return names, len(names) > 0 || !elsewhere
-}
-
-// concerns says that what a host lacks may be something that the resource needs.
-func concerns(r *v1alpha1.Resource, p *v1alpha1.AgentProblem) bool {
-	spec := &r.Spec
-	switch {
-	case p.Object == "":
-		return true
-	case spec.GenericService != nil:
-		return spec.GenericService.Unit == p.Object
-	case spec.Container != nil:
-		// The agent tells the full name of the image, with its registry and tag.
-		return p.Reason == v1alpha1.ProblemContainerd || strings.Contains(p.Object, spec.Container.Image)
-	case spec.FileShare != nil:
-		return strings.HasPrefix(p.Object, string(spec.FileShare.Protocol)+"/")
-	case spec.Custom != nil:
-		return path.Base(p.Object) == spec.Custom.Driver
-	case spec.PostgreSQL != nil:
-		return p.Object == pgconf.BinDir(spec.PostgreSQL)
-	case spec.OCF != nil:
-		return path.Base(p.Object) == spec.OCF.Agent
-	case spec.GenericApplication != nil:
-		return len(spec.GenericApplication.Command) > 0 && spec.GenericApplication.Command[0] == p.Object
-	case snapshot.Disk(r) != "", spec.ReplicatedDisk != nil:
-		// A tool has a plain name, units and OCF agents have not.
-		return p.Reason == problemUnsupported || p.Reason == v1alpha1.ProblemMissingTool && !strings.Contains(p.Object, "/") && !strings.HasSuffix(p.Object, ".service")
-	}
-	return false
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 )
 
 // CommandHash stands for a process's arguments.
@@ -55,17 +56,7 @@ func orUnknown(names ...string) string {
 }
 
 // MountPath is where the resource's disk is mounted; empty for other types.
-func MountPath(spec *v1alpha1.ResourceSpec) string {
-	switch {
-	case spec.LoopbackDisk != nil:
-		return spec.LoopbackDisk.MountPath
-	case spec.PhysicalDisk != nil:
-		return spec.PhysicalDisk.MountPath
-	case spec.ReplicatedDisk != nil:
-		return spec.ReplicatedDisk.MountPath
-	}
-	return ""
-}
+func MountPath(spec *v1alpha1.ResourceSpec) string { return typespec.DiskOf(spec).MountPath }
 
 // AddressOf is the resource's address without its prefix length, in the form in which hosts tell theirs; empty for other types.
 func AddressOf(spec *v1alpha1.ResourceSpec) string {

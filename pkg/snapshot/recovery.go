@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
 )
 
@@ -66,13 +67,7 @@ func disksWith(agent *v1alpha1.AgentStatus, problem string) []string {
 func reportOnlyDisks(resources []*v1alpha1.Resource) []string {
 	var disks []string
 	for _, r := range resources {
-		physical, loopback := r.Spec.PhysicalDisk, r.Spec.LoopbackDisk
-		report := physical != nil && physical.MountHolders == v1alpha1.MountHoldersReport ||
-			loopback != nil && loopback.MountHolders == v1alpha1.MountHoldersReport
-		if report && r.Spec.DesiredState != v1alpha1.DesiredOffline {
-			disks = append(disks, Disk(r))
-		}
-		if d := r.Spec.ReplicatedDisk; d != nil && d.MountHolders == v1alpha1.MountHoldersReport && r.Spec.DesiredState != v1alpha1.DesiredOffline {
+		if d := typespec.DiskOf(&r.Spec); d.MountHolders == v1alpha1.MountHoldersReport && r.Spec.DesiredState != v1alpha1.DesiredOffline {
 			disks = append(disks, d.Device)
 		}
 	}

@@ -4,32 +4,15 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
 )
 
 // Disk is the device or backing file of a shared disk; empty for other types, including ReplicatedDisk, which has no reservation.
-func Disk(r *v1alpha1.Resource) string {
-	switch {
-	case r.Spec.PhysicalDisk != nil:
-		return r.Spec.PhysicalDisk.Device
-	case r.Spec.LoopbackDisk != nil:
-		return r.Spec.LoopbackDisk.File
-	}
-	return ""
-}
+func Disk(r *v1alpha1.Resource) string { return typespec.DiskOf(&r.Spec).SharedDevice() }
 
 // MountPath is where a disk resource is mounted; empty for other types, and for a disk that is not mounted.
-func MountPath(r *v1alpha1.Resource) string {
-	switch {
-	case r.Spec.PhysicalDisk != nil:
-		return r.Spec.PhysicalDisk.MountPath
-	case r.Spec.LoopbackDisk != nil:
-		return r.Spec.LoopbackDisk.MountPath
-	case r.Spec.ReplicatedDisk != nil:
-		return r.Spec.ReplicatedDisk.MountPath
-	}
-	return ""
-}
+func MountPath(r *v1alpha1.Resource) string { return typespec.DiskOf(&r.Spec).MountPath }
 
 func disksOf(resources []*v1alpha1.Resource) []string {
 	var disks []string

@@ -11,41 +11,21 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// addressOf is the address that clients use, with its network and the path of the field; ok is false for other types.
-func addressOf(r *v1alpha1.Resource) (network, address, field string, ok bool) {
-	switch {
-	case r.Spec.IPAddress != nil:
-		return r.Spec.IPAddress.Network, r.Spec.IPAddress.Address, "spec.ipAddress", true
-	case r.Spec.NetworkLoadBalancer != nil:
-		return r.Spec.NetworkLoadBalancer.Network, r.Spec.NetworkLoadBalancer.ClusterIP, "spec.networkLoadBalancer", true
-	}
-	return "", "", "", false
-}
-
-func addressField(r *v1alpha1.Resource) string {
-	switch {
-	case r.Spec.IPAddress != nil:
-		return "spec.ipAddress.address"
-	case r.Spec.Container != nil:
-		return "spec.container.address"
-	}
-	return "spec.networkLoadBalancer.clusterIP"
-}
-
 func unknownNetworks(s *scope) []Finding {
 	if s.Cluster == nil {
 		return nil
 	}
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		network, _, field, ok := addressOf(r)
-		if !ok || s.groups[snapshot.GroupKeyOf(r)] == nil {
+		d := s.describe(r)
+		network, field := d.Network, d.Type.Field
+		if network == "" || s.groups[snapshot.GroupKeyOf(r)] == nil {
 			return Finding{}, false
 		}
 		switch known := s.networks[network]; {
 		case known == nil:
 			return aboutResource(r, field+".network", v1alpha1.ResourceReasonUnknownNetwork,
 				fmt.Sprintf("Cluster %s has no network %q; it has %v", s.Name, network, slices.Sorted(maps.Keys(s.networks)))), true
-		case !known.Role.ServesClients():
+		case d.VirtualIP != "" && !known.Role.ServesClients():
 			return aboutResource(r, field+".network", v1alpha1.ResourceReasonUnknownNetwork,
 				fmt.Sprintf("network %q of Cluster %s has role %s and does not serve clients", network, s.Name, known.Role)), true
 		}
@@ -55,21 +35,22 @@ func unknownNetworks(s *scope) []Finding {
 
 func addressesOutside(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		network, address, _, ok := addressOf(r)
+		d := s.describe(r)
+		network, address := d.Network, d.VirtualIP
 		known := s.networks[network]
-		if !ok || known == nil || s.groups[snapshot.GroupKeyOf(r)] == nil {
+		if address == "" || known == nil || s.groups[snapshot.GroupKeyOf(r)] == nil {
 			return Finding{}, false
 		}
 		prefix, err := netip.ParsePrefix(address)
 		if err != nil {
-			return aboutResource(r, addressField(r), v1alpha1.ReasonInvalid,
+			return aboutResource(r, d.AddressField, v1alpha1.ReasonInvalid,
 				fmt.Sprintf("%q is not an address with a prefix length, such as 192.168.7.50/24", address)), true
 		}
 		inside := slices.ContainsFunc(known.CIDRs, func(cidr string) bool {
 			parsed, err := netip.ParsePrefix(cidr)
 			return err == nil && parsed.Contains(prefix.Addr())
 		})
-		return aboutResource(r, addressField(r), v1alpha1.ResourceReasonAddressOutsideNetwork,
+		return aboutResource(r, d.AddressField, v1alpha1.ResourceReasonAddressOutsideNetwork,
 			fmt.Sprintf("%s is outside network %q of Cluster %s, which has %v", address, network, s.Name, known.CIDRs)), !inside
 	})
 }
@@ -79,13 +60,13 @@ func addressesTwice(s *scope) []Finding {
 	own := "Cluster " + s.Name
 	taken := ownAddresses(s, own)
 	var found []Finding
-	for _, r := range s.byClaim(s.Resources, claimedAddress) {
-		prefix, err := netip.ParsePrefix(publicAddress(r))
+	for _, r := range s.byClaim(s.Resources, s.claimedAddress) {
+		prefix, err := netip.ParsePrefix(s.publicAddress(r))
 		if err != nil || s.groups[snapshot.GroupKeyOf(r)] == nil {
 			continue
 		}
 		if user, used := taken[prefix.Addr()]; used && (user != own || !snapshot.IsCore(r, s.Name)) {
-			found = append(found, aboutResource(r, addressField(r), v1alpha1.ResourceReasonAddressInUse,
+			found = append(found, aboutResource(r, s.describe(r).AddressField, v1alpha1.ResourceReasonAddressInUse,
 				fmt.Sprintf("%s is the address of %s", prefix.Addr(), user)))
 			continue
 		}
@@ -95,17 +76,16 @@ func addressesTwice(s *scope) []Finding {
 }
 
 // publicAddress is the resource's address on a network between the hosts, with its prefix length; empty if it has none.
-func publicAddress(r *v1alpha1.Resource) string {
+func (s *scope) publicAddress(r *v1alpha1.Resource) string {
 	if c := r.Spec.Container; c != nil && !isPrivate(r) {
 		return c.Address
 	}
-	_, address, _, _ := addressOf(r)
-	return address
+	return s.describe(r).VirtualIP
 }
 
 // claimedAddress is publicAddress in canonical form, without the prefix length.
-func claimedAddress(r *v1alpha1.Resource) string {
-	if address := publicAddress(r); address != "" {
+func (s *scope) claimedAddress(r *v1alpha1.Resource) string {
+	if address := s.publicAddress(r); address != "" {
 		if prefix, err := netip.ParsePrefix(address); err == nil {
 			return prefix.Addr().String()
 		}

@@ -7,19 +7,10 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// exclusive are the types that one node has at a time, with what to do instead.
-var exclusive = map[v1alpha1.ResourceType]string{
-	v1alpha1.TypePhysicalDisk: "only one node at a time may write to a disk: put the disk and the resources that use it into a group of mode Failover",
-	v1alpha1.TypeLoopbackDisk: "only one node at a time may write to a disk: put the disk and the resources that use it into a group of mode Failover",
-	v1alpha1.TypeIPAddress:    "a virtual IP is active on one node at a time: put it into a group of mode Failover, or use a NetworkLoadBalancer to share it among nodes",
-	v1alpha1.TypeNetworkName:  "a network name resolves to one node's address: put the name and the address into a group of mode Failover",
-	v1alpha1.TypeFileShare:    "a share needs a disk, which only one node at a time can mount: put both into a group of mode Failover",
-}
-
 // notShareable refuses what only one node may have in a group that is on many.
 func notShareable(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		g, why := s.groups[snapshot.GroupKeyOf(r)], exclusive[r.Spec.Type]
+		g, why := s.groups[snapshot.GroupKeyOf(r)], s.describe(r).Type.Exclusive
 		if g == nil || !snapshot.Balanced(g) || why == "" {
 			return Finding{}, false
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -17,6 +18,8 @@ type scope struct {
 	nodes     map[string]bool
 	// refused are the resources in which the rules so far have found an error.
 	refused map[model.GroupKey]bool
+	// described has the description of each resource.
+	described map[*v1alpha1.Resource]*typespec.Description
 	// byName has the resources by their own names. It is built when a dependency is missing.
 	byName map[model.GroupKey]*v1alpha1.Resource
 }
@@ -52,7 +55,7 @@ var rules = []func(*scope) []Finding{
 	shares,              // a share without an address, a path that cannot be shared, one share name twice
 	balancers,           // port rules that overlap, members with the same priority
 	containers,          // a container's disks that are not there, or not before it
-	programs,            // limits under which nothing can run, a host name that a unit cannot have
+	programs,            // limits under which nothing can run
 	postgreSQLSpecs,     // settings that would break synchronous replication
 	postgreSQLTwice,     // one port or data directory, two servers
 	driverParameters,    // parameters that a driver cannot be given
@@ -103,8 +106,12 @@ func newScope(o *snapshot.Objects) *scope {
 		refused:   map[model.GroupKey]bool{},
 		groups:    make(map[model.GroupKey]*v1alpha1.ResourceGroup, len(o.Groups)),
 		resources: o.ResourcesByGroup(),
+		described: make(map[*v1alpha1.Resource]*typespec.Description, len(o.Resources)),
 		networks:  map[string]*v1alpha1.ClusterNetwork{},
 		nodes:     make(map[string]bool, len(o.Nodes)),
+	}
+	for _, r := range o.Resources {
+		s.described[r] = typespec.Describe(&r.Spec)
 	}
 	for _, g := range o.Groups {
 		s.groups[snapshot.Key(g)] = g
@@ -118,6 +125,14 @@ func newScope(o *snapshot.Objects) *scope {
 		}
 	}
 	return s
+}
+
+// describe also takes a resource that is not among the objects, such as one with its last accepted spec.
+func (s *scope) describe(r *v1alpha1.Resource) *typespec.Description {
+	if d := s.described[r]; d != nil {
+		return d
+	}
+	return typespec.Describe(&r.Spec)
 }
 
 func (s *scope) eachResource(check func(*v1alpha1.Resource) (Finding, bool)) []Finding {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -29,10 +30,6 @@ func containers(s *scope) []Finding {
 				return f, true
 			}
 		}
-		if c.UseNetworkName && !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.NetworkName != nil }) {
-			return aboutResource(r, "spec.container.useNetworkName", s.lacking(r),
-				"the container can use its group's network name only if the resource depends on a NetworkName: add one to spec.dependsOn"), true
-		}
 		return Finding{}, false
 	})
 	return append(s.note(found), sharedDiskConflicts(s)...)
@@ -54,74 +51,25 @@ func (s *scope) mountOf(r *v1alpha1.Resource, field, name string) (Finding, bool
 	return Finding{}, false
 }
 
-// hostPart is a path or device of the hosts that a resource uses, and the field that says so.
-type hostPart struct{ field, path string }
-
-// hostPaths are the directories that a resource uses on the hosts.
-func hostPaths(r *v1alpha1.Resource) []hostPart {
-	if mount := snapshot.MountPath(r); mount != "" {
-		return []hostPart{{mountField(r), mount}}
-	}
-	if r.Spec.PostgreSQL != nil {
-		return []hostPart{{postgreSQLField + "dataDirectory", r.Spec.PostgreSQL.DataDirectory}}
-	}
-	var parts []hostPart
-	if r.Spec.Container != nil {
-		for i, m := range r.Spec.Container.Mounts {
-			if m.HostPath != "" {
-				parts = append(parts, hostPart{fmt.Sprintf("spec.container.mounts[%d].hostPath", i), m.HostPath})
-			}
-		}
-		for i, d := range r.Spec.Container.SharedDisks {
-			if d.Directory != "" {
-				parts = append(parts, hostPart{sharedDiskField(i, d), d.Directory})
-			}
-		}
-	}
-	return parts
-}
-
-// hostDevices are the devices that a resource uses.
-func hostDevices(r *v1alpha1.Resource) []hostPart {
-	if d := r.Spec.ReplicatedDisk; d != nil {
-		return []hostPart{{"spec.replicatedDisk.device", d.Device}}
-	}
-	if disk := snapshot.Disk(r); disk != "" {
-		return []hostPart{{diskField(r), disk}}
-	}
-	var parts []hostPart
-	if r.Spec.Container != nil {
-		for i, d := range r.Spec.Container.Devices {
-			parts = append(parts, hostPart{fmt.Sprintf("spec.container.devices[%d]", i), d})
-		}
-		for i, d := range r.Spec.Container.SharedDisks {
-			if d.Device != "" {
-				parts = append(parts, hostPart{sharedDiskField(i, d), d.Device})
-			}
-		}
-	}
-	return parts
-}
-
 // allows says whether an entry of the Cluster allows a path or device.
 type allows func(path string, e v1alpha1.AllowedResourceTypes) bool
 
 // refused is the first of the parts that an entry does not allow.
-func refused(parts []hostPart, e v1alpha1.AllowedResourceTypes, ok allows) (hostPart, bool) {
+func refused(parts []typespec.Claim, e v1alpha1.AllowedResourceTypes, ok allows) (typespec.Claim, bool) {
 	for _, p := range parts {
-		if !ok(p.path, e) {
+		if !ok(p.Path, e) {
 			return p, true
 		}
 	}
-	return hostPart{}, false
+	return typespec.Claim{}, false
 }
 
 // refusedByAll is what the last of the entries refuses, if every one refuses something.
-func refusedByAll(entries []v1alpha1.AllowedResourceTypes, parts []hostPart, ok allows) (part hostPart, all bool) {
+func refusedByAll(entries []v1alpha1.AllowedResourceTypes, parts []typespec.Claim, ok allows) (part typespec.Claim, all bool) {
 	for _, e := range entries {
 		var bad bool
 		if part, bad = refused(parts, e, ok); !bad {
-			return hostPart{}, false
+			return typespec.Claim{}, false
 		}
 	}
 	return part, true

@@ -104,12 +104,12 @@ func (s *scope) sharedDiskRivals(r *v1alpha1.Resource, index int) []Finding {
 		if other == r {
 			continue
 		}
-		field, why := sharedDiskConflict(r, d, other)
+		field, why := s.sharedDiskConflict(r, d, other)
 		if why == "" {
 			continue
 		}
 		loser, keeper := other, r
-		if cmp.Or(cmp.Compare(s.claimOf(r, storageUse), s.claimOf(other, storageUse)), olderFirst(r, other)) > 0 {
+		if cmp.Or(cmp.Compare(s.claimOf(r, s.storageUse), s.claimOf(other, s.storageUse)), olderFirst(r, other)) > 0 {
 			loser, keeper, field = r, other, sharedDiskField(index, d)
 		}
 		if !s.refused[nameOf(loser)] {
@@ -121,11 +121,11 @@ func (s *scope) sharedDiskRivals(r *v1alpha1.Resource, index int) []Finding {
 }
 
 // sharedDiskConflict returns the field of other that conflicts with the shared disk d of r, and why.
-func sharedDiskConflict(r *v1alpha1.Resource, d v1alpha1.ContainerSharedDisk, other *v1alpha1.Resource) (field, why string) {
+func (s *scope) sharedDiskConflict(r *v1alpha1.Resource, d v1alpha1.ContainerSharedDisk, other *v1alpha1.Resource) (field, why string) {
 	if other.Spec.Container == nil || len(other.Spec.Container.SharedDisks) == 0 {
-		for _, part := range hostDevices(other) {
-			if onSharedDisk(part.path, d) {
-				return part.field, "storage that containers share as cluster nodes must have no other use"
+		for _, part := range s.describe(other).Devices {
+			if onSharedDisk(part.Path, d) {
+				return part.Field, "storage that containers share as cluster nodes must have no other use"
 			}
 		}
 		return "", ""
@@ -143,13 +143,13 @@ func sharedDiskConflict(r *v1alpha1.Resource, d v1alpha1.ContainerSharedDisk, ot
 }
 
 // storageUse is the storage that a resource uses and, for a container with shared disks, the host on which it does.
-func storageUse(r *v1alpha1.Resource) string {
+func (s *scope) storageUse(r *v1alpha1.Resource) string {
 	if c := r.Spec.Container; c != nil && len(c.SharedDisks) > 0 {
 		return fmt.Sprint(c.SharedDisks, r.Spec.PossibleOwners)
 	}
 	var devices []string
-	for _, part := range hostDevices(r) {
-		devices = append(devices, part.path)
+	for _, part := range s.describe(r).Devices {
+		devices = append(devices, part.Path)
 	}
 	return strings.Join(devices, " ")
 }

@@ -50,7 +50,7 @@ func TestContainers(t *testing.T) {
 		"cluster support": {change: func(c *v1alpha1.Container) {
 			c.ClusterSupport, c.Network, c.Address, c.Mounts[0].Path = true, v1alpha1.ContainerNetworkBridged, "10.77.2.171/24", agentStateDir
 		}, want: `spec.container.clusterSupport: Cluster demo: entry "demo" of spec.allowedResourceTypes does not set containerClusterSupport`},
-		"no network name": {change: func(c *v1alpha1.Container) { c.UseNetworkName = true }, want: "spec.container.useNetworkName: the container can use its group's network name only if"},
+		"no network name": {change: func(c *v1alpha1.Container) { c.UseNetworkName = true }, want: "spec.container.useNetworkName: the resource can use its group's network name only if"},
 		"value from": {change: func(c *v1alpha1.Container) {
 			c.Env = []v1alpha1.EnvVar{{Name: "A", ValueFrom: &v1alpha1.EnvVarSource{}}}
 		}},

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 )
 
 var driverParameterName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
@@ -43,7 +44,12 @@ func driverParameters(s *scope) []Finding {
 
 // clusterAware refuses the field on types that have no application to use the socket.
 func clusterAware(s *scope) []Finding {
-	types := []v1alpha1.ResourceType{v1alpha1.TypeGenericApplication, v1alpha1.TypeGenericService, v1alpha1.TypeContainer, v1alpha1.TypeCustom}
+	var types []v1alpha1.ResourceType
+	for _, t := range typespec.Types {
+		if t.ClusterAware {
+			types = append(types, t.Name)
+		}
+	}
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
 		if r.Spec.ClusterAware == nil || slices.Contains(types, r.Spec.Type) {
 			return Finding{}, false

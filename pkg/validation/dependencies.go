@@ -121,10 +121,9 @@ func missingProviders(s *scope) []Finding {
 		case r.Spec.NetworkName != nil && !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.IPAddress != nil }):
 			return aboutResource(r, "spec.dependsOn", s.lacking(r),
 				"a NetworkName must depend on an IPAddress of its group"), true
-		case r.Spec.GenericApplication != nil && r.Spec.GenericApplication.UseNetworkName &&
-			!s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.NetworkName != nil }):
-			return aboutResource(r, "spec.genericApplication.useNetworkName", s.lacking(r),
-				"the process can use its group's network name only if the resource depends on a NetworkName: add one to spec.dependsOn"), true
+		case s.describe(r).UsesNetworkName && !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Spec.NetworkName != nil }):
+			return aboutResource(r, s.describe(r).Type.Field+".useNetworkName", s.lacking(r),
+				"the resource can use its group's network name only if it depends on a NetworkName: add one to spec.dependsOn"), true
 		case r.Spec.FileShare != nil && !s.reaches(r, func(p *v1alpha1.Resource) bool { return below(r.Spec.FileShare.Path, snapshot.MountPath(p)) }):
 			return aboutResource(r, "spec.fileShare.path", s.lacking(r),
 				fmt.Sprintf("the share must depend on the disk of its group that is mounted at or above %s", r.Spec.FileShare.Path)), true

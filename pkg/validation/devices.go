@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -17,28 +18,28 @@ func devicesTwice(s *scope) []Finding {
 		if r.Spec.Container == nil {
 			continue
 		}
-		for _, device := range hostDevices(r) {
+		for _, device := range s.describe(r).Devices {
 			found = append(found, s.deviceConflicts(r, device)...)
 		}
 	}
 	return found
 }
 
-func (s *scope) deviceConflicts(r *v1alpha1.Resource, device hostPart) []Finding {
+func (s *scope) deviceConflicts(r *v1alpha1.Resource, device typespec.Claim) []Finding {
 	has := func(c *v1alpha1.Resource) string {
-		return strconv.FormatBool(slices.ContainsFunc(hostDevices(c), func(p hostPart) bool { return p.path == device.path })) + c.Spec.GroupName
+		return strconv.FormatBool(slices.ContainsFunc(s.describe(c).Devices, func(p typespec.Claim) bool { return p.Path == device.Path })) + c.Spec.GroupName
 	}
 	var found []Finding
 	for _, other := range s.Resources {
 		disk := snapshot.Disk(other)
-		if disk == "" || snapshot.GroupKeyOf(other) == snapshot.GroupKeyOf(r) || wholeDisk(disk) != wholeDisk(device.path) {
+		if disk == "" || snapshot.GroupKeyOf(other) == snapshot.GroupKeyOf(r) || wholeDisk(disk) != wholeDisk(device.Path) {
 			continue
 		}
 		if s.claimOf(other, snapshot.Disk) <= s.claimOf(r, has) {
-			return []Finding{aboutResource(r, device.field, v1alpha1.ResourceReasonDiskInUse,
-				fmt.Sprintf("%s is the disk of Resource %s/%s of group %s", device.path, other.Namespace, other.Name, other.Spec.GroupName))}
+			return []Finding{aboutResource(r, device.Field, v1alpha1.ResourceReasonDiskInUse,
+				fmt.Sprintf("%s is the disk of Resource %s/%s of group %s", device.Path, other.Namespace, other.Name, other.Spec.GroupName))}
 		}
-		found = append(found, aboutResource(other, diskField(other), v1alpha1.ResourceReasonDiskInUse,
+		found = append(found, aboutResource(other, s.diskField(other), v1alpha1.ResourceReasonDiskInUse,
 			fmt.Sprintf("%s is a device of Resource %s/%s of group %s", disk, r.Namespace, r.Name, r.Spec.GroupName)))
 	}
 	return found

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -35,11 +36,12 @@ func missingGroup(s *scope) []Finding {
 
 // unsupported refuses what the API describes and this version does not do, so that nobody waits for it.
 func unsupported(s *scope) []Finding {
-	supported := []v1alpha1.ResourceType{v1alpha1.TypePhysicalDisk, v1alpha1.TypeLoopbackDisk, v1alpha1.TypeIPAddress, v1alpha1.TypeNetworkName, v1alpha1.TypeGenericApplication, v1alpha1.TypeGenericService, v1alpha1.TypeOCF,
-		v1alpha1.TypeFileShare, v1alpha1.TypeContainer, v1alpha1.TypeNetworkLoadBalancer, v1alpha1.TypeReplicatedDisk, v1alpha1.TypeCustom, v1alpha1.TypePostgreSQL}
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
+		if typespec.Named(r.Spec.Type) != nil {
+			return Finding{}, false
+		}
 		return aboutResource(r, "spec.type", v1alpha1.ResourceReasonTypeNotSupported,
-			fmt.Sprintf("this version does not run resources of type %s", r.Spec.Type)), !slices.Contains(supported, r.Spec.Type)
+			fmt.Sprintf("this version does not run resources of type %s", r.Spec.Type)), true
 	})
 }
 

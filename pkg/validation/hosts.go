@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -44,24 +45,28 @@ func (s *scope) allowed(r *v1alpha1.Resource) (Finding, bool) {
 	if len(entries) == 0 {
 		return badOption, true
 	}
+	paths, devices := s.hostPaths(r), s.describe(r).Devices
 	if slices.ContainsFunc(entries, func(e v1alpha1.AllowedResourceTypes) bool {
-		_, path := refused(hostPaths(r), e, mountAllowed)
-		_, device := refused(hostDevices(r), e, deviceAllowed)
+		_, path := refused(paths, e, mountAllowed)
+		_, device := refused(devices, e, deviceAllowed)
 		return !path && !device
 	}) {
 		return Finding{}, false
 	}
-	if part, bad := refusedByAll(entries, hostPaths(r), mountAllowed); bad {
-		return aboutResource(r, part.field, v1alpha1.ResourceReasonNotAllowed,
-			fmt.Sprintf("%s is not under any of the mountRoots that Cluster %s allows for namespace %s", part.path, s.Name, r.Namespace)), true
+	if part, bad := refusedByAll(entries, paths, mountAllowed); bad {
+		return aboutResource(r, part.Field, v1alpha1.ResourceReasonNotAllowed,
+			fmt.Sprintf("%s is not under any of the mountRoots that Cluster %s allows for namespace %s", part.Path, s.Name, r.Namespace)), true
 	}
-	part, bad := refusedByAll(entries, hostDevices(r), deviceAllowed)
+	part, bad := refusedByAll(entries, devices, deviceAllowed)
 	if !bad { // each is allowed somewhere, but no entry allows them together
-		part = append(hostDevices(r), hostPaths(r)...)[0]
+		part = slices.Concat(devices, paths)[0]
 	}
-	return aboutResource(r, part.field, v1alpha1.ResourceReasonNotAllowed,
-		fmt.Sprintf("%s is not among the devices that Cluster %s allows for namespace %s", part.path, s.Name, r.Namespace)), true
+	return aboutResource(r, part.Field, v1alpha1.ResourceReasonNotAllowed,
+		fmt.Sprintf("%s is not among the devices that Cluster %s allows for namespace %s", part.Path, s.Name, r.Namespace)), true
 }
+
+// hostPaths are the directories of a resource to which mountRoots applies.
+func (s *scope) hostPaths(r *v1alpha1.Resource) []typespec.Claim { return s.describe(r).Claims }
 
 // AllowedBy returns a function that reports whether the Cluster's allowedResourceTypes allow a resource.
 func AllowedBy(c *v1alpha1.Cluster) func(*v1alpha1.Resource) bool {
@@ -101,22 +106,8 @@ func below(p, root string) bool {
 	return p == root || root == "/" || strings.HasPrefix(p, root+"/")
 }
 
-func mountField(r *v1alpha1.Resource) string {
-	if r.Spec.ReplicatedDisk != nil {
-		return "spec.replicatedDisk.mountPath"
-	}
-	if r.Spec.PhysicalDisk != nil {
-		return "spec.physicalDisk.mountPath"
-	}
-	return "spec.loopbackDisk.mountPath"
-}
-
-func diskField(r *v1alpha1.Resource) string {
-	if r.Spec.PhysicalDisk != nil {
-		return "spec.physicalDisk.device"
-	}
-	return "spec.loopbackDisk.file"
-}
+// diskField is the path of the field that names a disk resource's device.
+func (s *scope) diskField(r *v1alpha1.Resource) string { return s.describe(r).Devices[0].Field }
 
 // partition is how udev names the partitions of a disk.
 var partition = regexp.MustCompile(`^(/dev/disk/by-.*)-part[0-9]+$`)
@@ -162,7 +153,7 @@ func disksTwice(s *scope) []Finding {
 			if mayShare(r, list[0]) {
 				continue
 			}
-			found = append(found, aboutResource(r, diskField(r), v1alpha1.ResourceReasonDiskInUse,
+			found = append(found, aboutResource(r, s.diskField(r), v1alpha1.ResourceReasonDiskInUse,
 				fmt.Sprintf("%s is the disk of Resource %s/%s of group %s", disk, list[0].Namespace, list[0].Name, list[0].Spec.GroupName)))
 		}
 	}

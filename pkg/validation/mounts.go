@@ -8,33 +8,21 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// mountOptions returns the options of a mounted disk and their field; the field is empty for any other resource.
-func mountOptions(r *v1alpha1.Resource) (options []string, field string) {
-	switch {
-	case snapshot.MountPath(r) == "":
-		return nil, ""
-	case r.Spec.ReplicatedDisk != nil:
-		return r.Spec.ReplicatedDisk.Options, "spec.replicatedDisk.options"
-	case r.Spec.PhysicalDisk != nil:
-		return r.Spec.PhysicalDisk.Options, "spec.physicalDisk.options"
-	}
-	return r.Spec.LoopbackDisk.Options, "spec.loopbackDisk.options"
-}
-
 // allowingOptions returns the entries that allow the resource's mount options, and the finding to report if there are none.
 func (s *scope) allowingOptions(r *v1alpha1.Resource, entries []v1alpha1.AllowedResourceTypes) ([]v1alpha1.AllowedResourceTypes, Finding) {
-	options, field := mountOptions(r)
-	if field == "" {
+	disk := typespec.DiskOf(&r.Spec)
+	if disk.MountPath == "" {
 		return entries, Finding{}
 	}
 	var refusal Finding
 	entries = slices.DeleteFunc(entries, func(e v1alpha1.AllowedResourceTypes) bool {
-		why := optionsRefused(options, &e)
+		why := optionsRefused(disk.Options, &e)
 		if why != "" {
-			refusal = aboutResource(r, field, v1alpha1.ResourceReasonNotAllowed,
+			refusal = aboutResource(r, s.describe(r).Type.Field+".options", v1alpha1.ResourceReasonNotAllowed,
 				fmt.Sprintf("entry %q of spec.allowedResourceTypes of Cluster %s %s", e.Name, s.Name, why))
 		}
 		return why != ""
@@ -64,7 +52,7 @@ func optionsRefused(options []string, e *v1alpha1.AllowedResourceTypes) string {
 
 // pathUse is a directory of the hosts that a resource uses.
 type pathUse struct {
-	hostPart
+	typespec.Claim
 	by *v1alpha1.Resource
 }
 
@@ -74,20 +62,20 @@ func pathsTwice(s *scope) []Finding {
 	var uses []pathUse
 	mounts, shared := map[string][]pathUse{}, map[string][]pathUse{}
 	for _, r := range s.Resources {
-		for _, part := range hostPaths(r) {
+		for _, part := range s.hostPaths(r) {
 			use, index := pathUse{part, r}, mounts
 			if r.Spec.Container != nil {
 				index = shared
 			}
 			if !s.refused[nameOf(r)] || s.pathClaim(use) == claimRunning {
-				uses, index[part.path] = append(uses, use), append(index[part.path], use)
+				uses, index[part.Path] = append(uses, use), append(index[part.Path], use)
 			}
 		}
 	}
 	var found []Finding
 	reported := map[pathUse]bool{}
 	for _, use := range uses {
-		for dir := use.path; len(dir) > 1; dir = path.Dir(dir) {
+		for dir := use.Path; len(dir) > 1; dir = path.Dir(dir) {
 			others := mounts[dir]
 			if use.by.Spec.Container == nil {
 				others = slices.Concat(others, shared[dir])
@@ -100,7 +88,7 @@ func pathsTwice(s *scope) []Finding {
 
 func (s *scope) pathClaim(use pathUse) claim {
 	return s.claimOf(use.by, func(r *v1alpha1.Resource) string {
-		return strconv.FormatBool(slices.ContainsFunc(hostPaths(r), func(p hostPart) bool { return p.path == use.path })) + r.Spec.GroupName
+		return strconv.FormatBool(slices.ContainsFunc(s.hostPaths(r), func(p typespec.Claim) bool { return p.Path == use.Path })) + r.Spec.GroupName
 	})
 }
 
@@ -123,9 +111,9 @@ func (s *scope) pathConflicts(use pathUse, others []pathUse, reported map[pathUs
 			continue
 		}
 		reported[loser] = refuse
-		f := aboutResource(loser.by, loser.field, v1alpha1.ResourceReasonPathInUse,
+		f := aboutResource(loser.by, loser.Field, v1alpha1.ResourceReasonPathInUse,
 			fmt.Sprintf("%s overlaps with %s of Resource %s/%s of group %s, and collides with it when both groups are on one host: choose another path",
-				loser.path, keeper.path, keeper.by.Namespace, keeper.by.Name, keeper.by.Spec.GroupName))
+				loser.Path, keeper.Path, keeper.by.Namespace, keeper.by.Name, keeper.by.Spec.GroupName))
 		f.Warning = !refuse
 		found = append(found, f)
 	}

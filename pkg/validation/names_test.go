@@ -58,7 +58,7 @@ func TestNames(t *testing.T) {
 		},
 		"a process without a name": {
 			spoil: func(o *snapshot.Objects) { o.Resources[2].Spec.GenericApplication.UseNetworkName = true },
-			want:  []string{"Resource demo/shop-app: spec.genericApplication.useNetworkName: the process can use its group's network name only if"},
+			want:  []string{"Resource demo/shop-app: spec.genericApplication.useNetworkName: the resource can use its group's network name only if"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 func (s *scope) allowingNetwork(r *v1alpha1.Resource, entries []v1alpha1.AllowedResourceTypes) ([]v1alpha1.AllowedResourceTypes, Finding) {
 	var refusal Finding
 	entries = slices.DeleteFunc(entries, func(e v1alpha1.AllowedResourceTypes) bool {
-		field, why := networkRestriction(r, &e)
+		field, why := s.networkRestriction(r, &e)
 		if why != "" {
 			refusal = aboutResource(r, field, v1alpha1.ResourceReasonNotAllowed,
 				fmt.Sprintf("Cluster %s: entry %q of spec.allowedResourceTypes %s", s.Name, e.Name, why))
@@ -24,7 +24,7 @@ func (s *scope) allowingNetwork(r *v1alpha1.Resource, entries []v1alpha1.Allowed
 	return entries, refusal
 }
 
-func networkRestriction(r *v1alpha1.Resource, e *v1alpha1.AllowedResourceTypes) (field, why string) {
+func (s *scope) networkRestriction(r *v1alpha1.Resource, e *v1alpha1.AllowedResourceTypes) (field, why string) {
 	if c := r.Spec.Container; c != nil {
 		if c.ClusterSupport && !e.ContainerClusterSupport {
 			return "spec.container.clusterSupport", "does not set containerClusterSupport, which gives containers root access to the hosts"
@@ -41,18 +41,18 @@ func networkRestriction(r *v1alpha1.Resource, e *v1alpha1.AllowedResourceTypes) 
 	if len(e.AddressRanges) == 0 {
 		return "", ""
 	}
-	if used := occupiedRange(r); used.IsValid() && !slices.ContainsFunc(e.AddressRanges, func(cidr string) bool {
+	if used := s.occupiedRange(r); used.IsValid() && !slices.ContainsFunc(e.AddressRanges, func(cidr string) bool {
 		allowed, err := netip.ParsePrefix(cidr)
 		return err == nil && allowed.Bits() <= used.Bits() && allowed.Contains(used.Addr())
 	}) {
-		return addressField(r), fmt.Sprintf("does not allow %s: stay within its addressRanges %v", used, e.AddressRanges)
+		return s.describe(r).AddressField, fmt.Sprintf("does not allow %s: stay within its addressRanges %v", used, e.AddressRanges)
 	}
 	return "", ""
 }
 
 // occupiedRange is a resource's address, or the whole subnet of a Private container. It is invalid for a resource without an address.
-func occupiedRange(r *v1alpha1.Resource) netip.Prefix {
-	_, address, _, _ := addressOf(r)
+func (s *scope) occupiedRange(r *v1alpha1.Resource) netip.Prefix {
+	address := s.describe(r).VirtualIP
 	if c := r.Spec.Container; c != nil {
 		address = c.Address
 	}
@@ -81,16 +81,16 @@ func gatewaysTaken(s *scope) []Finding {
 		return nil
 	}
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		used := occupiedRange(r)
+		used := s.occupiedRange(r)
 		network, taken := gateways[used.Addr()]
 		if !taken || s.groups[snapshot.GroupKeyOf(r)] == nil ||
 			s.anyEntry(r, func(e v1alpha1.AllowedResourceTypes) bool { return slices.Contains(e.AddressRanges, used.String()) }) {
 			return Finding{}, false
 		}
-		f := aboutResource(r, addressField(r), v1alpha1.ResourceReasonAddressInUse, fmt.Sprintf(
+		f := aboutResource(r, s.describe(r).AddressField, v1alpha1.ResourceReasonAddressInUse, fmt.Sprintf(
 			"%s is a gateway of network %q: choose another address or, if this group is the router, list %s in addressRanges of the Cluster's "+
 				"spec.allowedResourceTypes", used.Addr(), network, used))
-		f.Warning = s.claimOf(r, claimedAddress) <= claimAccepted || snapshot.IsCore(r, s.Name) ||
+		f.Warning = s.claimOf(r, s.claimedAddress) <= claimAccepted || snapshot.IsCore(r, s.Name) ||
 			s.anyEntry(r, func(e v1alpha1.AllowedResourceTypes) bool { return len(e.AddressRanges) == 0 })
 		return f, true
 	})
@@ -99,7 +99,7 @@ func gatewaysTaken(s *scope) []Finding {
 // residentAddresses warns that separateMonitor does nothing for guarded addresses.
 func residentAddresses(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		if _, _, _, guarded := addressOf(r); !guarded || !r.Spec.SeparateMonitor {
+		if !r.Spec.SeparateMonitor || s.describe(r).VirtualIP == "" {
 			return Finding{}, false
 		}
 		return warn(aboutResource(r, "spec.separateMonitor", v1alpha1.ResourceReasonTypeNotSupported,

@@ -3,7 +3,6 @@ package validation
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -37,10 +36,6 @@ func postgreSQLSpecs(s *scope) []Finding {
 				return aboutResource(r, postgreSQLField+"dataDirectory", v1alpha1.ResourceReasonPathInUse, fmt.Sprintf(
 					"it overlaps with the disk %s, which is mounted only on the owner: choose a directory on each host's local disk", disk.Name)), true
 			}
-		}
-		if spec.Network != "" && s.Cluster != nil && s.networks[spec.Network] == nil {
-			return aboutResource(r, postgreSQLField+"network", v1alpha1.ResourceReasonUnknownNetwork,
-				fmt.Sprintf("Cluster %s has no network %q; it has %v", s.Name, spec.Network, slices.Sorted(maps.Keys(s.networks)))), true
 		}
 		return crashRestartWarning(r)
 	})

@@ -34,7 +34,7 @@ func TestPrograms(t *testing.T) {
 			spec := &o.Resources[2].Spec
 			spec.Type, spec.GenericApplication = v1alpha1.TypeGenericService, nil
 			spec.GenericService = &v1alpha1.GenericService{Unit: "shop.service", UseNetworkName: true}
-		}, "spec.genericService.useNetworkName: the unit can use its group's network name only if"},
+		}, "spec.genericService.useNetworkName: the resource can use its group's network name only if"},
 	} {
 		o := good()
 		c.change(o)

@@ -2,12 +2,12 @@ package validation
 
 import (
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -41,9 +41,6 @@ func (s *scope) unusableReplicatedDisk(r *v1alpha1.Resource) (Finding, bool) {
 	case !drbdPath.MatchString(d.Device) || strings.HasPrefix(d.Device, "/dev/drbd"):
 		return certain(aboutResource(r, "spec.replicatedDisk.device", v1alpha1.ReasonInvalid,
 			"must name the backing device, not a DRBD device, and contain only letters, digits and /_.:+@=,-")), true
-	case d.Network != "" && s.Cluster != nil && s.networks[d.Network] == nil:
-		return aboutResource(r, "spec.replicatedDisk.network", v1alpha1.ResourceReasonUnknownNetwork,
-			fmt.Sprintf("Cluster %s has no network %q; it has %v", s.Name, d.Network, slices.Sorted(maps.Keys(s.networks)))), true
 	case s.Quorum != nil && s.Quorum.Spec.Witness != nil && s.Quorum.Spec.Witness.Disk != nil &&
 		wholeDisk(s.Quorum.Spec.Witness.Disk.Device) == wholeDisk(d.Device):
 		return aboutResource(r, "spec.replicatedDisk.device", v1alpha1.ResourceReasonDiskInUse,
@@ -66,7 +63,7 @@ func (s *scope) replicatedDiskConflict(r, other *v1alpha1.Resource) (Finding, bo
 		field, reason = "minor", v1alpha1.ResourceReasonDiskInUse
 	case o != nil && o.Port == d.Port:
 		field, reason = "port", v1alpha1.ResourceReasonAddressInUse
-	case slices.ContainsFunc(hostDevices(other), func(p hostPart) bool { return p.path == d.Device || p.path == wholeDisk(d.Device) }):
+	case slices.ContainsFunc(s.describe(other).Devices, func(p typespec.Claim) bool { return p.Path == d.Device || p.Path == wholeDisk(d.Device) }):
 		field, reason = "device", v1alpha1.ResourceReasonDiskInUse
 	default:
 		return Finding{}, false
@@ -75,7 +72,7 @@ func (s *scope) replicatedDiskConflict(r, other *v1alpha1.Resource) (Finding, bo
 	if len(theirs) > 0 && !slices.ContainsFunc(r.Spec.PossibleOwners, func(node string) bool { return slices.Contains(theirs, node) }) {
 		return Finding{}, false
 	}
-	place := func(x *v1alpha1.Resource) string { return fmt.Sprint(x.Spec.PossibleOwners, hostDevices(x)) }
+	place := func(x *v1alpha1.Resource) string { return fmt.Sprint(x.Spec.PossibleOwners, s.describe(x).Devices) }
 	if mine, rival := s.claimOf(r, place), s.claimOf(other, place); mine < rival || mine == rival && olderFirst(r, other) < 0 {
 		return Finding{}, false
 	}

@@ -2,22 +2,10 @@ package validation
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
 )
-
-func smbOf(spec *v1alpha1.ResourceSpec) v1alpha1.SMBOptions {
-	if spec.FileShare == nil {
-		return v1alpha1.SMBOptions{}
-	}
-	return smbconf.Options(spec.FileShare)
-}
-
-func setsGroupIDs(spec *v1alpha1.ResourceSpec) bool {
-	return slices.ContainsFunc(smbOf(spec).Groups, func(g v1alpha1.SMBGroup) bool { return g.GID != 0 })
-}
 
 // shareIdentities requires the shares of one SMB server to agree on its SID and on the ids of its accounts.
 func (s *scope) shareIdentities() []Finding {
@@ -27,7 +15,7 @@ func (s *scope) shareIdentities() []Finding {
 		if s.refused[nameOf(r)] {
 			continue
 		}
-		server, options := serverOf(r), smbOf(&r.Spec)
+		server, options := serverOf(r), smbconf.Options(r.Spec.FileShare)
 		if sid, known := sids[server]; known && sid != options.ServerSID {
 			found = append(found, aboutResource(r, "spec.fileShare.smb.serverSID", v1alpha1.ReasonInvalid,
 				fmt.Sprintf("another SMB share of the group has the serverSID %q: use the same value on all", sid)))

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
@@ -117,12 +118,10 @@ func (s *scope) nfsWithoutDirsync(r *v1alpha1.Resource) (Finding, bool) {
 		return Finding{}, false
 	}
 	for _, disk := range s.resources[snapshot.GroupKeyOf(r)] {
-		xfs := disk.Spec.PhysicalDisk != nil && disk.Spec.PhysicalDisk.FSType == "xfs" || disk.Spec.LoopbackDisk != nil && disk.Spec.LoopbackDisk.FSType == "xfs" ||
-			disk.Spec.ReplicatedDisk != nil && disk.Spec.ReplicatedDisk.FSType == "xfs"
-		options, field := mountOptions(disk)
-		if xfs && field != "" && sharedisk.Within(r.Spec.FileShare.Path, snapshot.MountPath(disk)) && !nfsconf.SyncsDirectories(options) {
+		k := typespec.DiskOf(&disk.Spec)
+		if k.FSType == "xfs" && k.MountPath != "" && sharedisk.Within(r.Spec.FileShare.Path, k.MountPath) && !nfsconf.SyncsDirectories(k.Options) {
 			f := aboutResource(r, "spec.fileShare.path", v1alpha1.ReasonInvalid,
-				fmt.Sprintf("on XFS, a power cut may lose new files and locks of NFS clients: add dirsync to %s of %s", field, disk.Name))
+				fmt.Sprintf("on XFS, a power cut may lose new files and locks of NFS clients: add dirsync to %s.options of %s", s.describe(disk).Type.Field, disk.Name))
 			f.Warning = true
 			return f, true
 		}

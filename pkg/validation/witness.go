@@ -38,7 +38,7 @@ func (s *scope) diskIsWitness(w *v1alpha1.DiskWitness) []Finding {
 				fmt.Sprintf("%s is the disk of Resource %s/%s: the witness needs a disk of its own", w.Device, r.Namespace, r.Name)))
 			continue
 		}
-		found = append(found, aboutResource(r, diskField(r), v1alpha1.ResourceReasonDiskInUse,
+		found = append(found, aboutResource(r, s.diskField(r), v1alpha1.ResourceReasonDiskInUse,
 			fmt.Sprintf("%s is the witness of QuorumConfig %s: a group needs a disk of its own", w.Device, s.Quorum.Name)))
 	}
 	return found
@@ -51,7 +51,7 @@ func (s *scope) shareInMount(w *v1alpha1.FileShareWitness) []Finding {
 			continue
 		}
 		if s.yieldsToWitness(r, snapshot.MountPath) {
-			found = append(found, aboutResource(r, mountField(r), v1alpha1.ResourceReasonPathInUse,
+			found = append(found, aboutResource(r, s.describe(r).Type.Field+".mountPath", v1alpha1.ResourceReasonPathInUse,
 				fmt.Sprintf("a mount here would hide %s, the witness of QuorumConfig %s: choose another path", w.Path, s.Quorum.Name)))
 			continue
 		}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -167,17 +168,7 @@ func refusedOnline(present, edits []*v1alpha1.Resource) error {
 	return nil
 }
 
-func fsType(r *v1alpha1.Resource) string {
-	switch {
-	case r.Spec.LoopbackDisk != nil:
-		return r.Spec.LoopbackDisk.FSType
-	case r.Spec.PhysicalDisk != nil:
-		return r.Spec.PhysicalDisk.FSType
-	case r.Spec.ReplicatedDisk != nil:
-		return r.Spec.ReplicatedDisk.FSType
-	}
-	return ""
-}
+func fsType(r *v1alpha1.Resource) string { return typespec.DiskOf(&r.Spec).FSType }
 
 // fingerprintOf leaves out the virtual server's name: what has it depends on the NetworkName, and is started anew with that.
 func fingerprintOf(r *v1alpha1.Resource) string {

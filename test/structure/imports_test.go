@@ -26,7 +26,7 @@ type rule struct {
 
 var (
 	pure        = []string{"pkg/model", "pkg/membership", "pkg/quorum", "pkg/policy", "pkg/lifecycle", "pkg/quarantine", "pkg/fenceplan", "pkg/balance"}
-	translation = []string{"pkg/snapshot", "pkg/nameservice", "pkg/coregroup", "pkg/enrolment", "pkg/forcing", "pkg/status", "pkg/validation", "pkg/replica", "pkg/decision", "pkg/autonomy", "pkg/whatif", "pkg/manifest", "pkg/nearest", "pkg/explain", "pkg/importer", "internal/importer", "pkg/metrics", "pkg/overview", "pkg/bundle", "pkg/assessment", "pkg/impact"}
+	translation = []string{"pkg/snapshot", "pkg/nameservice", "pkg/coregroup", "pkg/enrolment", "pkg/forcing", "pkg/status", "pkg/validation", "pkg/replica", "pkg/decision", "pkg/autonomy", "pkg/whatif", "pkg/manifest", "pkg/nearest", "pkg/explain", "pkg/importer", "internal/importer", "internal/typespec", "pkg/metrics", "pkg/overview", "pkg/bundle", "pkg/assessment", "pkg/impact"}
 	shells      = []string{
 		"./pkg/heartbeat", "./pkg/reservation", "./pkg/resourcetype", "./pkg/monitor", "./pkg/guardian", "./pkg/watchdog", "./pkg/addressguard",
 		"./pkg/runstate", "./pkg/cgroup", "./pkg/nodeagent", "./pkg/witness", "./pkg/blockdev", "./pkg/unuseddisk", "./pkg/bounded", "./pkg/localapi",

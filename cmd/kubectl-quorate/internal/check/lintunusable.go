@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/fencedriver"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/manifest"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -66,15 +67,10 @@ func placeholderAddresses(n *v1alpha1.Node) []finding {
 }
 
 func placeholderDevice(r *v1alpha1.Resource) (finding, bool) {
-	var field, device string
-	switch {
-	case r.Spec.PhysicalDisk != nil:
-		field, device = "spec.physicalDisk.device", r.Spec.PhysicalDisk.Device
-	case r.Spec.ReplicatedDisk != nil:
-		field, device = "spec.replicatedDisk.device", r.Spec.ReplicatedDisk.Device
-	}
+	device := typespec.DiskOf(&r.Spec).Device
 	for prefix, wanted := range placeholderDevices {
 		if strings.HasPrefix(device, prefix) {
+			field := typespec.Describe(&r.Spec).Devices[0].Field
 			return finding{Field: field, Message: fmt.Sprintf("%s is a placeholder from the import: before you apply the manifests, "+
 				"replace it with %s, here and in the Cluster's allowedResourceTypes", device, wanted)}, true
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 const (
@@ -38,7 +39,7 @@ func (s *Scanner) checkDisks(ctx context.Context, resources []*v1alpha1.Resource
 	for _, r := range resources {
 		t, err := s.cfg.Types.Get(string(r.Spec.Type))
 		checker, ok := t.(resourcetype.Checker)
-		if err != nil || !ok || deviceOf(&r.Spec) == "" {
+		if err != nil || !ok || snapshot.Disk(r) == "" {
 			continue
 		}
 		spec, err := json.Marshal(r.Spec)
@@ -76,7 +77,7 @@ type outage struct {
 
 // hides notes the result of a disk's check, and reports whether the disk must stay hidden although it answers.
 func (o outages) hides(r *v1alpha1.Resource, answers bool, now time.Time) bool {
-	device := deviceOf(&r.Spec)
+	device := snapshot.Disk(r)
 	last, lost := o[device]
 	switch {
 	case !answers && !lost:

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // silentDisks is a disk type whose checks run into their timeout.
@@ -41,7 +42,7 @@ func TestArrayOutage(t *testing.T) {
 		found := &findings{disks: map[string]v1alpha1.AgentDisk{}, checked: s.checkDisks(t.Context(), resources)}
 		for _, r := range resources {
 			s.checkResource(t.Context(), r, found)
-			if d, ok := found.disks[deviceOf(&r.Spec)]; !ok || d.Visible {
+			if d, ok := found.disks[snapshot.Disk(r)]; !ok || d.Visible {
 				t.Fatalf("a disk that does not answer: %+v", d)
 			}
 		}

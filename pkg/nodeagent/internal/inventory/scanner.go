@@ -228,7 +228,7 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 		if !state.MayOwn(owners[snapshot.GroupKeyOf(r)], s.cfg.Settings()) {
 			// The host may use the directory for something else.
 			found.problems = slices.DeleteFunc(found.problems, func(p v1alpha1.AgentProblem) bool {
-				return p.Reason == v1alpha1.ProblemMountPointOccupied && p.Object == deviceOf(&r.Spec)
+				return p.Reason == v1alpha1.ProblemMountPointOccupied && p.Object == snapshot.Disk(r)
 			})
 		}
 	}
@@ -291,7 +291,7 @@ func (s *Scanner) checkResource(ctx context.Context, r *v1alpha1.Resource, found
 	if err != nil {
 		return
 	}
-	device := deviceOf(&r.Spec)
+	device := snapshot.Disk(r)
 	disk := v1alpha1.AgentDisk{Device: device, Visible: true}
 	problems, checked := found.checked[r]
 	if !checked {
@@ -323,17 +323,6 @@ func (s *Scanner) describe(ctx context.Context, r *v1alpha1.Resource, disk v1alp
 	}
 	disk.Size, disk.QueuesForever = sizeOf(&r.Spec), s.queueing.forever(ctx, &r.Spec, now)
 	return disk
-}
-
-func deviceOf(spec *v1alpha1.ResourceSpec) string {
-	switch {
-	case spec.LoopbackDisk != nil:
-		return spec.LoopbackDisk.File
-	case spec.PhysicalDisk != nil:
-		return spec.PhysicalDisk.Device
-	default:
-		return ""
-	}
 }
 
 // problemReason translates the resource types' words into the API's.

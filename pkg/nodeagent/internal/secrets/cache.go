@@ -15,7 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/typespec/pgconf"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/dnsupdate"
 	"github.com/quorate/quorate/pkg/kube"
@@ -142,7 +142,8 @@ func (c *Cache) Variables(ctx context.Context, namespace string, raw json.RawMes
 	}
 	values := c.cachedPullSecrets(namespace, &spec)
 	c.addSMBUsers(ctx, namespace, &spec, values)
-	for _, v := range envOf(&spec) {
+	described := typespec.Describe(&spec)
+	for _, v := range described.Variables {
 		if v.ValueFrom == nil {
 			continue
 		}
@@ -151,8 +152,8 @@ func (c *Cache) Variables(ctx context.Context, namespace string, raw json.RawMes
 		if err == nil {
 			err = usable(data, ref.Key)
 		}
-		if err != nil && spec.PostgreSQL != nil {
-			continue // the database runs without that user, and reports it
+		if err != nil && described.OptionalSecrets {
+			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("the variable %s comes from key %s of the Secret %s/%s: %w", v.Name, ref.Key, namespace, ref.Name, err)
@@ -160,30 +161,6 @@ func (c *Cache) Variables(ctx context.Context, namespace string, raw json.RawMes
 		values[v.Name] = string(data[ref.Key])
 	}
 	return values, nil
-}
-
-func envOf(spec *v1alpha1.ResourceSpec) []v1alpha1.EnvVar {
-	switch {
-	case spec.Container != nil:
-		return spec.Container.Env
-	case spec.GenericApplication != nil:
-		return spec.GenericApplication.Env
-	case spec.OCF != nil:
-		return parameterEnv(spec.OCF.SecretParameters)
-	case spec.PostgreSQL != nil:
-		return parameterEnv(pgconf.Passwords(spec.PostgreSQL))
-	case spec.Custom != nil:
-		return parameterEnv(spec.Custom.SecretParameters)
-	}
-	return nil
-}
-
-func parameterEnv(parameters []v1alpha1.SecretParameter) []v1alpha1.EnvVar {
-	var env []v1alpha1.EnvVar
-	for _, p := range parameters {
-		env = append(env, v1alpha1.EnvVar{Name: p.Name, ValueFrom: &v1alpha1.EnvVarSource{SecretKeyRef: p.SecretKeyRef}})
-	}
-	return env
 }
 
 // usable says whether a Secret has what a variable can have the value of.
@@ -341,7 +318,7 @@ func secretRefs(w *apicache.Reader, cluster string, self *state.Settings) ([]*se
 		if ref := smbUsersSecretOf(&r.Spec); ref != nil {
 			at(r.Namespace, ref.Name).smbUsers = true
 		}
-		for _, v := range envOf(&r.Spec) {
+		for _, v := range typespec.Describe(&r.Spec).Variables {
 			if v.ValueFrom != nil {
 				ref := at(r.Namespace, v.ValueFrom.SecretKeyRef.Name)
 				ref.keys = append(ref.keys, v.ValueFrom.SecretKeyRef.Key)

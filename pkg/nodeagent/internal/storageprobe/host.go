@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/storagetest/probe"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -65,13 +66,7 @@ func (h LocalHost) CheckUnused(device string) error {
 // devicesOf returns the disk of a disk resource, or the devices that the parameters of an OCF agent or a driver name.
 func devicesOf(r *v1alpha1.Resource) []string {
 	devices := []string{snapshot.Disk(r)}
-	var parameters []v1alpha1.NameValue
-	if r.Spec.OCF != nil {
-		parameters = r.Spec.OCF.Parameters
-	} else if r.Spec.Custom != nil {
-		parameters = r.Spec.Custom.Parameters
-	}
-	for _, parameter := range parameters {
+	for _, parameter := range typespec.Describe(&r.Spec).Parameters {
 		if strings.HasPrefix(parameter.Value, "/dev/") {
 			devices = append(devices, parameter.Value)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/console/web"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -23,35 +24,7 @@ type resourceRow struct {
 }
 
 // Detail returns the parameter that identifies the resource best.
-func (r resourceRow) Detail() string { return detailOf(r.Object) }
-
-func detailOf(r *v1alpha1.Resource) string {
-	switch p := &r.Spec; {
-	case p.PhysicalDisk != nil, p.LoopbackDisk != nil:
-		return strings.TrimSuffix(snapshot.Disk(r)+" on "+snapshot.MountPath(r), " on ")
-	case p.ReplicatedDisk != nil:
-		return strings.TrimSuffix(p.ReplicatedDisk.Device+" on "+p.ReplicatedDisk.MountPath, " on ")
-	case p.PostgreSQL != nil:
-		return p.PostgreSQL.DataDirectory
-	case p.IPAddress != nil:
-		return p.IPAddress.Address
-	case p.NetworkLoadBalancer != nil:
-		return p.NetworkLoadBalancer.ClusterIP
-	case p.NetworkName != nil:
-		return p.NetworkName.Name
-	case p.FileShare != nil:
-		return string(p.FileShare.Protocol) + " " + p.FileShare.ShareName
-	case p.GenericApplication != nil && len(p.GenericApplication.Command) > 0:
-		return p.GenericApplication.Command[0]
-	case p.GenericService != nil:
-		return p.GenericService.Unit
-	case p.Container != nil:
-		return p.Container.Image
-	case p.OCF != nil:
-		return p.OCF.Agent
-	}
-	return ""
-}
+func (r resourceRow) Detail() string { return typespec.Describe(&r.Object.Spec).Summary }
 
 // resourceRows flattens a group's tree, so that each resource follows its dependencies.
 func resourceRows(tree overview.GroupTree, members []*v1alpha1.Resource) []resourceRow {
@@ -136,7 +109,7 @@ func search(r *web.Request) (*web.Page, error) {
 		data.Nodes = matching(nodeRows(r.State), data.Query, nodeText)
 		data.Groups = first(matching(groupRows(r.State), data.Query, groupText), searchResults)
 		found := first(matching(r.State.Objects.Resources, data.Query, func(x *v1alpha1.Resource) []string {
-			return []string{x.Namespace + "/" + x.Name, string(x.Spec.Type), x.Spec.Description, detailOf(x)}
+			return []string{x.Namespace + "/" + x.Name, string(x.Spec.Type), x.Spec.Description, typespec.Describe(&x.Spec).Summary}
 		}), searchResults)
 		data.Resources.More = found.More
 		for _, x := range found.Items {

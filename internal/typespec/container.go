@@ -1,0 +1,41 @@
+package typespec
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/version"
+)
+
+var container = Type{
+	Name: v1alpha1.TypeContainer, Field: "spec.container", UsesPaths: true, UsesAddresses: true, ClusterAware: true,
+	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.Container != nil },
+	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
+		p := s.Container
+		d.Summary = p.Image
+		d.AddressField = "spec.container.address"
+		d.Variables = p.Env
+		d.Limits = p.Limits
+		d.UsesNetworkName = p.UseNetworkName
+		for i, m := range p.Mounts {
+			d.claimPath(HostPath, fmt.Sprintf("spec.container.mounts[%d].hostPath", i), m.HostPath)
+		}
+		for i, device := range p.Devices {
+			d.claimPath(Device, fmt.Sprintf("spec.container.devices[%d]", i), device)
+		}
+		for i, shared := range p.SharedDisks {
+			d.claimPath(HostPath, fmt.Sprintf("spec.container.sharedDisks[%d].directory", i), shared.Directory)
+			d.claimPath(Device, fmt.Sprintf("spec.container.sharedDisks[%d].device", i), shared.Device)
+		}
+		d.gate(version.Level2, "spec.container.limits.openFiles", p.Limits != nil && p.Limits.OpenFiles != nil)
+		d.gate(version.Level2, "spec.container.imagePullSecrets", len(p.ImagePullSecrets) > 0)
+		d.gate(version.Level2, "spec.container.dropCapabilities", len(p.DropCapabilities) > 0)
+		d.gate(version.Level2, "spec.container.clusterSupport", p.ClusterSupport)
+		d.gate(version.Level2, "spec.container.sharedDisks", len(p.SharedDisks) > 0)
+	},
+	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
+		// The agent reports the full name of the image, with its registry and tag.
+		return p.Reason == v1alpha1.ProblemContainerd || strings.Contains(p.Object, s.Container.Image)
+	},
+}

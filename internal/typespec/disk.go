@@ -1,0 +1,57 @@
+package typespec
+
+import (
+	"strings"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/version"
+)
+
+const diskIsExclusive = "only one node at a time may write to a disk: put the disk and the resources that use it into a group of mode Failover"
+
+// Disk is the storage of a disk resource.
+type Disk struct {
+	// Device is the device or backing file.
+	Device string
+	// Shared is set if all hosts see the same device, and a reservation fences it.
+	Shared bool
+	// MountPath is empty for a disk that is not mounted.
+	MountPath    string
+	FSType       string
+	Options      []string
+	MountHolders v1alpha1.MountHolderPolicy
+}
+
+// DiskOf returns the spec's disk, which is empty for other types.
+func DiskOf(spec *v1alpha1.ResourceSpec) Disk {
+	for _, t := range Types {
+		if t.disk != nil && t.isSet(spec) {
+			return t.disk(spec)
+		}
+	}
+	return Disk{}
+}
+
+// SharedDevice is Device if the disk is shared, and otherwise empty.
+func (k Disk) SharedDevice() string {
+	if k.Shared {
+		return k.Device
+	}
+	return ""
+}
+
+func (d *Description) addDisk(k Disk, deviceField string) {
+	d.Summary = strings.TrimSuffix(k.Device+" on "+k.MountPath, " on ")
+	d.claimPath(Device, deviceField, k.Device)
+	d.claimPath(MountPoint, d.Type.Field+".mountPath", k.MountPath)
+	// Older agents never kill the holders of a mount, so Report is safe at every level.
+	if k.Shared && k.MountHolders == v1alpha1.MountHoldersKill {
+		d.gate(version.Level2, d.Type.Field+".mountHolders", true)
+	}
+}
+
+func diskNeeds(_ *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
+	// A tool has a plain name, unlike units and OCF agents.
+	isTool := !strings.Contains(p.Object, "/") && !strings.HasSuffix(p.Object, ".service")
+	return p.Reason == "Unsupported" || p.Reason == v1alpha1.ProblemMissingTool && isTool
+}

@@ -1,0 +1,19 @@
+package typespec
+
+import (
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/version"
+)
+
+var genericService = Type{
+	Name: v1alpha1.TypeGenericService, Field: "spec.genericService", RunsAsRoot: true, ClusterAware: true,
+	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.GenericService != nil },
+	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
+		d.Summary = s.GenericService.Unit
+		d.UsesNetworkName = s.GenericService.UseNetworkName
+		d.gate(version.Level2, "spec.genericService.useNetworkName", d.UsesNetworkName)
+	},
+	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
+		return p.Object == s.GenericService.Unit
+	},
+}

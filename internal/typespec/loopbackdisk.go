@@ -1,0 +1,16 @@
+package typespec
+
+import "github.com/quorate/quorate/api/v1alpha1"
+
+var loopbackDisk = Type{
+	Name: v1alpha1.TypeLoopbackDisk, Field: "spec.loopbackDisk", UsesPaths: true, Exclusive: diskIsExclusive,
+	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.LoopbackDisk != nil },
+	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
+		d.addDisk(d.Type.disk(s), "spec.loopbackDisk.file")
+	},
+	disk: func(s *v1alpha1.ResourceSpec) Disk {
+		p := s.LoopbackDisk
+		return Disk{Device: p.File, Shared: true, MountPath: p.MountPath, FSType: p.FSType, Options: p.Options, MountHolders: p.MountHolders}
+	},
+	needs: diskNeeds,
+}

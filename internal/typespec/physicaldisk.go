@@ -1,0 +1,16 @@
+package typespec
+
+import "github.com/quorate/quorate/api/v1alpha1"
+
+var physicalDisk = Type{
+	Name: v1alpha1.TypePhysicalDisk, Field: "spec.physicalDisk", UsesPaths: true, Exclusive: diskIsExclusive,
+	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.PhysicalDisk != nil },
+	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
+		d.addDisk(d.Type.disk(s), "spec.physicalDisk.device")
+	},
+	disk: func(s *v1alpha1.ResourceSpec) Disk {
+		p := s.PhysicalDisk
+		return Disk{Device: p.Device, Shared: true, MountPath: p.MountPath, FSType: p.FSType, Options: p.Options, MountHolders: p.MountHolders}
+	},
+	needs: diskNeeds,
+}

@@ -1,0 +1,25 @@
+package typespec
+
+import (
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/version"
+)
+
+var replicatedDisk = Type{
+	Name: v1alpha1.TypeReplicatedDisk, Field: "spec.replicatedDisk", UsesPaths: true,
+	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.ReplicatedDisk != nil },
+	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
+		d.addDisk(d.Type.disk(s), "spec.replicatedDisk.device")
+		p := s.ReplicatedDisk
+		d.Network = p.Network
+		d.gate(version.Level2, "spec.replicatedDisk", true)
+		d.gate(version.Level3, "spec.replicatedDisk.minSyncMiBPerSecond", p.MinSyncMiBPerSecond != 0)
+		d.gate(version.Level3, "spec.replicatedDisk.verifyAt", p.VerifyAt != nil)
+		d.gate(version.Level3, "spec.replicatedDisk.verifyInterval", p.VerifyInterval != nil)
+	},
+	disk: func(s *v1alpha1.ResourceSpec) Disk {
+		p := s.ReplicatedDisk
+		return Disk{Device: p.Device, MountPath: p.MountPath, FSType: p.FSType, Options: p.Options, MountHolders: p.MountHolders}
+	},
+	needs: diskNeeds,
+}
