@@ -254,7 +254,7 @@ func (s *start) ready(ctx context.Context, proc *pidfd.Process) error {
 	case ended:
 		return fmt.Errorf("not ready: %w", s.t.ended(ctx, s.inst, s.record))
 	case err != nil:
-		return fmt.Errorf("the container is not ready: %w%s", cmp.Or(last, err), outlog.Last(s.inst))
+		return fmt.Errorf("the container is not ready: %w", cmp.Or(last, err))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
+	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 
 func TestBadInput(t *testing.T) {
@@ -71,7 +72,7 @@ func TestBadInput(t *testing.T) {
 			}
 			t.Log(err)
 			for _, want := range c.want {
-				if !strings.Contains(err.Error(), want) {
+				if !strings.Contains(err.Error()+outlog.Last(inst), want) {
 					t.Errorf("the error does not say %q", want)
 				}
 			}

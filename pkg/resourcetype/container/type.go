@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
-	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 
 // Name is the type's name in Resource.spec.type.
@@ -250,7 +249,7 @@ func (t *Type) ended(ctx context.Context, inst *resourcetype.Instance, r record)
 		}
 		time.Sleep(5 * time.Millisecond) // the process is gone, and containerd is about to hear of it
 	}
-	return fmt.Errorf("the container %s%s", how, outlog.Last(inst))
+	return fmt.Errorf("the container %s", how)
 }
 
 // describe words an exit status as containerd gives it: 128 and the number of the signal that ended the process.

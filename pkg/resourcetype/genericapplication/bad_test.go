@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 
 // TestBadPrograms: a real program that cannot serve ends in an error with its reason and what to do, at its start or soon after it, and the resource
@@ -48,7 +50,7 @@ func TestBadPrograms(t *testing.T) {
 				err = <-failed
 				must(t, app.Terminate(ctx, inst))
 			}
-			if err == nil || !strings.Contains(err.Error(), tc.want) {
+			if err == nil || !strings.Contains(err.Error()+outlog.Last(inst), tc.want) {
 				t.Errorf("the reason is %v, want %q in it", err, tc.want)
 			}
 			noCgroup(t, inst)

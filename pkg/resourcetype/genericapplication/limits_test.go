@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/test/vm/guest"
 )
 
@@ -42,8 +43,9 @@ func keepsLimits(t *testing.T) {
 		must(t, app.Online(patiently(t), full))
 		guest.Eventually(t, "three processes", func() bool { return len(alive(t, full)) == 3 })
 		must(t, New().Adopt(t.Context(), full)) // its check needs three more
-		err := app.Online(patiently(t), limited(t, shell(script, `"mode":"OneShot"`, `"limits":{"processes":2}`)))
-		if err == nil || !strings.Contains(err.Error(), "fork") {
+		short := limited(t, shell(script, `"mode":"OneShot"`, `"limits":{"processes":2}`))
+		err := app.Online(patiently(t), short)
+		if err == nil || !strings.Contains(err.Error()+outlog.Last(short), "fork") {
 			t.Errorf("Online() = %v", err)
 		}
 	})

@@ -49,11 +49,3 @@ func toJournal(inst *resourcetype.Instance, p *v1alpha1.GenericApplication) []st
 	}
 	return []string{systemdCat, "--identifier=" + identifier(inst), "--"}
 }
-
-// lastOutput is what the process has said last, or where to read it, as the end of an error message.
-func lastOutput(inst *resourcetype.Instance, p *v1alpha1.GenericApplication) string {
-	if p.Output != v1alpha1.OutputJournal {
-		return outlog.Last(inst)
-	}
-	return fmt.Sprintf("; for its output, run journalctl -t %s on %s", identifier(inst), inst.NodeName)
-}

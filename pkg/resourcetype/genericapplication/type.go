@@ -142,7 +142,7 @@ func (t *Type) settled(ctx context.Context, inst *resourcetype.Instance, p *v1al
 	case proc.Detached(ctx):
 		return context.Cause(ctx)
 	case err != nil:
-		return errors.Join(fmt.Errorf("%w%s%s", err, starved(p, cg), lastOutput(inst, p)), cg.Kill(context.WithoutCancel(ctx)))
+		return errors.Join(fmt.Errorf("%w%s", err, starved(p, cg)), cg.Kill(context.WithoutCancel(ctx)))
 	case p.Mode == v1alpha1.ApplicationOneShot:
 		r.Done = true
 		return inst.Save(r)
@@ -358,5 +358,5 @@ func lastWords(inst *resourcetype.Instance, cg *cgroup.Cgroup, pid int, status s
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("process %d %s%s%s", pid, describe(status, known), cmp.Or(starved(p, cg), forked(inst)), lastOutput(inst, p))
+	return fmt.Errorf("process %d %s%s", pid, describe(status, known), cmp.Or(starved(p, cg), forked(inst)))
 }

@@ -170,7 +170,7 @@ func TestStartFails(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			err := app.Online(ctx, inst)
-			if err == nil || !strings.Contains(err.Error(), tc.want) {
+			if err == nil || !strings.Contains(err.Error()+outlog.Last(inst), tc.want) {
 				t.Errorf("Online() = %v, want %q in it", err, tc.want)
 			}
 			noCgroup(t, inst)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/lastoutput"
 	"github.com/quorate/quorate/pkg/resourcetype/genericapplication"
 	"github.com/quorate/quorate/test/vm/guest"
 	"github.com/quorate/quorate/test/vm/guest/systemd"
@@ -18,10 +19,11 @@ func TestGuestJournal(t *testing.T) {
 	inst.Spec = []byte(`{"genericApplication": {"mode": "OneShot", "output": "Journal", "user": "65534:65534", "useNetworkName": true,
 		"limits": {"memory": "64Mi"}, "command": ["/bin/sh", "-c", "echo $(id -u) on $(hostname); echo in trouble >&2; exit 3"]}}`)
 	err := genericapplication.New().Online(t.Context(), inst)
-	if err == nil || !strings.Contains(err.Error(), "status 3; for its output, run journalctl -t demo.web on node-a") {
+	if err == nil || !strings.Contains(err.Error(), "status 3") {
 		t.Errorf("Online() = %v", err)
 	}
 	guest.Eventually(t, "the journal to have both lines", func() bool {
-		return strings.Contains(guest.Run(t, "journalctl", "-t", "demo.web", "-o", "cat"), "65534 on sales\nin trouble")
+		tail, err := lastoutput.Read(t.Context(), genericapplication.New().Output(inst), lastoutput.Query{Lines: 2, Bytes: 100})
+		return err == nil && tail.Text == "65534 on sales\nin trouble\n"
 	})
 }
