@@ -84,10 +84,11 @@ func (g *group) withOutput(inst *resourcetype.Instance, failure error) error {
 	}
 	attempt, shown := g.attemptOf(inst.Resource.UID)
 	message := failure.Error()
-	excerpt := g.excerpt(inst, attempt, min(outputBytes, messageBytes-len(message)-len(outputIntro)))
-	// Some types quote their output themselves.
-	if quoted := strings.Contains(message, excerpt) || strings.Contains(message, " ends with: "); !quoted {
-		message += outputIntro + excerpt
+	// A promotable type quotes its log for the status of its standbys, and that can include earlier attempts.
+	cause, _, _ := strings.Cut(message, outputIntro)
+	excerpt := g.excerpt(inst, attempt, min(outputBytes, messageBytes-len(cause)-len(outputIntro)))
+	if excerpt != "" && !strings.Contains(cause, excerpt) {
+		message = cause + outputIntro + excerpt
 	}
 	// Times and process ids differ at each retry. They are no reason for an API write while the resource stays Failed.
 	if shown != "" && withoutNumbers(shown) == withoutNumbers(message) {

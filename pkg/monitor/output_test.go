@@ -71,6 +71,7 @@ func TestStartFailureQuotesItsOwnAttempt(t *testing.T) {
 		"output":     {cause: "exit status 1", last: "bad directive\n", want: "exit status 1; its output ends with: bad directive"},
 		"no output":  {cause: "exit status 1", want: "exit status 1"},
 		"quoted":     {cause: "failed: bad directive", last: "bad directive\n", want: "failed: bad directive"},
+		"requoted":   {cause: "exited; its output ends with: old\nnew", last: "new\n", want: "exited; its output ends with: new"},
 		"long cause": {cause: strings.Repeat("c", 950), last: "bad directive\n", want: strings.Repeat("c", 950)},
 		"long line":  {cause: "exit status 1", last: strings.Repeat("x", 9000), want: "exit status 1; its output ends with: …" + strings.Repeat("x", 497)},
 	} {
@@ -90,6 +91,34 @@ func TestStartFailureQuotesItsOwnAttempt(t *testing.T) {
 			})
 		})
 	}
+}
+
+// hangingType prints at its start, and never becomes ready.
+type hangingType struct{ printingType }
+
+func (h hangingType) Online(ctx context.Context, inst *resourcetype.Instance) error {
+	if err := h.printingType.Online(ctx, inst); err != nil {
+		return err
+	}
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestStartTimeoutQuotesOutput(t *testing.T) {
+	inFakeTime(t, func(t *testing.T, b *bed) {
+		d, _ := b.printing(func(int32) string { return "waiting for the database\n" })
+		printing, err := b.types.Get("Printing")
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.types.Register("Hanging", hangingType{printing.(printingType)})
+		d.Resources[0].Type, d.Resources[0].Timing.Restart.Policy = "Hanging", lifecycle.RestartNever
+		b.apply(d)
+		time.Sleep(time.Minute)
+		if got := b.failureMessage(); !strings.HasSuffix(got, "; its output ends with: waiting for the database") {
+			t.Errorf("the message is %q", got)
+		}
+	})
 }
 
 func TestRetriesKeepTheirMessage(t *testing.T) {
