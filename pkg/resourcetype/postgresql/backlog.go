@@ -14,7 +14,6 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/tick"
-	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
@@ -205,11 +204,7 @@ func (s *server) enqueue(w *walFiles, name string) error {
 		}
 	}
 	// Without this signal, the archiver looks at its queue once a minute.
-	pid, _ := s.auxiliary("archiver")
-	if archiver, err := pidfd.Open(pid); err == nil {
-		_ = archiver.Signal(unix.SIGUSR1)
-		archiver.Close()
-	}
+	s.signalAuxiliary("archiver", unix.SIGUSR1)
 	return err
 }
 

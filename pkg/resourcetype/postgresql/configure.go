@@ -83,7 +83,7 @@ func (i *instance) configure() error {
 		return err
 	}
 	if i.syncsSlots() && i.state.Upstream.Node == "" {
-		i.signalSlotWorker(unix.SIGTERM) // a promotion would wait for a worker that waits for a dead primary
+		i.signalAuxiliary("slotsync worker", unix.SIGTERM) // a promotion would wait for a worker that waits for a dead primary
 	}
 	i.written, i.checkRestartUntil = files, time.Now().Add(reloadTime)
 	return nil
@@ -133,7 +133,7 @@ func (i *instance) acceptParameters(ctx context.Context) error {
 	if err := i.writeRunFile(candidate, parameterLines(wanted), who.uid); err != nil {
 		return err
 	}
-	_, err = i.runTool(ctx, nil, "postgres", "-D", i.runPath(""), "-c", "config_file="+i.runPath(candidate), "-C", "port")
+	_, err = i.runTool(ctx, "postgres", "-D", i.runPath(""), "-c", "config_file="+i.runPath(candidate), "-C", "port")
 	if refusal := (*toolError)(nil); errors.As(err, &refusal) {
 		i.rejected, i.rejection = wanted, fmt.Errorf("postgreSQL.parameters are not applied; correct them: %w", err)
 		return i.rejection

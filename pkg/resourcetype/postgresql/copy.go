@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
@@ -61,18 +63,46 @@ func (i *instance) beginCopyJob(state resourcetype.InstanceState, src *source, r
 	i.session.Close()
 	i.starts = startHistory{recloned: i.starts.recloned}
 	i.written = configFiles{} // the job replaces the password file
+	return i.runCopy(src, r, (*copyJob).run).progress(i.failedCopy.err), nil
+}
+
+// resumeCopy takes over the rewind or the base backup that an earlier agent has started.
+func (i *instance) resumeCopy() {
+	if i.copying != nil {
+		return
+	}
+	started := i.startedStep()
+	if started.Name != stepRewind && started.Name != stepClone || i.running() {
+		return
+	}
+	i.inst.Log.Info("Waiting for the copy that the previous agent began", "resource", i.inst.Resource.String(), "primary", started.Source.Node)
+	work := (*copyJob).finishClone
+	if started.Name == stepRewind {
+		work = (*copyJob).rewindOrClone
+	}
+	i.runCopy(&source{description: description{History: started.SourceHistory}, upstream: started.Source}, repair{why: started.Why}, work)
+}
+
+// runCopy runs work in the background. Only a cancellation of the job ends it; the agent's exit leaves its program running.
+func (i *instance) runCopy(src *source, r repair, work func(*copyJob, context.Context) error) *copyJob {
 	ctx, cancel := context.WithCancel(context.Background())
 	job := &copyJob{server: *i.server, goal: i.goal, src: src, repair: r, cancel: cancel, done: make(chan struct{})}
+	job.inst = new(*i.inst)
+	job.inst.Progress = nil // it belongs to the call, which ends first
 	i.copying = job
 	go func() {
 		defer job.goal.Wake()
 		defer close(job.done)
-		job.err = job.run(ctx)
+		job.err = errors.Join(work(job, ctx), job.job().Forget())
 		if job.err == nil {
 			i.notes.update(&job.server, forgetWrites)
 		}
 	}()
-	return job.progress(i.failedCopy.err), nil
+	return job
+}
+
+func (j *copyJob) step(name stepName) step {
+	return step{Name: name, Source: j.src.upstream, SourceHistory: j.src.History, Why: j.why}
 }
 
 func (j *copyJob) progress(lastError error) resourcetype.InstanceState {
@@ -113,7 +143,7 @@ func (i *instance) copyState() (resourcetype.InstanceState, bool) {
 }
 
 func (i *instance) cancelCopy(ctx context.Context) error {
-	if i.copying == nil {
+	if i.resumeCopy(); i.copying == nil {
 		return nil
 	}
 	i.copying.cancel()
@@ -131,7 +161,7 @@ func (j *copyJob) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(cgroupOf(j.inst, toolsCgroup).Kill(ctx), j.makeRunDir()); err != nil {
+	if err := errors.Join(j.job().Kill(ctx), j.makeRunDir()); err != nil {
 		return err
 	}
 	if j.tryRewind {
@@ -151,12 +181,17 @@ func (j *copyJob) run(ctx context.Context) error {
 		return err
 	}
 	if j.tryRewind {
-		err := j.rewind(ctx)
-		if err == nil || ctx.Err() != nil {
-			return errors.Join(err, ctx.Err())
-		}
-		j.inst.Log.Error(err, "Failed to rewind the data directory; copying all data instead", "resource", j.inst.Resource.String())
+		return j.rewindOrClone(ctx)
 	}
+	return j.clone(ctx)
+}
+
+func (j *copyJob) rewindOrClone(ctx context.Context) error {
+	err := j.rewind(ctx)
+	if err == nil || ctx.Err() != nil {
+		return errors.Join(err, ctx.Err())
+	}
+	j.inst.Log.Error(err, "Failed to rewind the data directory; copying all data instead", "resource", j.inst.Resource.String())
 	return j.clone(ctx)
 }
 
@@ -174,25 +209,34 @@ func (j *copyJob) replayPast(ctx context.Context, fork timeline.LSN) {
 	})
 }
 
-func (j *copyJob) noteProgress(line string) {
-	if match := progressLine.FindStringSubmatch(line); match != nil {
-		percent, _ := strconv.Atoi(match[1])
+func (j *copyJob) noteProgress(output string) {
+	if matches := progressLine.FindAllStringSubmatch(output, -1); matches != nil {
+		percent, _ := strconv.Atoi(matches[len(matches)-1][1])
 		j.percent.Store(int32(min(percent, 100)))
 	}
 }
 
+// rewindBegan reports whether pg_rewind may have changed the data. It prints "need to copy" before its first change, and then its
+// progress. A full run directory loses that output.
+func (j *copyJob) rewindBegan(output string) bool {
+	if output == "" {
+		var space unix.Statfs_t
+		return unix.Statfs(j.runPath(""), &space) != nil || space.Bavail == 0
+	}
+	return strings.Contains(output, "need to copy") || progressLine.MatchString(output)
+}
+
 func (j *copyJob) rewind(ctx context.Context) error {
 	dir := j.spec.DataDirectory
-	if err := errors.Join(removeIfPresent(filepath.Join(dir, autoConf)), j.setMark(rewindingMark)); err != nil { // pg_rewind fails on a read-only file
-		return err
+	if j.startedStep().Name != stepRewind {
+		if err := errors.Join(removeIfPresent(filepath.Join(dir, autoConf)), j.setMark(rewindingMark)); err != nil { // pg_rewind fails on a read-only file
+			return err
+		}
 	}
-	changed := false
-	_, err := j.runTool(ctx, func(line string) {
-		changed = changed || strings.Contains(line, "need to copy") // printed before the first change
-		j.noteProgress(line)
-	}, "pg_rewind", "--target-pgdata", dir, "--source-server", j.connInfo(j.src.upstream)+" dbname=postgres", "--no-ensure-shutdown", "--progress")
+	output, err := j.runStep(ctx, j.step(stepRewind), j.noteProgress,
+		"pg_rewind", "--target-pgdata", dir, "--source-server", j.connInfo(j.src.upstream)+" dbname=postgres", "--no-ensure-shutdown", "--progress")
 	switch {
-	case err != nil && changed:
+	case err != nil && j.rewindBegan(output):
 		return err
 	case err != nil:
 		return errors.Join(err, j.clearMarks(rewindingMark))
@@ -212,17 +256,25 @@ func (j *copyJob) rewind(ctx context.Context) error {
 func (j *copyJob) clone(ctx context.Context) error {
 	j.percent.Store(0)
 	j.askForNewSlot(ctx)
-	dir, err := j.beginCopy()
-	if err != nil {
+	if _, err := j.beginCopy(); err != nil {
 		return err
 	}
-	_, err = j.runTool(ctx, j.noteProgress, "pg_basebackup", "--pgdata", dir, "--dbname", j.connInfo(j.src.upstream), "--no-password",
+	return j.finishClone(ctx)
+}
+
+// finishClone takes the base backup, or waits for the one that runs, and installs it.
+func (j *copyJob) finishClone(ctx context.Context) error {
+	dir := j.workPath(newCopy)
+	_, err := j.runStep(ctx, j.step(stepClone), j.noteProgress, "pg_basebackup", "--pgdata", dir, "--dbname", j.connInfo(j.src.upstream), "--no-password",
 		"--wal-method=stream", "--slot", slotName(j.inst.NodeName), "--checkpoint=fast", "--no-manifest", "--progress")
 	if err == nil {
 		err = errors.Join(j.checkCopy(dir), restoreAncestors(dir))
 	}
 	if err != nil {
-		return errors.Join(err, cgroupOf(j.inst, toolsCgroup).Kill(context.WithoutCancel(ctx)), os.RemoveAll(dir))
+		return errors.Join(err, j.job().Kill(context.WithoutCancel(ctx)), os.RemoveAll(dir))
+	}
+	if err := j.job().Forget(); err != nil { // inspect finishes an interrupted installation
+		return err
 	}
 	return j.installCopy()
 }

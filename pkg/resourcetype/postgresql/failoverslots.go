@@ -15,7 +15,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/typespec/pgconf"
-	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/slotfile"
 )
 
@@ -92,25 +91,12 @@ func (s *server) markSlotsSynced() error {
 	return err
 }
 
-// signalSlotWorker signals the process that synchronizes the slots, if there is one.
-func (s *server) signalSlotWorker(sig unix.Signal) {
-	pid, _ := s.auxiliary("slotsync worker")
-	worker, err := pidfd.Open(pid)
-	if err != nil {
-		return
-	}
-	defer worker.Close()
-	if ours, _ := cgroupOf(s.inst, serverCgroup).Has(pid); ours {
-		_ = worker.Signal(sig) // fails only if it has exited
-	}
-}
-
 // keepFailoverSlots looks after the slots of a streaming standby.
 func (i *instance) keepFailoverSlots(ctx context.Context) {
 	if !i.syncsSlots() {
 		return
 	}
-	i.signalSlotWorker(unix.SIGHUP) // an idle worker would overlook a new slot for 30 s
+	i.signalAuxiliary("slotsync worker", unix.SIGHUP) // an idle worker would overlook a new slot for 30 s
 	row, err := i.sql().Row(ctx, 1, standbySlotsQuery)
 	switch {
 	case err != nil:

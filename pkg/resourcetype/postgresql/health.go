@@ -3,6 +3,7 @@ package postgresql
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
 )
 
@@ -23,6 +25,9 @@ const (
 	reasonCertificateExpiring  = "CertificateExpiring"
 	reasonSlotsNotSynchronized = "SlotsNotSynchronized"
 )
+
+// standbyProbePause is the pause between two health checks of a standby.
+const standbyProbePause = 10 * time.Second
 
 // fullQuery reports whether only reserved connections are left.
 const fullQuery = `SELECT count(*) >= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
@@ -58,6 +63,50 @@ func (s *server) awaitCommit(ctx context.Context) error {
 		return fmt.Errorf("the server cannot commit a transaction: %w", last)
 	}
 	return cmp.Or(err, last)
+}
+
+var errNoAnswer = fmt.Errorf("the standby has not answered a new connection for %s", healthTimeout)
+
+// awaitAnswer returns nil if the server accepts a connection, its refusal, or errNoAnswer.
+func (s *server) awaitAnswer() (refusal error) {
+	ctx, cancel := context.WithTimeout(context.Background(), healthTimeout)
+	defer cancel()
+	err := await(ctx, func() (bool, error) {
+		refusal = s.probe(ctx, "")
+		_, refused := errors.AsType[*wire.ServerError](refusal)
+		return refusal == nil || refused || !s.running(), nil
+	})
+	if err != nil {
+		return errNoAnswer
+	}
+	return refusal
+}
+
+// watchStandby is the health check of an unpromoted server. The agent's open session and the replication stream do not show a
+// frozen main process, which would make a promotion hang.
+func (i *instance) watchStandby(ctx context.Context, state *resourcetype.InstanceState) {
+	if i.copying != nil || state.Role == v1alpha1.RolePrimary || !i.running() {
+		return
+	}
+	current := *i.server
+	err := i.standby.probe.keepAfter(standbyProbePause, standbyProbePause, current.awaitAnswer)
+	if !wire.Busy(err) {
+		i.standby.refusing = replayWatch{}
+	}
+	switch {
+	case errors.Is(err, errNoAnswer):
+		if !i.goal.Frozen {
+			i.inst.Log.Error(err, "Restarting a standby that hangs", "resource", i.inst.Resource.String())
+			i.starts.noteStop()
+			err = errors.Join(err, i.kill(ctx))
+		}
+		state.Ready = false
+		state.Reason, state.Message = reasonRefusingClients, err.Error()
+	case wire.Busy(err) && i.standby.refusing.stalled(i.server):
+		// Without a primary, the standby may be waiting for WAL that will never come, and only its promotion ends that.
+		state.Ready = state.Ready && i.goal.Primary == ""
+		i.note(reasonRefusingClients, fmt.Sprintf("recovery has made no progress for %s (%v); see %s", replayTimeout, err, outlog.Path(i.inst)))
+	}
 }
 
 // finishShutdown turns a shutdown that somebody else has begun into a fast one. A smart shutdown refuses new clients for as long as
@@ -112,6 +161,7 @@ func (i *instance) explain(state *resourcetype.InstanceState) {
 	if tables := i.primary.unlogged.err; primary && tables != nil {
 		i.note(v1alpha1.InstanceReasonUnreplicatedData, tables.Error())
 	}
+	i.reportStray()
 	switch {
 	case primary && len(names.Required) < names.Minimum:
 		state.Reason = reasonTooFewStandbys

@@ -116,6 +116,7 @@ type memory struct {
 	archive       archiveMemory
 	restoring     *restoreJob
 	guarded       bool
+	stray         strayMemory
 }
 
 func parseSpec(raw json.RawMessage) (*v1alpha1.PostgreSQL, error) {

@@ -1,13 +1,12 @@
 package postgresql
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
@@ -45,40 +45,62 @@ func (s *server) stopping() bool {
 // postmaster returns the server's main process, or nil if it does not run. The caller closes it. The process is found without the data
 // directory, which may be gone or unreadable.
 func (s *server) postmaster() *pidfd.Process {
-	cg := cgroupOf(s.inst, serverCgroup)
 	raw, _ := os.ReadFile(s.socket() + ".lock")
 	first, _, _ := strings.Cut(string(raw), "\n")
-	pid, err := strconv.Atoi(first)
-	if err != nil {
-		return nil
+	pid, _ := strconv.Atoi(first)
+	process, _ := s.openIn(serverCgroup, pid)
+	return process
+}
+
+// openIn returns a process if it runs in one of the resource's control groups, or nil. The caller closes it. The group is checked
+// after the opening, so a process that has taken over the id is never returned.
+func (s *server) openIn(cgroupPrefix string, pid int) (*pidfd.Process, error) {
+	if pid <= 0 {
+		return nil, nil
 	}
-	proc, err := pidfd.Open(pid)
-	if err != nil {
-		return nil
+	process, err := pidfd.Open(pid)
+	if errors.Is(err, unix.ESRCH) || errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
-	if ours, _ := cg.Has(pid); !ours || proc.Ended() {
-		proc.Close()
-		return nil
+	if ours, _ := cgroupOf(s.inst, cgroupPrefix).Has(pid); !ours || process.Ended() {
+		process.Close()
+		return nil, nil
 	}
-	return proc
+	return process, nil
+}
+
+// signalIn signals a process if it runs in one of the resource's control groups.
+func (s *server) signalIn(cgroupPrefix string, pid int, sig unix.Signal) {
+	if process, _ := s.openIn(cgroupPrefix, pid); process != nil {
+		_ = process.Signal(sig) // fails only if it has exited
+		process.Close()
+	}
+}
+
+// signalAuxiliary signals one of the server's own processes, if there is one of that kind.
+func (s *server) signalAuxiliary(kind string, sig unix.Signal) {
+	pid, _ := s.auxiliary(kind)
+	s.signalIn(serverCgroup, pid, sig)
 }
 
 func (s *server) running() bool {
-	proc := s.postmaster()
-	if proc != nil {
-		proc.Close()
+	process := s.postmaster()
+	if process != nil {
+		process.Close()
 	}
-	return proc != nil
+	return process != nil
 }
 
 // signal signals the server if it runs.
 func (s *server) signal(sig unix.Signal) error {
-	proc := s.postmaster()
-	if proc == nil {
+	process := s.postmaster()
+	if process == nil {
 		return nil
 	}
-	defer proc.Close()
-	if err := proc.Signal(sig); err != nil && !proc.Ended() {
+	defer process.Close()
+	if err := process.Signal(sig); err != nil && !process.Ended() {
 		return fmt.Errorf("sending %s to the server: %w", unix.SignalName(sig), err)
 	}
 	return nil
@@ -101,7 +123,7 @@ func (s *server) auxiliary(kind string) (int, string) {
 // start starts the server as a standby of nobody. It returns once the server can be signalled.
 func (i *instance) start(ctx context.Context, hotStandby bool) error {
 	cg := cgroupOf(i.inst, serverCgroup)
-	if err := errors.Join(cg.Kill(ctx), cgroupOf(i.inst, toolsCgroup).Kill(ctx), i.makeRunDir()); err != nil {
+	if err := errors.Join(cg.Kill(ctx), i.job().Kill(ctx), i.makeRunDir()); err != nil {
 		return err
 	}
 	firstStart := i.state.Port == 0
@@ -137,7 +159,7 @@ func (i *instance) start(ctx context.Context, hotStandby bool) error {
 	}
 	i.starts.noteStart(time.Now())
 	// An interrupted wait would make the next call kill the starting server.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cmp.Or(i.inst.PendingTimeout, time.Minute))
 	defer cancel()
 	return await(ctx, func() (bool, error) {
 		if alive, err := cg.Populated(); err == nil && !alive {
@@ -164,14 +186,25 @@ func (i *instance) launch() error {
 	if err := removeIfPresent(i.socket() + ".lock"); err != nil {
 		return err
 	}
-	proc, err := i.spawn(cgroupOf(i.inst, serverCgroup), log, "postgres", "-D", i.spec.DataDirectory,
-		"-c", "config_file="+i.runPath(settingsFile), "-c", "hba_file="+i.runPath(accessFile), "-c", "ident_file="+i.runPath(identFile),
-		"-c", "unix_socket_directories="+strings.Join(sockets, ","), "-c", "cluster_name="+i.inst.Resource.String())
+	command, err := i.command(cgroupOf(i.inst, serverCgroup), "postgres", i.serverArguments(sockets...)...)
 	if err != nil {
 		return err
 	}
-	pidfd.Reap(proc, func(*os.ProcessState, error) {})
+	command.Stdout, command.Stderr = log, log
+	process, err := proc.Start(command)
+	if err != nil {
+		return errors.Join(checkInstalled(i.spec), err)
+	}
+	pidfd.Reap(process, func(*os.ProcessState, error) {})
 	return nil
+}
+
+func (s *server) serverArguments(socketDirs ...string) []string {
+	return []string{
+		"-D", s.spec.DataDirectory,
+		"-c", "config_file=" + s.runPath(settingsFile), "-c", "hba_file=" + s.runPath(accessFile), "-c", "ident_file=" + s.runPath(identFile),
+		"-c", "unix_socket_directories=" + strings.Join(socketDirs, ","), "-c", "cluster_name=" + s.inst.Resource.String(),
+	}
 }
 
 func removeIfPresent(path string) error {
@@ -188,18 +221,6 @@ func ownerOf(info fs.FileInfo) int {
 	return -1
 }
 
-// checkUnused fails if a server that Quorate has not started uses the data directory. After a power cut, the PID in the lock file may
-// belong to any other process.
-func (s *server) checkUnused() error {
-	pid := s.recordedPID()
-	cwd, _ := os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "cwd"))
-	program, _ := os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "exe"))
-	if cwd == s.spec.DataDirectory && slices.Contains([]string{"postgres", "postgres (deleted)"}, filepath.Base(program)) {
-		return fmt.Errorf("another PostgreSQL server (PID %d) uses %s: stop it, and keep it from starting at boot", pid, s.spec.DataDirectory)
-	}
-	return nil
-}
-
 // stop shuts the server down cleanly. A primary first sends its connected standbys all of its WAL.
 func (i *instance) stop(ctx context.Context) error {
 	i.session.Close()
@@ -209,24 +230,41 @@ func (i *instance) stop(ctx context.Context) error {
 }
 
 func (s *server) shutDown(ctx context.Context) error {
-	if proc := s.postmaster(); proc != nil {
-		defer proc.Close()
-		_ = proc.Signal(unix.SIGINT) // fails only if it has exited
+	if process := s.postmaster(); process != nil {
+		defer process.Close()
+		_ = process.Signal(unix.SIGINT) // fails only if it has exited
 		var checkpointed time.Time
+		var progress progressWatch
 		err := await(ctx, func() (bool, error) {
+			progress.report(s, "checkpointer", "writing the shutdown checkpoint")
 			if !checkpointed.IsZero() && time.Since(checkpointed) > senderGrace {
-				_ = proc.Signal(unix.SIGQUIT)
+				_ = process.Signal(unix.SIGQUIT)
 			} else if pid, _ := s.auxiliary("checkpointer"); pid != 0 && !s.checkpointerLingers() {
 				checkpointed = time.Time{}
 			} else if checkpointed.IsZero() {
 				checkpointed = time.Now()
 			}
-			return proc.Ended(), nil
+			return process.Ended(), nil
 		})
+		if err != nil && timedOut(ctx) { // a frozen server would outlast every further attempt too
+			err = errors.Join(err, s.kill(ctx))
+		}
 		if err != nil {
 			return fmt.Errorf("waiting for the server to shut down: %w", err)
 		}
 	}
+	return cgroupOf(s.inst, serverCgroup).Kill(ctx)
+}
+
+// timedOut reports whether ctx has ended for another reason than a new goal or the agent's exit.
+func timedOut(ctx context.Context) bool {
+	return ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.Canceled) && !proc.Detached(ctx)
+}
+
+// kill kills the server, even if ctx has ended. It does not wait long for processes that hang in the kernel.
+func (s *server) kill(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout)
+	defer cancel()
 	return cgroupOf(s.inst, serverCgroup).Kill(ctx)
 }
 

@@ -40,7 +40,7 @@ func (s *server) acceptPrograms(ctx context.Context) error {
 	if s.spec.BinDirectory != "" {
 		ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 		defer cancel()
-		output, err := s.runTool(ctx, nil, filepath.Join(wanted.Directory, "postgres"), "--version")
+		output, err := s.runTool(ctx, filepath.Join(wanted.Directory, "postgres"), "--version")
 		if err != nil {
 			return fmt.Errorf("checking postgreSQL.binDirectory: %w", err)
 		}

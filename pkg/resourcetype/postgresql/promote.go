@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -102,15 +103,20 @@ func (s *server) checkAdoptable() error {
 
 func (i *instance) createDatabase(ctx context.Context) error {
 	i.inst.Report("creating the database")
-	if err := errors.Join(i.stop(ctx), cgroupOf(i.inst, toolsCgroup).Kill(ctx), i.acceptPrograms(ctx)); err != nil {
-		return err
+	if i.startedStep().Name != stepCreate {
+		if err := errors.Join(i.stop(ctx), i.job().Kill(ctx), i.makeRunDir(), i.acceptPrograms(ctx)); err != nil {
+			return err
+		}
+		if _, err := i.beginCopy(); err != nil {
+			return err
+		}
 	}
-	dir, err := i.beginCopy()
-	if err != nil {
-		return err
+	_, err := i.runStep(ctx, step{Name: stepCreate}, nil, "initdb", "--pgdata", i.workPath(newCopy), "--username=postgres", "--data-checksums",
+		"--encoding=UTF8", "--locale=C.UTF-8", "--auth-local=peer", "--auth-host=scram-sha-256")
+	if proc.Detached(ctx) {
+		return context.Cause(ctx)
 	}
-	if _, err := i.runTool(ctx, nil, "initdb", "--pgdata", dir, "--username=postgres", "--data-checksums", "--encoding=UTF8", "--locale=C.UTF-8",
-		"--auth-local=peer", "--auth-host=scram-sha-256"); err != nil {
+	if err := errors.Join(err, i.job().Forget()); err != nil {
 		return err
 	}
 	return i.installCopy()
@@ -132,12 +138,13 @@ func (i *instance) prepareServer(ctx context.Context) error {
 
 // leaveRecovery returns when the server has replayed all WAL on its disk and accepts writes.
 func (i *instance) leaveRecovery(ctx context.Context) error {
-	var triggered, reported time.Time
-	var progress string
+	var triggered time.Time
+	var progress progressWatch
 	return await(ctx, func() (bool, error) {
 		if !i.running() {
 			return false, exited(i.inst)
 		}
+		progress.report(i.server, "startup", "replaying WAL before the promotion")
 		if !i.inRecovery() {
 			row, err := i.sql().Row(ctx, 1, "SELECT pg_is_in_recovery()")
 			// Class 57 is a server that starts or stops.
@@ -149,15 +156,7 @@ func (i *instance) leaveRecovery(ctx context.Context) error {
 		if time.Since(triggered) < 50*time.Millisecond {
 			return false, nil
 		}
-		if triggered = time.Now(); reported.IsZero() {
-			reported = triggered
-		} else if time.Since(reported) > time.Second {
-			reported = triggered
-			if _, title := i.auxiliary("startup"); title != progress {
-				progress = title
-				i.inst.Report("replaying WAL before the promotion")
-			}
-		}
+		triggered = time.Now()
 		return false, i.trigger() // repeated, because a server that is still starting ignores it
 	})
 }
@@ -232,7 +231,7 @@ func (t *Type) StopInstance(ctx context.Context, inst *resourcetype.Instance, go
 	if err != nil {
 		return errors.Join(t.Terminate(ctx, inst), cgroupOf(inst, toolsCgroup).Kill(ctx))
 	}
-	if err := errors.Join(i.cancelCopy(ctx), i.cancelRestore(ctx), i.stop(ctx), cgroupOf(inst, toolsCgroup).Kill(ctx)); err != nil {
+	if err := errors.Join(i.cancelCopy(ctx), i.cancelRestore(ctx), i.stop(ctx), i.job().Kill(ctx)); err != nil {
 		return err
 	}
 	t.mu.Lock()

@@ -24,8 +24,10 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 	state := resourcetype.InstanceState{Role: v1alpha1.RoleStopped}
 	i, err := t.newInstance(inst, goal)
 	if err == nil {
+		i.resumeCopy()
 		i.finishShutdown(ctx)
 		state, err = i.reconcile(ctx)
+		i.watchStandby(ctx, &state)
 		i.explain(&state)
 		i.reportMissingWrites(&state)
 		state.Restore = i.keepRestore()
@@ -43,6 +45,9 @@ func (i *instance) reconcile(ctx context.Context) (resourcetype.InstanceState, e
 		state := resourcetype.InstanceState{Role: v1alpha1.RolePrimary}
 		if observeOnly {
 			return state, nil
+		}
+		if !i.state.Promoted {
+			i.noteStray("the standby was promoted outside Quorate's control, and has been demoted")
 		}
 		if err := i.demote(ctx); err != nil {
 			return state, err

@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/internal/typespec/pgconf"
-	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 )
 
@@ -57,37 +56,52 @@ func (j *restoreJob) prepare(ctx context.Context) error {
 		return errors.New("the resource has no postgreSQL.restore: add the commands that read your backups")
 	}
 	defer context.AfterFunc(ctx, func() { _ = j.staged.killTools() })()
-	j.report(v1alpha1.RestorePreparing, "fetching the base backup")
-	j.flushArchive(ctx)
-	if err := j.fetchBackup(ctx); err != nil {
-		return err
+	plan := j.staged.startedStep()
+	if plan.Name != stepReplay {
+		var err error
+		if plan, err = j.planReplay(ctx); err != nil {
+			return err
+		}
 	}
-	if err := j.checkBackup(); err != nil {
-		return err
-	}
-	backup, err := readControlHead(j.staged.spec.DataDirectory)
-	if err != nil {
-		return err
-	}
-	target, err := j.chooseTimeline(ctx, backup.timeline)
-	if err != nil {
-		return err
-	}
+	j.history.Timeline = plan.Restore.LiveTimeline
 	j.report(v1alpha1.RestorePreparing, "replaying the WAL archive")
-	archived := j.book.read(&j.live).Archived
-	log, err := j.replay(ctx, target.Timeline)
+	log, err := j.replay(ctx, plan)
 	// Recovery stops at the first commit after the target, and does not notice that the backup itself has later ones.
-	if tooNew := j.targetTime().Before(backup.updated.Add(time.Second)); tooNew && log.lastCommit == "" && !j.request.Time.IsZero() {
-		return fmt.Errorf("the base backup is from %s, which is not before the target: choose a later time or an older backup", backup.updated.UTC().Format(time.RFC3339))
+	backupTime := plan.Restore.BackupTime
+	if tooNew := j.targetTime().Before(backupTime.Add(time.Second)); tooNew && log.lastCommit == "" && !j.request.Time.IsZero() {
+		return fmt.Errorf("the base backup is from %s, which is not before the target: choose a later time or an older backup", backupTime.UTC().Format(time.RFC3339))
 	}
 	if err != nil {
 		return err
 	}
-	if err := j.checkComplete(ctx, target, archived, log.damaged); err != nil {
+	if err := j.checkComplete(ctx, plan.Restore.Target, plan.Restore.Archived, log.damaged); err != nil {
 		return err
 	}
 	j.report(v1alpha1.RestorePrepared, "the last restored commit is from "+cmp.Or(log.lastCommit, "before the base backup"))
 	return j.staged.killTools()
+}
+
+// planReplay fetches and checks the base backup, and configures its recovery.
+func (j *restoreJob) planReplay(ctx context.Context) (step, error) {
+	j.report(v1alpha1.RestorePreparing, "fetching the base backup")
+	if err := j.fetchBackup(ctx); err != nil {
+		return step{}, err
+	}
+	if err := j.checkBackup(); err != nil {
+		return step{}, err
+	}
+	backup, err := readControlHead(j.staged.spec.DataDirectory)
+	if err != nil {
+		return step{}, err
+	}
+	target, err := j.chooseTimeline(ctx, backup.timeline)
+	if err != nil {
+		return step{}, err
+	}
+	plan := restorePlan{
+		Request: j.goal.PrepareRestore, LiveTimeline: j.history.Timeline, Target: target, BackupTime: backup.updated, Archived: j.book.read(&j.live).Archived,
+	}
+	return step{Name: stepReplay, Restore: plan}, j.configureReplay(target.Timeline)
 }
 
 func (j *restoreJob) targetTime() time.Time { return cmp.Or(j.request.Time, time.Now().UTC()) }
@@ -104,14 +118,10 @@ func (j *restoreJob) flushArchive(ctx context.Context) {
 	}
 }
 
-// shell runs one of the spec's commands in the staged directory.
-func (j *restoreJob) shell(ctx context.Context, field, command string) error {
+// shellArguments are those with which env runs one of the spec's commands in the staged directory.
+func (j *restoreJob) shellArguments(command string) []string {
 	dir := j.staged.spec.DataDirectory
-	_, err := j.staged.runTool(ctx, nil, "/usr/bin/env", "--chdir", dir, "PGDATA="+dir, "QUORATE_RESTORE_TIME="+j.targetTime().Format(timeLayout), "sh", "-c", command)
-	if failure, ok := errors.AsType[*toolError](err); ok {
-		failure.name = "postgreSQL.restore." + field
-	}
-	return err
+	return []string{"--chdir", dir, "PGDATA=" + dir, "QUORATE_RESTORE_TIME=" + j.targetTime().Format(timeLayout), "sh", "-c", command}
 }
 
 func (j *restoreJob) fetchBackup(ctx context.Context) error {
@@ -120,10 +130,17 @@ func (j *restoreJob) fetchBackup(ctx context.Context) error {
 		return err
 	}
 	dir := j.staged.spec.DataDirectory
-	if err := errors.Join(j.live.makeWorkDir(), makeDir(dir, 0o700, who.uid, who.gid), j.staged.makeRunDir()); err != nil {
-		return err
+	if j.staged.startedStep().Name != stepFetch {
+		j.flushArchive(ctx)
+		if err := errors.Join(j.live.makeWorkDir(), makeDir(dir, 0o700, who.uid, who.gid), j.staged.makeRunDir()); err != nil {
+			return err
+		}
 	}
-	if err := j.shell(ctx, "baseBackupCommand", j.live.spec.Restore.BaseBackupCommand); err != nil {
+	fetch := step{Name: stepFetch, Restore: restorePlan{Request: j.goal.PrepareRestore}}
+	if _, err := j.staged.runStep(ctx, fetch, nil, "/usr/bin/env", j.shellArguments(j.live.spec.Restore.BaseBackupCommand)...); err != nil {
+		if failure, ok := errors.AsType[*toolError](err); ok {
+			failure.name = "postgreSQL.restore.baseBackupCommand"
+		}
 		return err
 	}
 	return os.Chmod(dir, 0o700) // tar and cp may have set the mode of the backup's directory
@@ -165,7 +182,8 @@ func (j *restoreJob) checkBackup() error {
 // fetchArchived copies a file from the archive into the staged pg_wal, and reports whether the archive has it.
 func (j *restoreJob) fetchArchived(ctx context.Context, name, as string) bool {
 	command := strings.NewReplacer("%%", "%", "%f", name, "%p", filepath.Join(walDir, as)).Replace(j.live.spec.Restore.WALCommand)
-	return j.shell(ctx, "walCommand", command) == nil
+	_, err := j.staged.runTool(ctx, "/usr/bin/env", j.shellArguments(command)...)
+	return err == nil
 }
 
 // chooseTimeline returns the history that the database had at the target time. That is the newest one, unless a later restore has
@@ -206,6 +224,13 @@ type recoveryLog struct {
 	ready, damaged bool
 }
 
+func parseRecoveryLog(output string) (log recoveryLog) {
+	for line := range strings.SplitSeq(output, "\n") {
+		log.add(line)
+	}
+	return log
+}
+
 func (l *recoveryLog) add(line string) {
 	if name, ok := strings.CutPrefix(line, `LOG:  restored log file "`); ok && !strings.Contains(name, ".history") {
 		l.lastFile, _, _ = strings.Cut(name, `"`)
@@ -220,28 +245,30 @@ func (l *recoveryLog) add(line string) {
 	l.ready = l.ready || line == "LOG:  database system is ready to accept connections"
 }
 
-// replay runs a server until it has left recovery, and shuts it down cleanly.
-func (j *restoreJob) replay(ctx context.Context, target uint32) (log recoveryLog, err error) {
+func (j *restoreJob) configureReplay(target uint32) error {
 	s := &j.staged
 	who, err := serverAccount()
 	if err != nil {
-		return log, err
+		return err
 	}
 	settings := defaultSettings + parameterLines(s.spec.Parameters) + fixedSettings + recoverySettings +
 		pgconf.Line("restore_command", s.spec.Restore.WALCommand) + pgconf.Line("recovery_target_timeline", fmt.Sprint(target))
 	if !j.request.Time.IsZero() {
 		settings += pgconf.Line("recovery_target_time", j.request.Time.Format(timeLayout))
 	}
-	if err := errors.Join(s.writeRunFile(settingsFile, settings, who.uid), s.writeRunFile(accessFile, "local all all reject\n", who.uid),
-		writeFileIn(s.spec.DataDirectory, recoverySignal, "", 0o600)); err != nil {
-		return log, err
-	}
-	_, err = s.runTool(ctx, func(line string) {
-		if log.add(line); log.ready {
-			s.interruptTool()
+	return errors.Join(s.writeRunFile(settingsFile, settings, who.uid), s.writeRunFile(accessFile, "local all all reject\n", who.uid),
+		writeFileIn(s.spec.DataDirectory, recoverySignal, "", 0o600))
+}
+
+// replay runs a server until it has left recovery, and shuts it down cleanly.
+func (j *restoreJob) replay(ctx context.Context, plan step) (recoveryLog, error) {
+	s := &j.staged
+	output, err := s.runStep(ctx, plan, func(output string) {
+		if parseRecoveryLog(output).ready {
+			s.signalIn(toolsCgroup, s.recordedPID(), unix.SIGINT)
 		}
-	}, "postgres", "-D", s.spec.DataDirectory, "-c", "config_file="+s.runPath(settingsFile), "-c", "hba_file="+s.runPath(accessFile),
-		"-c", "ident_file="+s.runPath(identFile), "-c", "unix_socket_directories="+s.runPath(socketDir), "-c", "cluster_name="+s.inst.Resource.String())
+	}, "postgres", s.serverArguments(s.runPath(socketDir))...)
+	log := parseRecoveryLog(output)
 	switch {
 	case log.lastFile == "" && log.ready:
 		return log, errors.New("no segment was read from the archive: check postgreSQL.restore.walCommand")
@@ -250,23 +277,10 @@ func (j *restoreJob) replay(ctx context.Context, target uint32) (log recoveryLog
 	case log.failure == "":
 		return log, cmp.Or(err, errors.New("the server was stopped during recovery"))
 	case log.lastFile == "":
-		return log, fmt.Errorf("%s. No segment was read from the archive: check postgreSQL.restore.walCommand, and that the backup belongs to timeline %d", log.failure, target)
+		return log, fmt.Errorf("%s. No segment was read from the archive: check postgreSQL.restore.walCommand, and that the backup belongs to timeline %d", log.failure, plan.Restore.Target.Timeline)
 	}
 	return log, fmt.Errorf("%s. The last segment read from the archive is %s, and the last commit is from %s: put the next segment back, or choose an earlier time",
 		log.failure, log.lastFile, cmp.Or(log.lastCommit, "before the base backup"))
-}
-
-// interruptTool asks a server that runs as a tool for a fast shutdown.
-func (s *server) interruptTool() {
-	pid := s.recordedPID()
-	proc, err := pidfd.Open(pid)
-	if err != nil {
-		return
-	}
-	defer proc.Close()
-	if ours, _ := cgroupOf(s.inst, toolsCgroup).Has(pid); ours {
-		_ = proc.Signal(unix.SIGINT) // fails only if it has exited
-	}
 }
 
 // checkComplete finds the gaps that PostgreSQL does not report. It takes a missing segment for the end of the archive, or reads the

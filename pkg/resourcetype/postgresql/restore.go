@@ -91,7 +91,10 @@ func (j *restoreJob) report(phase v1alpha1.RestorePhase, message string) {
 
 func (j *restoreJob) run(ctx context.Context) {
 	defer close(j.done)
-	err := j.clean()
+	var err error
+	if wanted := j.goal.PrepareRestore; wanted == "" || j.staged.startedStep().Restore.Request != wanted {
+		err = j.clean()
+	}
 	if j.goal.PrepareRestore == "" {
 		return
 	}

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
@@ -46,6 +45,9 @@ type standbyMemory struct {
 	limitsAt                   time.Time
 	replay                     replayWatch
 	accessAt                   time.Time
+	// probe and refusing belong to watchStandby.
+	probe    periodic
+	refusing replayWatch
 }
 
 // standbyStatus is what a standby says about itself. The zero value is one that does not accept connections.
@@ -62,7 +64,7 @@ type replayWatch struct {
 }
 
 func (w *replayWatch) stalled(s *server) bool {
-	if _, title := s.auxiliary("startup"); title != w.title || w.since.IsZero() {
+	if _, title := s.activity("startup"); title != w.title || w.since.IsZero() {
 		w.title, w.since = title, time.Now()
 	}
 	return time.Since(w.since) > replayTimeout
@@ -156,6 +158,9 @@ func (i *instance) keepRunning(ctx context.Context) error {
 	if !i.starts.startedAt.IsZero() && !i.state.Promoted {
 		i.noteExit(exited(i.inst))
 	}
+	if err := i.stopStray(ctx); err != nil {
+		return err
+	}
 	if time.Now().Before(i.starts.retryAt) {
 		return i.starts.lastError
 	}
@@ -235,19 +240,11 @@ func (i *instance) detach(ctx context.Context) error {
 		return err
 	}
 	pid, _ := i.auxiliary("walreceiver")
-	if pid == 0 {
-		return nil
-	}
-	receiver, err := pidfd.Open(pid)
-	if errors.Is(err, unix.ESRCH) {
-		return nil
-	} else if err != nil {
+	receiver, err := i.openIn(serverCgroup, pid)
+	if receiver == nil {
 		return err
 	}
 	defer receiver.Close()
-	if ours, _ := cgroupOf(i.inst, serverCgroup).Has(pid); !ours {
-		return nil
-	}
 	_ = receiver.Signal(unix.SIGTERM) // fails only if it has exited
 	return receiver.Wait(ctx)
 }

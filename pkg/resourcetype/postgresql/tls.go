@@ -100,8 +100,11 @@ func (s *server) readCredentials(ctx context.Context) (credentials, error) {
 func (s *server) readAsServer(ctx context.Context, path string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+	output, err := s.runTool(ctx, "/usr/bin/head", "-c", strconv.Itoa(maxPEMFile), "--", path)
 	var text strings.Builder
-	_, err := s.runTool(ctx, func(line string) { text.WriteString(line + "\n") }, "/usr/bin/head", "-c", strconv.Itoa(maxPEMFile), "--", path)
+	for line := range strings.Lines(output) { // nodes compare the text, whatever its line endings
+		text.WriteString(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r") + "\n")
+	}
 	switch {
 	case text.Len() >= maxPEMFile:
 		return "", fmt.Errorf("it must be smaller than %d KiB", maxPEMFile>>10)

@@ -1,12 +1,9 @@
 package postgresql
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"os/user"
 	"path/filepath"
 	"regexp"
@@ -14,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
@@ -24,9 +22,6 @@ const (
 	serverCgroup = "postgresql-"
 	toolsCgroup  = "postgresql-tools-"
 )
-
-// keptLines is how much of a tool's output is kept.
-const keptLines = 100
 
 func cgroupOf(inst *resourcetype.Instance, prefix string) *cgroup.Cgroup {
 	return cgroup.At(filepath.Join(inst.CgroupRoot, prefix+filepath.Base(inst.Resource.UID)))
@@ -51,11 +46,11 @@ func serverAccount() (account, error) {
 	return account{uid: uid, gid: gid, user: u}, nil
 }
 
-// spawn starts one of PostgreSQL's programs in a control group, as the user postgres. The messages of the program are in English.
-func (s *server) spawn(cg *cgroup.Cgroup, output *os.File, name string, args ...string) (*os.Process, error) {
+// command describes one of PostgreSQL's programs, run as the user postgres. It creates the control group.
+func (s *server) command(cg *cgroup.Cgroup, name string, args ...string) (proc.Command, error) {
 	who, err := serverAccount()
 	if err != nil {
-		return nil, err
+		return proc.Command{}, err
 	}
 	credential := &syscall.Credential{Uid: uint32(who.uid), Gid: uint32(who.gid)}
 	groups, _ := who.user.GroupIds() // such as ssl-cert; the server starts without them too
@@ -64,79 +59,48 @@ func (s *server) spawn(cg *cgroup.Cgroup, output *os.File, name string, args ...
 			credential.Groups = append(credential.Groups, uint32(id))
 		}
 	}
-	if err := cg.Create(); err != nil {
-		return nil, err
-	}
-	dir, err := cg.Open()
-	if err != nil {
-		return nil, err
-	}
-	defer dir.Close()
 	path := name
 	if !filepath.IsAbs(name) {
 		path = s.programPath(name)
 	}
-	cmd := &exec.Cmd{
-		Path: path, Args: append([]string{path}, args...), Dir: "/", Stdout: output, Stderr: output,
-		Env:         append(s.inst.Environment(), "PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", "HOME="+who.user.HomeDir),
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Credential: credential, UseCgroupFD: true, CgroupFD: int(dir.Fd())},
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, errors.Join(checkInstalled(s.spec), err)
-	}
-	// The agent is spared when memory runs out, but its children are not.
-	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", cmd.Process.Pid), []byte("0"), 0)
-	return cmd.Process, nil
+	env := append(s.inst.Environment(), "PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", "HOME="+who.user.HomeDir)
+	return proc.Command{Path: path, Args: args, Env: env, CleanEnv: true, Cgroup: cg, Credential: credential}, cg.Create()
 }
 
 // toolError says that a program has run and failed.
 type toolError struct{ name, output string }
 
 func (e *toolError) Error() string {
-	const shown = 400
-	words := strings.Fields(logPrefix.ReplaceAllString(e.output, ""))
-	for len(words) > 1 && len(strings.Join(words, " ")) > shown {
-		words = words[1:]
-	}
-	return e.name + " failed: " + strings.ToValidUTF8(strings.Join(words, " "), "")
+	return e.name + " failed: " + proc.Summary(logPrefix.ReplaceAllString(e.output, ""))
 }
 
 // logPrefix is the time and the process id at the start of a server's log line.
 var logPrefix = regexp.MustCompile(`(?m)^\d{4}-\d\d-\d\d \S+ \S+ \[\d+\] `)
 
-// runTool runs a program to its end, and returns the last lines of its output. onLine, if not nil, sees every line.
-func (s *server) runTool(ctx context.Context, onLine func(string), name string, args ...string) (string, error) {
-	reader, writer, err := os.Pipe()
+// runTool runs a short program to its end, and returns its output. The program dies with the agent.
+func (s *server) runTool(ctx context.Context, name string, args ...string) (string, error) {
+	command, err := s.command(cgroupOf(s.inst, toolsCgroup), name, args...)
 	if err != nil {
 		return "", err
 	}
-	defer reader.Close()
-	cg := cgroupOf(s.inst, toolsCgroup)
-	proc, err := s.spawn(cg, writer, name, args...)
-	_ = writer.Close()
-	if err != nil {
-		return "", err
-	}
-	// The program leads a process group, which includes its children.
-	stop := context.AfterFunc(ctx, func() { _ = syscall.Kill(-proc.Pid, syscall.SIGKILL) })
-	var lines []string
-	for scanner := bufio.NewScanner(reader); scanner.Scan(); {
-		if onLine != nil {
-			onLine(scanner.Text())
-		}
-		lines = append(lines[max(0, len(lines)-keptLines):], scanner.Text())
-	}
-	stop()
-	_ = reader.Close() // after an overlong line, the program must not block on its output
-	status, err := proc.Wait()
-	output := strings.Join(lines, "\n")
+	var output proc.Buffer
+	command.Stdout, command.Stderr = &output, &output
+	err = proc.Run(ctx, command)
+	return output.String(), s.explainTool(ctx, name, output.String(), err)
+}
+
+// explainTool replaces the error of a program's run with one for the operator.
+func (s *server) explainTool(ctx context.Context, name, output string, err error) error {
+	_, ran := errors.AsType[*proc.ExitError](err)
 	switch {
-	case err != nil || status.Success():
-		return output, err
+	case err == nil:
+		return nil
 	case ctx.Err() != nil:
-		return output, ctx.Err()
+		return ctx.Err()
+	case ran:
+		return &toolError{name: name, output: output}
 	}
-	return output, &toolError{name: name, output: output}
+	return errors.Join(checkInstalled(s.spec), err)
 }
 
 // controlData is the output of pg_controldata, by label.
@@ -153,7 +117,7 @@ func parseControlData(output string) controlData {
 }
 
 func (s *server) controlData(ctx context.Context) (controlData, error) {
-	output, err := s.runTool(ctx, nil, "pg_controldata", s.spec.DataDirectory)
+	output, err := s.runTool(ctx, "pg_controldata", s.spec.DataDirectory)
 	return parseControlData(output), err
 }
 

@@ -39,19 +39,18 @@ func (s *server) tryAccess(ctx context.Context, a access) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 	defer cancel()
-	var output strings.Builder
-	_, err := s.runTool(ctx, func(line string) { output.WriteString(line + "\n") }, "postgres", "-D", dir)
-	for _, match := range ruleComplaint.FindAllStringSubmatch(output.String(), -1) {
+	output, err := s.runTool(ctx, "postgres", "-D", dir)
+	for _, match := range ruleComplaint.FindAllStringSubmatch(output, -1) {
 		if strings.Contains(match[1], "SSL is disabled") && isOn(parameter(s.spec.Parameters, "ssl")) {
 			continue // the real server has TLS from its parameters
 		}
 		line, _ := strconv.Atoi(match[2])
 		return fmt.Errorf("accessRules[%d]: %s", line-1, match[1])
 	}
-	if strings.Contains(output.String(), "\nLOG:  startup process (PID") {
+	if strings.Contains(output, "\nLOG:  startup process (PID") {
 		return nil
 	}
-	if match := fatalComplaint.FindStringSubmatch(output.String()); match != nil {
+	if match := fatalComplaint.FindStringSubmatch(output); match != nil {
 		return errors.New(match[1])
 	}
 	return errors.Join(errors.New("PostgreSQL did not complete the check"), err)

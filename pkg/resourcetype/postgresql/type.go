@@ -35,6 +35,7 @@ var (
 	_ resourcetype.Promotable = (*Type)(nil)
 	_ resourcetype.AllSeeing  = (*Type)(nil)
 	_ resourcetype.Checker    = (*Type)(nil)
+	_ resourcetype.Resumer    = (*Type)(nil)
 )
 
 // New returns the type.
@@ -42,6 +43,9 @@ func New() *Type { return &Type{memories: map[string]*memory{}} }
 
 // Promotes implements resourcetype.Promotable.
 func (t *Type) Promotes(json.RawMessage) bool { return true }
+
+// Resumes implements resourcetype.Resumer. Every call looks at what already runs, whichever agent has started it.
+func (t *Type) Resumes() {}
 
 // Online creates the missing users and databases on the promoted server. A failure to do so must not keep the existing ones from
 // being served: Reconcile tries again and reports it.
@@ -113,13 +117,13 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 	}
 	proc := s.postmaster()
 	if proc == nil {
-		return nil, exited(inst)
+		return nil, errExited
 	}
 	failed := make(chan error, 1)
 	err = proc.Follow(ctx, func(ended bool) {
 		defer close(failed)
 		if ended {
-			failed <- exited(inst)
+			failed <- errExited
 		}
 	})
 	if err != nil {
@@ -131,14 +135,17 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 // SeesAll implements resourcetype.AllSeeing: Watch does not see a server that refuses connections.
 func (t *Type) SeesAll(*resourcetype.Instance) bool { return false }
 
+var errExited = errors.New("the PostgreSQL server has exited")
+
+// exited quotes the log. It is for the failures of an instance, to which the monitor does not add the output.
 func exited(inst *resourcetype.Instance) error {
-	return errors.New("the PostgreSQL server has exited" + outlog.Last(inst))
+	return fmt.Errorf("%w%s", errExited, outlog.Last(inst))
 }
 
 func (s *server) checkPrimary() error {
 	switch {
 	case !s.running():
-		return exited(s.inst)
+		return errExited
 	case s.inRecovery():
 		return errors.New("the PostgreSQL server is a standby")
 	}

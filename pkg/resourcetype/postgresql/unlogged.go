@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/reservedfile"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/forks"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
@@ -126,6 +127,9 @@ func (s *server) finishUnlogged(ctx context.Context) error {
 	err := s.revealUnlogged()
 	if err == nil {
 		err = s.eachUnloggedDatabase(ctx, func(session *wire.Session) error { return s.rebuildGiST(ctx, session) })
+	}
+	if err != nil && proc.Detached(ctx) { // the next agent repeats this
+		return err
 	}
 	if err != nil {
 		return fmt.Errorf("keeping the unlogged tables: %w", errors.Join(err, cgroupOf(s.inst, serverCgroup).Kill(context.WithoutCancel(ctx))))
