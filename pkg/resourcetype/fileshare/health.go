@@ -22,7 +22,7 @@ const (
 // serving returns the share as the running server has it.
 func (s *share) serving(st *state) (*backend.Share, error) {
 	if err := st.running(); err != nil {
-		return nil, fmt.Errorf("%w%s", err, s.lastOutput())
+		return nil, err
 	}
 	own := st.Served.served(s.inst.Resource.UID)
 	if own == nil || st.member(s.inst.Resource.UID) == nil {

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/quorate/quorate/internal/proc"
@@ -16,11 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 
-const (
-	defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-	// logTail is how many bytes of the server's log go into an error message.
-	logTail = 500
-)
+const defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 var errExited = errors.New("has exited")
 
@@ -123,19 +117,4 @@ func (s *share) spawn(argv, env []string, files []*os.File) (process, error) {
 	p.StartTime, err = pidfd.StartTime(p.PID)
 	pidfd.Reap(child, func(*os.ProcessState, error) {})
 	return p, err
-}
-
-// lastOutput is the end of the server's log, as the end of an error message.
-func (s *share) lastOutput() string {
-	f, err := os.Open(s.logPath)
-	if err != nil {
-		return ""
-	}
-	defer func() { _ = f.Close() }()
-	_, _ = f.Seek(-logTail, io.SeekEnd) // a shorter log is read from its start
-	raw, _ := io.ReadAll(io.LimitReader(f, logTail))
-	if len(raw) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("; %s ends with: %s", s.logPath, strings.TrimSpace(strings.ToValidUTF8(string(raw), "?")))
 }

@@ -94,7 +94,7 @@ func (s *share) drive(ctx context.Context, st *state, c configuration, f func(co
 		return f(ctx, srv)
 	})
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errExited) {
-		return fmt.Errorf("%w%s", cause, s.lastOutput())
+		return cause
 	}
 	return err
 }

@@ -112,7 +112,7 @@ func setLink(path, content string) error {
 	case content == "":
 		return os.Remove(path)
 	}
-	// renameio would work in a temporary subdirectory, which a client could replace with a link.
+	// No temporary subdirectory is used, because a client could replace it with a link.
 	temporary := filepath.Join(filepath.Dir(path), "."+rand.Text())
 	if err := os.Symlink(content, temporary); err != nil {
 		return err
