@@ -26,6 +26,7 @@ import (
 	"github.com/quorate/quorate/controllers/quorumconfig"
 	"github.com/quorate/quorate/controllers/resource"
 	"github.com/quorate/quorate/controllers/resourcegroup"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/replay"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -97,10 +98,8 @@ func SetupEnrolment(mgr ctrl.Manager, label string, precedence *inventory.Preced
 			if !told && ctx.Err() == nil {
 				mgr.GetLogger().Info("Failed to read Kubernetes nodes; enrolment by label is disabled", "label", label, "cause", err.Error())
 			}
-			select {
-			case <-ctx.Done():
+			if tick.Sleep(ctx, enrolPause) != nil {
 				return nil
-			case <-time.After(enrolPause):
 			}
 		}
 	}))

@@ -40,6 +40,7 @@ import (
 	"github.com/quorate/quorate/controllers/inventory"
 	"github.com/quorate/quorate/controllers/leadership"
 	"github.com/quorate/quorate/controllers/telemetry"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/apiservers"
 	"github.com/quorate/quorate/pkg/nameservice"
 )
@@ -169,10 +170,8 @@ func waitForAPI(ctx context.Context, cfg *rest.Config) error {
 		if !told {
 			ctrl.Log.WithName("manager").Info("waiting for the API server", "host", cfg.Host, "cause", err.Error())
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 250*time.Millisecond) != nil {
 			return fmt.Errorf("waiting for the API server at %s: %w", cfg.Host, err)
-		case <-time.After(250 * time.Millisecond):
 		}
 	}
 }

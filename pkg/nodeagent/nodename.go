@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/nodename"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -42,10 +43,8 @@ func ResolveNode(ctx context.Context, opts *Options) (string, error) {
 			logged = err.Error()
 			opts.Log.Info("Waiting for this host's Node", "host", opts.Node, "reason", logged)
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 2*time.Second) != nil {
 			return "", ctx.Err()
-		case <-time.After(2 * time.Second):
 		}
 	}
 }

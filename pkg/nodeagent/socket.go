@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
@@ -82,10 +83,7 @@ func (a *agent) serveSocket(ctx context.Context) {
 			return
 		}
 		a.log.Error(err, "Failed to serve the local socket; retrying")
-		select {
-		case <-ctx.Done():
-		case <-time.After(5 * time.Second):
-		}
+		_ = tick.Sleep(ctx, 5*time.Second)
 	}
 }
 

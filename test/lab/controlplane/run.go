@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/test/lab/host"
 )
 
@@ -57,10 +58,8 @@ func (c *ControlPlane) waitReady(ctx context.Context, machines func() Machines) 
 		if ready > 0 && ready == len(running) {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("the API server is not ready: %w", last)
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }

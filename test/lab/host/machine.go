@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/test/lab/cgroup"
 	"github.com/quorate/quorate/test/lab/enter"
 )
@@ -155,10 +156,8 @@ func (m *Machine) StopProcess(ctx context.Context, name string) error {
 		if p := m.process(name); p.PID == 0 {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 5*time.Millisecond) != nil {
 			return m.ask(request{Op: "stop", Name: name, Signal: int(unix.SIGKILL)})
-		case <-time.After(5 * time.Millisecond):
 		}
 	}
 }

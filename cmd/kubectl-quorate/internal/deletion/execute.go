@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -47,13 +48,11 @@ func (p *Plan) Execute(ctx context.Context, api client.Client, onChange func(Obj
 		if done || permanent(err) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, pollInterval) != nil {
 			if errors.Is(err, ctx.Err()) {
 				return err
 			}
 			return errors.Join(ctx.Err(), err)
-		case <-time.After(pollInterval):
 		}
 	}
 }
