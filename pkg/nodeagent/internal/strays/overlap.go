@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/internal/typespec"
 )
 
 // overlapping returns a function that reports whether another resource could be mistaken for a copy of this one. It errs towards
@@ -28,25 +28,10 @@ func overlapping(spec *v1alpha1.ResourceSpec) func(json.RawMessage) bool {
 // footprint lists what a resource can be recognised by on a host: its identifying parameters, its addresses and its paths.
 // Addresses and paths match across types, because an OCF agent can manage the same ones as a built-in type.
 func footprint(spec *v1alpha1.ResourceSpec) []string {
-	r := &v1alpha1.Resource{Spec: *spec}
-	values := []string{snapshot.Disk(r), snapshot.MountPath(r)}
-	var d struct {
-		Summary    string
-		Parameters []v1alpha1.NameValue
-	}
-	switch {
-	case spec.GenericService != nil:
-		d.Summary = spec.GenericService.Unit
-	case spec.OCF != nil:
-		d.Summary, d.Parameters = spec.OCF.Agent, spec.OCF.Parameters
-	case spec.Custom != nil:
-		d.Summary, d.Parameters = spec.Custom.Driver, spec.Custom.Parameters
-	case spec.IPAddress != nil:
-		d.Summary, values = spec.IPAddress.Address, []string{spec.IPAddress.Address}
-	case spec.NetworkLoadBalancer != nil:
-		d.Summary, values = spec.NetworkLoadBalancer.ClusterIP, []string{spec.NetworkLoadBalancer.ClusterIP}
-	default:
-		d.Summary = snapshot.Disk(r)
+	d := typespec.Describe(spec)
+	values := []string{d.VirtualIP}
+	for _, claim := range slices.Concat(d.Claims, d.Devices) {
+		values = append(values, claim.Path)
 	}
 	var parameters []string
 	for _, p := range d.Parameters {
