@@ -14,9 +14,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
@@ -223,7 +223,7 @@ func (s *subject) writeHelper(u *systemd.Unit) error {
 
 		filepath.Join(s.dropIns, s.helperUnit()): helper,
 	} {
-		if err := renameio.WriteFile(path, []byte(content), 0o644, renameio.IgnoreUmask()); err != nil {
+		if err := durable.ReplaceVolatile(path, []byte(content), 0o644); err != nil {
 			return fmt.Errorf("writing %s: %w", path, err)
 		}
 	}
