@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/impact"
 )
 
@@ -92,10 +93,8 @@ func (h *Handler) judge(ctx context.Context, req *admission.Request) (impact.Ver
 // lock waits for its turn as long as there is time.
 func (h *Handler) lock(ctx context.Context) bool {
 	for !h.one.TryLock() {
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 5*time.Millisecond) != nil {
 			return false
-		case <-time.After(5 * time.Millisecond):
 		}
 	}
 	return true

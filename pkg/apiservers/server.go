@@ -100,6 +100,10 @@ func (s *server) probe(ctx context.Context) error {
 	}
 	_, err = io.Copy(io.Discard, io.LimitReader(response.Body, 1<<20))
 	err = errors.Join(err, response.Body.Close())
+	if response.StatusCode == http.StatusUnauthorized {
+		s.probing.CloseIdleConnections() // only a new connection presents a certificate file that has been renewed
+		return fmt.Errorf("%w: /readyz of %s returned %s", errUnauthorized, s.url.Host, response.Status)
+	}
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("/readyz of %s returned %s", s.url.Host, response.Status)
 	}

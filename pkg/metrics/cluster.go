@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -33,7 +34,11 @@ var (
 	nodeAutonomyProblem = desc("quorate_node_autonomy_problem",
 		"1 while the node reports this problem with decisions made by the agents.", "cluster", "node", "reason")
 
-	nodeDescs = []*prometheus.Desc{nodeHostProblem, nodeAutonomyProblem, nodeState, nodeQuarantined, nodeDisconnected}
+	nodeCertificateExpiry = desc("quorate_node_certificate_expiry_timestamp_seconds",
+		"When the agent's client certificate for the API server (api) or the Lease witness (witness) expires.", "cluster", "node", "use")
+	nodeWarning = desc("quorate_node_warning", "1 while the node reports this problem, which leaves it Ready.", "cluster", "node", "reason")
+
+	nodeDescs = []*prometheus.Desc{nodeCertificateExpiry, nodeWarning, nodeHostProblem, nodeAutonomyProblem, nodeState, nodeQuarantined, nodeDisconnected}
 )
 
 var (
@@ -75,6 +80,16 @@ func nodeSamples(n *v1alpha1.Node, emit Emit) {
 	emit(nodeDisconnected, truth(meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionAgentDisconnected)), cluster, n.Name)
 	for _, reason := range hostProblems {
 		emit(nodeHostProblem, truth(n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, reason)), cluster, n.Name, reason)
+	}
+	for _, reason := range []string{v1alpha1.ProblemCertificateExpiring, v1alpha1.ProblemDataDiskFull} {
+		emit(nodeWarning, truth(n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, reason)), cluster, n.Name, reason)
+	}
+	if a := n.Status.Agent; a != nil && a.Host != nil {
+		for use, expiry := range map[string]*metav1.Time{"api": a.Host.CertificateExpiry, "witness": a.Host.WitnessCertificateExpiry} {
+			if expiry != nil {
+				emit(nodeCertificateExpiry, float64(expiry.Unix()), cluster, n.Name, use)
+			}
+		}
 	}
 	for _, reason := range []string{v1alpha1.ProblemMeshBlocked, v1alpha1.ProblemJournalPending} {
 		emit(nodeAutonomyProblem, truth(n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, reason)), cluster, n.Name, reason)

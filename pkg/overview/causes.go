@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // storagePaused is lifecycle.ReasonStoragePaused, which the agent writes into a Resource's status.
@@ -32,7 +33,7 @@ func nodeFindings(o *snapshot.Objects, n *v1alpha1.Node) []Finding {
 		list = append(list, about(Warning, "Node", n.Name, c, "find out why the node kept failing, then run: "+clear))
 	}
 	if c := meta.FindStatusCondition(n.Status.Conditions, v1alpha1.NodeConditionAgentDisconnected); c != nil && c.Status == metav1.ConditionTrue {
-		list = append(list, about(Warning, "Node", n.Name, c, "check the network between the host and the API server"))
+		list = append(list, about(Warning, "Node", n.Name, c, disconnectedNext(c)))
 	}
 	if n.Spec.Maintenance {
 		list = append(list, Finding{
@@ -116,6 +117,9 @@ func groupFinding(o *snapshot.Objects, g *v1alpha1.ResourceGroup, resources []*v
 		f.Message += "; " + resourceSentence(culprit)
 	}
 	f.Next = groupNext(g, ready.Reason, culprit)
+	if neverOnline(o, g, culprit) {
+		f.Next = culprit.Name + " has never been online, so the group does not fail over: check its spec; " + f.Next
+	}
 	return f
 }
 
@@ -166,6 +170,20 @@ func resourceSentence(r *v1alpha1.Resource) string {
 	return text
 }
 
+// neverOnline reports whether the resource has failed without ever having been online. Older agents do not record that.
+func neverOnline(o *snapshot.Objects, g *v1alpha1.ResourceGroup, r *v1alpha1.Resource) bool {
+	recorded := o.Cluster != nil && o.Cluster.Status.FunctionalLevel >= version.Level3 && !snapshot.Balanced(g)
+	return recorded && r != nil && r.Status.State == v1alpha1.ResourceFailed && !r.Status.Provisioned
+}
+
+func retryStep(g *v1alpha1.ResourceGroup, r *v1alpha1.Resource) string {
+	step := "to retry now: kubectl quorate online " + g.Name + " -n " + g.Namespace
+	if r.Spec.RetryPeriodOnFailure == nil && r.Spec.Restart.Policy != v1alpha1.RestartNever {
+		return "it is retried at least once a minute; " + step
+	}
+	return step
+}
+
 func groupNext(g *v1alpha1.ResourceGroup, reason string, culprit *v1alpha1.Resource) string {
 	in := " -n " + g.Namespace
 	switch reason {
@@ -188,7 +206,7 @@ func groupNext(g *v1alpha1.ResourceGroup, reason string, culprit *v1alpha1.Resou
 	}
 	switch {
 	case culprit != nil && culprit.Status.State == v1alpha1.ResourceFailed:
-		return "kubectl quorate logs res/" + culprit.Name + in + "; to retry now: kubectl quorate online " + g.Name + in
+		return "kubectl quorate logs res/" + culprit.Name + in + "; " + retryStep(g, culprit)
 	case g.Status.State == v1alpha1.GroupPending:
 		return "kubectl quorate events rg/" + g.Name + in + " --follow"
 	}

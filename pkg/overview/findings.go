@@ -60,8 +60,8 @@ func (f *Finding) Object() string {
 	return short + f.Name
 }
 
-func findings(o *snapshot.Objects) []Finding {
-	list := slices.Concat(clusterFindings(o), quorumFindings(o))
+func findings(o *snapshot.Objects, now time.Time) []Finding {
+	list := slices.Concat(clusterFindings(o), quorumFindings(o), duplicateFindings(o, now))
 	for _, n := range o.Nodes {
 		list = append(list, nodeFindings(o, n)...)
 	}
@@ -160,6 +160,9 @@ func clusterNext(o *snapshot.Objects, reason string) string {
 		return "wait for the cluster to form; if it does not, run `quorate-agent status` on the hosts"
 	}
 	next := "run `quorate-agent quorum status` on each host; restore the hosts or networks that are down"
+	if reason == v1alpha1.ClusterReasonReporterSilent {
+		next = "on a host, `quorate-agent status` shows the last API error; without quorum, " + next
+	}
 	if voter := onlyVoter(o.Quorum); voter != "" {
 		next += "; " + voter + " had the only vote, so the others wait for it"
 	}

@@ -24,6 +24,8 @@ type Silence struct {
 	Manager, Reporter, API time.Time
 	// ReporterAlive says that the client has read the reporter's Lease and found it current.
 	ReporterAlive bool
+	// EtcdFull says that the API server has refused a write because etcd has exceeded its quota.
+	EtcdFull bool
 	// Forbidden says that the client may not read the manager's Lease.
 	Forbidden bool
 }
@@ -43,6 +45,9 @@ func Stale(o *snapshot.Objects, s Silence) []Finding {
 	lost := recoveryNeeded(o)
 	if lost != nil {
 		list = append(list, about(Error, "Cluster", o.Name, lost, clusterNext(o, lost.Reason)))
+	}
+	if s.EtcdFull && !s.Manager.IsZero() {
+		return append(list, etcdFullFinding(o, s.Manager))
 	}
 	message, next := withoutManager(o)
 	add(s.Manager, ReasonManagerSilent, message, next)
@@ -182,5 +187,5 @@ func CurrentBalancers(o *snapshot.Objects, s Silence) []Balancer {
 
 // HidesHealth reports whether the finding makes a verdict on the cluster impossible.
 func (f *Finding) HidesHealth() bool {
-	return f.Reason == ReasonManagerSilent || f.Reason == ReasonAPIUnreachable
+	return f.Reason == ReasonManagerSilent || f.Reason == ReasonAPIUnreachable || f.Reason == v1alpha1.ReasonEtcdFull
 }

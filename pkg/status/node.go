@@ -98,8 +98,7 @@ func nodeConditions(st *v1alpha1.NodeStatus, f *NodeFacts, v quarantine.Verdict)
 	} else if connected(f.View, st.ID) {
 		set.set(v1alpha1.NodeConditionAgentDisconnected, metav1.ConditionFalse, v1alpha1.NodeReasonReachesAPI, "the agent can reach the API server")
 	} else {
-		set.set(v1alpha1.NodeConditionAgentDisconnected, metav1.ConditionTrue, v1alpha1.NodeReasonNoAPI,
-			"the agent cannot reach the API server: the node keeps its groups and accepts no new ones")
+		set.set(v1alpha1.NodeConditionAgentDisconnected, metav1.ConditionTrue, v1alpha1.NodeReasonNoAPI, disconnectedMessage(f))
 	}
 	if stuck := stuckProblems(st); len(stuck) > 0 {
 		set.set(v1alpha1.NodeConditionStuck, metav1.ConditionTrue, v1alpha1.ProblemCannotBeStopped, strings.Join(stuck, "; "))

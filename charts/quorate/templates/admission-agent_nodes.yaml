@@ -1,5 +1,5 @@
 # Generated from config/admission/agent_nodes.yaml by hack/chart.sh. DO NOT EDIT.
-# An agent writes status.agent of its own Node and nothing else of any Node.
+# An agent writes status.agent and status.duplicateAgent of its own Node, and nothing else of any Node.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -41,8 +41,8 @@ spec:
       (request.name in variables.names && oldObject != null && oldObject.?spec.?hostName.orValue('') == variables.me))
     messageExpression: "'agent of node \\'' + variables.me + '\\' may not write Node \\'' + request.name + '\\''"
   - expression: >-
-      variables.newStatus.all(k, k == 'agent' || (k in variables.oldStatus && variables.newStatus[k] == variables.oldStatus[k])) &&
-      variables.oldStatus.all(k, k == 'agent' || k in variables.newStatus)
+      variables.newStatus.all(k, k in ['agent', 'duplicateAgent'] || (k in variables.oldStatus && variables.newStatus[k] == variables.oldStatus[k])) &&
+      variables.oldStatus.all(k, k in ['agent', 'duplicateAgent'] || k in variables.newStatus)
     message: an agent may write only status.agent of its Node
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -216,6 +216,23 @@ spec:
         summary: "Node {{ "{{" }} $labels.node }} reports {{ "{{" }} $labels.reason }}"
         description: "Its state or run directory is full, not writable or slow. Unless it is only slow, the node takes no new groups."
         runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quoratenodediskproblem
+    - alert: QuorateDataDiskFull
+      expr: |
+        max by (cluster, node) (quorate_node_warning{reason="DataDiskFull"}) == 1
+      labels: {severity: warning}
+      annotations:
+        summary: "A data disk on {{ "{{" }} $labels.node }} is full or nearly full"
+        description: "A disk resource has used at least 95% of its space or inodes. A failover does not help."
+        runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quoratedatadiskfull
+    - alert: QuorateCertificateExpiring
+      expr: |
+        max by (cluster, node) (quorate_node_warning{reason="CertificateExpiring"}) == 1
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        summary: "A client certificate of the agent of {{ "{{" }} $labels.node }} expires soon"
+        description: "After it expires, the agent cannot use the API server or the Lease witness."
+        runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quoratecertificateexpiring
     - alert: QuorateNodeLogProblem
       expr: |
         max by (cluster, node, reason) (quorate_node_host_problem{reason=~"Log.*"}) == 1

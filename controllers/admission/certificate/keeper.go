@@ -15,6 +15,8 @@ import (
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/quorate/quorate/internal/tick"
 )
 
 const (
@@ -68,10 +70,8 @@ func (k *Keeper) Start(ctx context.Context) error {
 		} else {
 			told = ""
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, wait) != nil {
 			return nil
-		case <-time.After(wait):
 		}
 	}
 }

@@ -17,6 +17,7 @@ tests:
   - {series: 'quorate_node_state{cluster="c", node="a", state="Up"}', values: 1x80}
   - {series: 'quorate_node_state{cluster="c", node="a", state="Down"}', values: 0x80}
   - {series: 'quorate_node_agent_disconnected{cluster="c", node="a"}', values: 0x80}
+  - {series: 'quorate_node_warning{cluster="c", node="a", reason="CertificateExpiring"}', values: 0x80}
   - {series: 'quorate_node_host_problem{cluster="c", node="a", reason="StateDiskFull"}', values: 0x80}
   - {series: 'quorate_node_autonomy_problem{cluster="c", node="a", reason="MeshBlocked"}', values: 0x80}
   - {series: 'quorate_agent_info{cluster="c", node="a", version="v1"}', values: 1x80}
@@ -68,6 +69,8 @@ tests:
   - {series: 'quorate_node_state{cluster="weak", node="dead", state="Down"}', values: 1x80}
   - {series: 'quorate_node_agent_disconnected{cluster="weak", node="mute"}', values: 1x80}
   - {series: 'quorate_node_host_problem{cluster="weak", node="full", reason="StateDiskFull"}', values: 1x80}
+  - {series: 'quorate_node_warning{cluster="weak", node="full", reason="DataDiskFull"}', values: 1x80}
+  - {series: 'quorate_node_warning{cluster="weak", node="old", reason="CertificateExpiring"}', values: 1x80}
   - {series: 'quorate_node_host_problem{cluster="weak", node="loud", reason="LogFlood"}', values: 1x80}
   - {series: 'quorate_node_autonomy_problem{cluster="weak", node="walled", reason="MeshBlocked"}', values: 1x80}
   - {series: 'quorate_node_state{cluster="weak", node="unscraped", state="Up"}', values: 1x80}
@@ -97,6 +100,8 @@ tests:
     - {labels: '{alertname="QuorateNodeDown", cluster="weak", node="dead"}', value: 1}
     - {labels: '{alertname="QuorateAgentDisconnected", cluster="weak", node="mute"}', value: 1}
     - {labels: '{alertname="QuorateNodeDiskProblem", cluster="weak", node="full"}', value: 1}
+    - {labels: '{alertname="QuorateDataDiskFull", cluster="weak", node="full"}', value: 1}
+    - {labels: '{alertname="QuorateCertificateExpiring", cluster="weak", node="old"}', value: 1}
     - {labels: '{alertname="QuorateNodeLogProblem", cluster="weak", node="loud"}', value: 1}
     - {labels: '{alertname="QuorateAutonomyProblem", cluster="weak", node="walled"}', value: 1}
     - {labels: '{alertname="QuorateAgentMetricsMissing", cluster="weak", node="unscraped"}', value: 1}

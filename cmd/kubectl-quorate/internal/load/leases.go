@@ -21,6 +21,8 @@ type LeaseReading struct {
 	// Age of that renewal by the API server's clock, accurate to a second.
 	Age       time.Duration
 	forbidden bool
+	// etcdFull says that the Lease is overdue because the API server refuses writes.
+	etcdFull bool
 }
 
 // LeaseGetter reads a Lease of the system namespace.
@@ -41,6 +43,7 @@ func newLeaseGetter(env *cli.Env) (LeaseGetter, error) {
 		return nil, fmt.Errorf("creating the API client: %w", err)
 	}
 	leases := server.JoinPath("apis", coordinationv1.SchemeGroupVersion.String(), "namespaces", v1alpha1.SystemNamespace, "leases")
+	probe := writeProbe{client: connection, leases: leases.String()}
 	return func(ctx context.Context, name string) (LeaseReading, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, leases.JoinPath(name).String(), http.NoBody)
 		if err != nil {
@@ -51,7 +54,9 @@ func newLeaseGetter(env *cli.Env) (LeaseGetter, error) {
 			return LeaseReading{}, err
 		}
 		defer func() { _ = response.Body.Close() }()
-		return decodeLease(response)
+		reading, err := decodeLease(response)
+		reading.etcdFull = name == ManagerLease && reading.Age >= SilenceTimeout && probe.etcdFull(ctx)
+		return reading, err
 	}, nil
 }
 
