@@ -8,18 +8,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 )
 
 const (
-	format      = 1
-	cloneFile   = "clone.json"
-	stateFile   = "attributes.json"
-	lockPolling = 5 * time.Millisecond
+	format    = 1
+	cloneFile = "clone.json"
+	stateFile = "attributes.json"
 )
 
 // Store is a directory below /run with a Clone and its State. The agent, its monitor processes, the guardian and the stand-in
@@ -91,26 +88,7 @@ func (s Store) Lock(ctx context.Context, name string) (unlock func(), err error)
 	if err := os.MkdirAll(string(s), 0o700); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(s.path(name+".lock"), os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	for {
-		err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil {
-			return func() { _ = f.Close() }, nil
-		}
-		if errors.Is(err, unix.EWOULDBLOCK) {
-			select {
-			case <-time.After(lockPolling):
-				continue
-			case <-ctx.Done():
-				err = ctx.Err()
-			}
-		}
-		_ = f.Close()
-		return nil, fmt.Errorf("locking %s: %w", f.Name(), err)
-	}
+	return durable.Lock(ctx, s.path(name+".lock"))
 }
 
 // Save replaces a file of the caller's in the store.
@@ -150,27 +128,11 @@ func replace(path string, raw []byte, sync bool) error {
 	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, raw) {
 		return nil
 	}
-	dir := filepath.Dir(path)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(dir, ".new-")
-	if err != nil {
-		return err
+	if sync {
+		return durable.Replace(path, raw, 0o600)
 	}
-	defer func() { _ = os.Remove(f.Name()) }()
-	if _, err = f.Write(raw); err == nil && sync {
-		err = f.Sync()
-	}
-	if err := errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil || !sync {
-		return err
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return durable.ReplaceVolatile(path, raw, 0o600)
 }

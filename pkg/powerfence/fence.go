@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/fencedriver"
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // statusPause is the wait between two looks at whether it is off yet.
@@ -155,10 +156,8 @@ func (f *Fencer) switchOff(ctx context.Context, t *target) error {
 		if claim != "" {
 			return fmt.Errorf("%s; then %s", claim, answer)
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, f.pause) != nil {
 			return fmt.Errorf("action off succeeded, but the power-off is not confirmed: %s (%w)", answer, context.Cause(ctx))
-		case <-time.After(f.pause):
 		}
 	}
 }

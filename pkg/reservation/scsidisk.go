@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/reservation/scsi"
 )
@@ -79,10 +80,8 @@ func whileBusy(ctx context.Context, busy error, f func() error) error {
 		if err = f(); !errors.Is(err, busy) {
 			break
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, busyPause) != nil {
 			return fmt.Errorf("%w: %w", err, ctx.Err())
-		case <-time.After(busyPause):
 		}
 	}
 	return err

@@ -9,10 +9,10 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 )
 
@@ -124,20 +124,8 @@ func (d *sidecar) replace(a *Array) error {
 	if err != nil {
 		return fmt.Errorf("encoding %s: %w", d.path, err)
 	}
-	tmp, err := os.CreateTemp(filepath.Dir(d.path), filepath.Base(d.path)+".*")
-	if err != nil {
+	if err := durable.Replace(d.path, raw, 0o600); err != nil {
 		return fmt.Errorf("writing %s: %w", d.path, err)
-	}
-	_, err = tmp.Write(raw)
-	if err == nil {
-		err = tmp.Sync()
-	}
-	err = errors.Join(err, tmp.Close())
-	if err == nil {
-		err = os.Rename(tmp.Name(), d.path)
-	}
-	if err != nil {
-		return errors.Join(fmt.Errorf("writing %s: %w", d.path, err), os.Remove(tmp.Name()))
 	}
 	return nil
 }

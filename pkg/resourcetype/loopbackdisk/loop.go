@@ -1,6 +1,7 @@
 package loopbackdisk
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
 )
@@ -19,6 +21,8 @@ import (
 const (
 	loopControl = "/dev/loop-control"
 	loopMajor   = 7
+	// lockWait is how long a loop device that is being detached may keep the lock of its file.
+	lockWait = 250 * time.Millisecond
 )
 
 // openIdle opens the backing file if no loop device of this host uses it (O17), and forgets what is cached of it. A file that is
@@ -72,17 +76,15 @@ func lock(file *os.File) error {
 	case unix.NFS_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC, unix.CEPH_SUPER_MAGIC:
 		return nil
 	}
-	var err error
-	for range 40 {
-		if err = unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
-			return nil
-		}
-		if !errors.Is(err, unix.EWOULDBLOCK) {
-			return fmt.Errorf("locking the backing file: %w", err)
-		}
-		time.Sleep(5 * time.Millisecond)
+	ctx, cancel := context.WithTimeout(context.Background(), lockWait)
+	defer cancel()
+	switch err := durable.LockOpen(ctx, file); {
+	case errors.Is(err, context.DeadlineExceeded):
+		return holding.ErrBusy
+	case err != nil:
+		return fmt.Errorf("locking the backing file: %w", err)
 	}
-	return holding.ErrBusy
+	return nil
 }
 
 // attach attaches a free loop device to the locked file. The device detaches itself when its last user is gone, so nothing is left

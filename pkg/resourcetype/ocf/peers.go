@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/crm"
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -177,7 +178,7 @@ func (i *local) keepPushing(ctx context.Context) (stop func()) {
 	background, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for sleep(background, pushInterval) {
+		for tick.Sleep(background, pushInterval) == nil {
 			i.push(background)
 		}
 	})
@@ -186,16 +187,6 @@ func (i *local) keepPushing(ctx context.Context) (stop func()) {
 		wg.Wait()
 		i.push(ctx)
 		i.reread()
-	}
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

@@ -1,7 +1,6 @@
 package replicateddisk
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 
@@ -40,20 +39,7 @@ func (m marker) text() string {
 	return string(raw)
 }
 
-func (m marker) set(text string) error {
-	file, err := os.OpenFile(string(m)+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(text)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(file.Name(), string(m)); err != nil {
-		return err
-	}
-	return durable.SyncDir(filepath.Dir(string(m)))
-}
+func (m marker) set(text string) error { return durable.Replace(string(m), []byte(text), 0o600) }
 
 func (m marker) clear() error {
 	if !m.isSet() {

@@ -1,7 +1,6 @@
 package scripted
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+
+	"github.com/quorate/quorate/internal/durable"
 )
 
 // restoreInterval is how often deleted files of secret parameters are rewritten, as the lease and the records are.
@@ -102,16 +103,7 @@ func (k *keptSecrets) write(name, value string) error {
 	if err := os.MkdirAll(k.dir, 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(k.dir, ".new-")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.Remove(f.Name()) }()
-	_, err = f.WriteString(value)
-	if err := errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), k.path(name))
+	return durable.ReplaceVolatile(k.path(name), []byte(value), 0o600)
 }
 
 // maintain restores the files in the background, because the guardian or the next agent may need them before the next health

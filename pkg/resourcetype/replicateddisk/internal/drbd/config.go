@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/quorate/quorate/internal/durable"
 )
 
 // Link is the network configuration of a device.
@@ -142,10 +144,7 @@ func replace(path string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".new", content, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return durable.ReplaceVolatile(path, content, 0o600)
 }
 
 // AllowAlone sets whether the device may be promoted, and may go on writing, without its peer. It does not resume frozen I/O.
