@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/diskhealth"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/kube"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/diskhealth"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 

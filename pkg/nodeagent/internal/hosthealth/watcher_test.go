@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/nodeagent/internal/diskhealth"
+	"github.com/quorate/quorate/internal/diskhealth"
 )
 
 func TestHostProblems(t *testing.T) {

@@ -21,13 +21,17 @@ const (
 	childGCPercent = 10
 )
 
-// The child never reaches main. This package imports little, so Go initialises it before the agent's large dependencies, and the
-// child does not pay for them.
-func init() {
+// dispatches is true in a program that has called ServeIfChild.
+var dispatches bool
+
+// ServeIfChild answers the parent and exits, if this process is the probing child. A program calls it as early as it can, so that the
+// child does not pay for initialising the program's other packages.
+func ServeIfChild() {
 	if len(os.Args) == 2 && os.Args[0] == childName {
 		serve(os.Args[1])
 		os.Exit(0)
 	}
+	dispatches = true
 }
 
 // serve answers requests until the parent exits.
@@ -51,7 +55,11 @@ func serve(dir string) {
 
 // NewInChild returns a monitor that probes in a child process, which lives until ctx ends. A process cannot exit, even on SIGKILL,
 // while one of its threads waits for a disk, and it keeps its locks and sockets meanwhile. The child holds only two pipes.
+// A program that has not called ServeIfChild, such as a test with an agent in it, probes in its own process.
 func NewInChild(ctx context.Context, dir string) *Monitor {
+	if !dispatches {
+		return New(dir)
+	}
 	c := &child{dir: dir}
 	return &Monitor{probe: func() (State, error) { return c.probe(ctx) }}
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/reservedfile"
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // State is the health of a directory.
@@ -70,10 +71,7 @@ func (m *Monitor) Run(ctx context.Context) {
 		if m.OnProbed != nil {
 			m.OnProbed()
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(interval):
-		}
+		_ = tick.Sleep(ctx, interval) // the loop checks ctx
 	}
 }
 

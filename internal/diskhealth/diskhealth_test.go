@@ -9,6 +9,11 @@ import (
 	"github.com/quorate/quorate/internal/testsupport/smallfs"
 )
 
+func TestMain(m *testing.M) {
+	ServeIfChild()
+	m.Run()
+}
+
 func TestProbe(t *testing.T) {
 	disk := smallfs.Mount(t, 1<<20)
 	c := &child{dir: disk.Dir}
