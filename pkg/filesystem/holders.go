@@ -75,6 +75,15 @@ func (p Place) Lingers() bool {
 	return active && !slices.ContainsFunc(p.mounts(), func(m *mountinfo.Info) bool { return m.Mountpoint == p.Path })
 }
 
+// Mountpoints returns where the device is mounted in the agent's mount namespace, in the order of mounting.
+func (p Place) Mountpoints() []string {
+	var paths []string
+	for _, m := range p.mounts() {
+		paths = append(paths, m.Mountpoint)
+	}
+	return paths
+}
+
 func (p Place) number() uint64 { return unix.Mkdev(p.Major, p.Minor) }
 func (p Place) ours() bool     { return p.Ours == nil || p.Ours() }
 

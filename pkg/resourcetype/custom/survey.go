@@ -28,6 +28,9 @@ const (
 	// killTimeout bounds the wait for leftover actions to exit.
 	killTimeout = time.Second
 
+	// checksCgroup holds the runs of drivers for resources that are not started on this host.
+	checksCgroup = "driver-checks"
+
 	reasonUnusable = "AgentUnusable"
 )
 
@@ -50,7 +53,7 @@ type surveyEntry struct {
 
 // UseCgroupRoot makes Check run drivers in a cgroup below root, and kills those that an earlier agent has left there.
 func (t *Type) UseCgroupRoot(ctx context.Context, root string) {
-	t.survey.cgroup = filepath.Join(root, "driver-checks")
+	t.survey.cgroup = filepath.Join(root, checksCgroup)
 	ctx, cancel := context.WithTimeout(ctx, surveyWait)
 	defer cancel()
 	_ = cgroup.At(t.survey.cgroup).Kill(ctx) // they have been signalled, and nothing depends on their exit

@@ -52,17 +52,26 @@ func locate(p *v1alpha1.LoopbackDisk, runDir string) (filesystem.Place, bool) {
 	if err != nil {
 		return filesystem.Place{}, false
 	}
-	attached, _ := filepath.Glob("/sys/block/loop*/loop/backing_file")
-	for _, attribute := range attached {
-		if name, err := os.ReadFile(attribute); err != nil || strings.TrimSuffix(string(name), "\n") != file {
-			continue
-		}
-		r := record{MountPath: p.MountPath, Loop: "/dev/" + filepath.Base(filepath.Dir(filepath.Dir(attribute)))}
+	for _, loop := range attachedLoops()[file] {
+		r := record{MountPath: p.MountPath, Loop: loop}
 		if place := r.place(p, runDir); place.Ours() {
 			return place, true
 		}
 	}
 	return filesystem.Place{}, false
+}
+
+// attachedLoops lists the host's loop devices by the names of their backing files.
+func attachedLoops() map[string][]string {
+	byFile := map[string][]string{}
+	attributes, _ := filepath.Glob("/sys/block/loop*/loop/backing_file")
+	for _, attribute := range attributes {
+		if name, err := os.ReadFile(attribute); err == nil {
+			file := strings.TrimSuffix(string(name), "\n")
+			byFile[file] = append(byFile[file], "/dev/"+filepath.Base(filepath.Dir(filepath.Dir(attribute))))
+		}
+	}
+	return byFile
 }
 
 // storageProblems reports a backing file that does not answer, or what keeps its file system from being mounted here.

@@ -22,7 +22,10 @@ import (
 const Name = string(v1alpha1.TypeLoopbackDisk)
 
 // Type is the resource type LoopbackDisk.
-type Type struct{ disks *holding.Set }
+type Type struct {
+	disks *holding.Set
+	loops loopList
+}
 
 // New returns the type.
 func New() *Type {

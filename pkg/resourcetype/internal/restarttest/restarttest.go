@@ -1,8 +1,10 @@
-// Package restarttest lets tests of resource types interrupt a call as an exiting agent does.
+// Package restarttest lets tests of resource types interrupt a call as an exiting agent does, and leave records as an agent does.
 package restarttest
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,7 +15,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/pidfd"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/runstate"
 )
 
 // Gate holds a script up until the test opens it.
@@ -93,4 +98,30 @@ func (g *Gate) SlowTool(name string) {
 		g.t.Fatal(err)
 	}
 	g.t.Setenv("PATH", g.dir+":"+os.Getenv("PATH"))
+}
+
+// RecordNeighbour records that another resource with this spec is online on the instance's host.
+func RecordNeighbour(t *testing.T, inst *resourcetype.Instance, spec string) {
+	t.Helper()
+	store, err := runstate.Open(inst.RunDir, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	other := resourcetype.Identity{UID: "neighbour", Namespace: "demo", Name: "neighbour"}
+	record := &runstate.Resource{Resource: other, Group: other, Type: "Other", Spec: json.RawMessage(spec)}
+	record.Machine.Phase = lifecycle.PhaseOnline
+	if err := errors.Join(store.PutResource(record), store.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, damaged := runstate.At(inst.RunDir).Resources(); len(damaged) > 0 {
+		t.Fatal(damaged)
+	}
+}
+
+// WantStray requires FindStray's description to contain the text. An empty text requires that nothing is found.
+func WantStray(t *testing.T, finder resourcetype.StrayFinder, inst *resourcetype.Instance, text string) {
+	t.Helper()
+	if found, err := finder.FindStray(t.Context(), inst); err != nil || !strings.Contains(found, text) || text == "" && found != "" {
+		t.Fatalf("FindStray() = %q, %v; want %q", found, err, text)
+	}
 }
