@@ -21,6 +21,8 @@ import (
 const (
 	// surveyInterval is how long the result of describe and validate is reused while the driver and the parameters stay the same.
 	surveyInterval = 30 * time.Second
+	// failureInterval replaces it after a failure. Placement avoids this host until a repair has been seen.
+	failureInterval = 4 * time.Second
 	// surveyWait is how long Check waits for a first result. A driver that hangs must not delay the checks of other resources.
 	surveyWait = 100 * time.Millisecond
 	// surveyLimit is how many inspections of one driver run at the same time.
@@ -131,7 +133,11 @@ func (s *survey) refresh(ctx context.Context, key string, call driver.Call) (ent
 		entry = &surveyEntry{}
 		s.entries[key] = entry
 	}
-	if entry.running || time.Since(entry.checked) < surveyInterval {
+	interval := surveyInterval
+	if entry.err != nil {
+		interval = failureInterval
+	}
+	if entry.running || time.Since(entry.checked) < interval {
 		return entry, nil
 	}
 	if s.slots[call.Path] == nil {

@@ -2,6 +2,7 @@ package ocf
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -13,8 +14,9 @@ import (
 const (
 	// patience is how long an agent may take to tell its meta-data before a start, and while the host is looked over.
 	patience = 3 * time.Second
-	// retry is how long an agent that told nothing is left alone.
-	retry = 30 * time.Second
+	// retry is how long an agent that hangs is left alone, and retryFailed one that fails. Placement avoids this host meanwhile.
+	retry       = 30 * time.Second
+	retryFailed = 4 * time.Second
 )
 
 // known keeps the meta-data of agents: each is a shell's start, and the host is looked over every few seconds.
@@ -32,6 +34,13 @@ type entry struct {
 	asked   time.Time
 }
 
+func (e entry) expired() bool {
+	if errors.Is(e.err, context.DeadlineExceeded) {
+		return time.Since(e.asked) >= retry
+	}
+	return e.err != nil && time.Since(e.asked) >= retryFailed
+}
+
 // of returns an agent's meta-data, which nobody may change.
 func (k *known) of(ctx context.Context, a ocf.Agent) (*ocf.Metadata, error) {
 	info, err := os.Stat(a.Path())
@@ -41,7 +50,7 @@ func (k *known) of(ctx context.Context, a ocf.Agent) (*ocf.Metadata, error) {
 	k.mu.Lock()
 	e, found := k.agents[a.Path()]
 	k.mu.Unlock()
-	if found && e.changed.Equal(info.ModTime()) && e.size == info.Size() && (e.err == nil || time.Since(e.asked) < retry) {
+	if found && e.changed.Equal(info.ModTime()) && e.size == info.Size() && !e.expired() {
 		return e.meta, e.err
 	}
 	e = entry{changed: info.ModTime(), size: info.Size(), asked: time.Now()}
