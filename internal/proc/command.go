@@ -51,15 +51,15 @@ type Command struct {
 
 // Start starts a server that outlives the agent. The caller must wait for the process, for example with pidfd.Reap.
 func Start(c Command) (*os.Process, error) {
-	cmd, err := c.start(0)
+	cmd, err := c.start(&syscall.SysProcAttr{})
 	if err != nil {
 		return nil, err
 	}
 	return cmd.Process, nil
 }
 
-// start creates the process. Unless deathSignal is 0, the process receives it when the calling thread ends.
-func (c *Command) start(deathSignal syscall.Signal) (*exec.Cmd, error) {
+// start creates the process. It adds the session, the user and the cgroup to attr.
+func (c *Command) start(attr *syscall.SysProcAttr) (*exec.Cmd, error) {
 	path := c.Path
 	if !strings.Contains(path, "/") {
 		var err error
@@ -67,7 +67,8 @@ func (c *Command) start(deathSignal syscall.Signal) (*exec.Cmd, error) {
 			return nil, err
 		}
 	}
-	attr := &syscall.SysProcAttr{Setsid: true, Credential: c.Credential, Pdeathsig: deathSignal}
+	attr.Setsid = true
+	attr.Credential = c.Credential
 	if c.Cgroup != nil {
 		dir, err := c.Cgroup.Open()
 		if err != nil {

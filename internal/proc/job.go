@@ -156,7 +156,7 @@ func (j Job) start(ctx context.Context, c Command) (*exec.Cmd, error) {
 	defer gate.Close()
 	defer opener.Close()
 	c = supervised(c, gate, record)
-	cmd, err := c.start(0)
+	cmd, err := c.start(&syscall.SysProcAttr{})
 	if err != nil {
 		return nil, err
 	}

@@ -50,11 +50,11 @@ func Run(ctx context.Context, c Command) error {
 	// Linux sends the death signal when the starting thread ends, and Go may end any unlocked thread (go.dev/issue/27505).
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	deathSignal := syscall.SIGKILL
-	if c.SurvivesCaller {
-		deathSignal = 0
+	attr := &syscall.SysProcAttr{}
+	if !c.SurvivesCaller {
+		attr.Pdeathsig = syscall.SIGKILL
 	}
-	cmd, err := c.start(deathSignal)
+	cmd, err := c.start(attr)
 	if err != nil {
 		return err
 	}

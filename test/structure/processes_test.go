@@ -1,8 +1,10 @@
 package structure
 
 import (
+	"bytes"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -21,7 +23,7 @@ var processStarters = map[string]string{
 }
 
 var (
-	processStart = regexp.MustCompile(`(exec\.Command(Context)?\(|[^*]exec\.Cmd\{|new\(exec\.Cmd\)|StartProcess\(|ForkExec\()`)
+	processStart = regexp.MustCompile(`exec\.Command(Context)?\(|[^*]exec\.Cmd\{|new\(exec\.Cmd\)|StartProcess\(|ForkExec\(`)
 	productCode  = regexp.MustCompile(`^(api|cmd|controllers|internal|pkg)/`)
 	testCode     = regexp.MustCompile(`_test\.go$|(test|testsupport|testdata)/`)
 )
@@ -31,7 +33,11 @@ func TestProcessesStartThroughPackageProc(t *testing.T) {
 	used := map[string]bool{}
 	walk(t, ".go", func(path string, content []byte) {
 		path, _ = filepath.Rel(root, path)
-		if !productCode.MatchString(path) || testCode.MatchString(path) || !processStart.Match(content) {
+		isProduct := productCode.MatchString(path) && !testCode.MatchString(path)
+		mayStart := slices.ContainsFunc([]string{`"os/exec"`, "StartProcess", "ForkExec"}, func(word string) bool { // faster than the expression
+			return bytes.Contains(content, []byte(word))
+		})
+		if !isProduct || !mayStart || !processStart.Match(content) {
 			return
 		}
 		for exception := range processStarters {

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	ocfagent "github.com/quorate/quorate/pkg/ocf"
+	"github.com/quorate/quorate/internal/ocfcatalog"
 )
 
 // lettersAndDigits are what names are made of at least. A text is made of a set when trimming the set leaves nothing of it.
@@ -143,7 +143,7 @@ func (im *importer) ocf(p *primitive) {
 		return
 	}
 	promote := p.parent.shape == promotable
-	if err := (ocfagent.Agent{Provider: p.provider, Name: p.agent}).Usable(promote); err != nil {
+	if err := ocfcatalog.Usable(p.provider+"/"+p.agent, promote); err != nil {
 		im.drop(p, "", "%s: %v", p.id, err)
 		return
 	}
