@@ -2,10 +2,14 @@ package postgresql
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/lineage"
@@ -189,6 +193,39 @@ func (i *instance) handOverArchive() {
 	for _, name := range w.queued() {
 		_ = w.dequeue(name) // at worst the file is archived twice
 	}
+}
+
+// markInheritedWAL runs before a promotion. It marks the segments before end that have no status as archived: pg_basebackup and
+// fetchWAL leave such segments. The primary would queue them at a checkpoint, and an archive that refuses duplicates would then
+// get nothing more. The backlog job queues those that the archive lacks.
+func (s *server) markInheritedWAL(end timeline.LSN) {
+	if !s.archives() {
+		return
+	}
+	w := s.openUsableWAL()
+	if w == nil {
+		return
+	}
+	defer w.close()
+	for _, name := range w.list(".") {
+		start, isSegment := timeline.SegmentStart(name, uint64(w.segmentSize))
+		complete := isSegment && start+w.segmentSize <= end
+		if complete && !w.has(statusDir+name+".done") && !w.has(statusDir+name+".ready") {
+			_ = w.createStatus(name + ".done") // at worst the file is archived twice
+		}
+	}
+}
+
+func (w *walFiles) createStatus(name string) error {
+	who, err := serverAccount()
+	if err != nil {
+		return err
+	}
+	f, err := w.root.OpenFile(statusDir+name, os.O_WRONLY|os.O_CREATE|unix.O_NONBLOCK, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Chown(who.uid, who.gid), f.Close())
 }
 
 // archiveNow has a primary commit and complete its segment. It returns the segment's name once that is archived.

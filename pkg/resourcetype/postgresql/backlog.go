@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -191,17 +190,9 @@ func (j *backlogJob) offer(ctx context.Context, w *walFiles, name string) (accep
 }
 
 func (s *server) enqueue(w *walFiles, name string) error {
-	who, err := serverAccount()
-	if err != nil {
-		return err
-	}
-	ready := statusDir + name + ".ready"
-	err = w.root.Rename(statusDir+name+".done", ready)
+	err := w.root.Rename(statusDir+name+".done", statusDir+name+".ready")
 	if errors.Is(err, fs.ErrNotExist) {
-		var f *os.File
-		if f, err = w.root.OpenFile(ready, os.O_WRONLY|os.O_CREATE|unix.O_NONBLOCK, 0o600); err == nil {
-			err = errors.Join(f.Chown(who.uid, who.gid), f.Close())
-		}
+		err = w.createStatus(name + ".ready")
 	}
 	// Without this signal, the archiver looks at its queue once a minute.
 	s.signalAuxiliary("archiver", unix.SIGUSR1)

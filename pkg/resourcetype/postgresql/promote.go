@@ -49,6 +49,7 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 		if err := i.prepareServer(ctx); err != nil {
 			return err
 		}
+		i.markInheritedWAL(proof.End)
 		i.state.Proof, i.state.ArchivePaused = proof, i.archives()
 		i.state.Promoted, i.state.Upstream = true, upstream{}
 		i.primary = primaryMemory{commitsWait: true, sampledAt: time.Now()} // see notPromoted

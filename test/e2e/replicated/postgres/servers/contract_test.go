@@ -137,3 +137,20 @@ func TestServerStartedByHandIsStoppedOutsideMaintenance(t *testing.T) {
 	a.insert("one")
 	b.awaitRows("one")
 }
+
+// pg_basebackup sometimes leaves its last segment without a status, and so does the agent's copy of a peer's segment.
+func TestPromotedStandbyDoesNotArchiveOldSegmentsAgain(t *testing.T) {
+	a, b, c := newArchived(t, refusesDuplicates)
+	segment := a.insertSegment("1")
+	a.awaitShell(a.repo("test -f REPO/wal/" + a.insertSegment("2")))
+	b.awaitRows("1 2")
+	status := `"$data/pg_wal/archive_status/` + segment + `"`
+	b.sh("rm " + status + ".done")
+	a.handOver(b, c)
+	for range 6 { // until a checkpoint can remove the segment
+		b.insertSegment("more")
+	}
+	b.exec("CHECKPOINT")
+	b.awaitShell(b.repo("test -f REPO/wal/" + b.insertSegment("last")))
+	b.awaitShell("test ! -e " + status + ".ready")
+}
