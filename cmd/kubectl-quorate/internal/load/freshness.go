@@ -177,6 +177,7 @@ func (f *Freshness) Silence(cluster string) overview.Silence {
 		API: silent[""], Manager: silent[ManagerLease], Reporter: silent[name],
 		ReporterAlive: reporter != nil && !f.unreachable && !reporter.silent && !reporter.Renewal.IsZero(),
 		Forbidden:     f.leases[ManagerLease].forbidden,
+		EtcdFull:      f.leases[ManagerLease].etcdFull,
 	}
 }
 
