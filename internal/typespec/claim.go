@@ -11,9 +11,26 @@ const (
 	MountPoint
 	// DataDirectory holds the resource's own data on every possible owner.
 	DataDirectory
-	// HostPath is a directory that a container sees, and may share with other containers.
+	// Checkpoint is copied from one owner to the next.
+	Checkpoint
+	// NodeState holds the state of the agent in a container.
+	NodeState
+	// HostPath is a directory that a container sees.
 	HostPath
+	// WildcardPort is a TCP port on all addresses of a host.
+	WildcardPort
+	// NodePort is a TCP port on a host's own address.
+	NodePort
+	// VirtualIPPort is a TCP port on the group's virtual IPs.
+	VirtualIPPort
 )
+
+// Sharable reports whether any number of resources may have the same claim with this use.
+func (u Use) Sharable() bool { return u == HostPath || u == VirtualIPPort }
+
+func (u Use) String() string {
+	return [...]string{"device", "mount path", "data directory", "checkpoint", "agent state", "hostPath", "port", "port", "port"}[u]
+}
 
 // Claim is a path or port of the hosts that a resource uses.
 type Claim struct {
@@ -21,6 +38,9 @@ type Claim struct {
 	// Field is the path of the field in the Resource.
 	Field string
 	Path  string
+	// Disk, if set, is the Resource to whose mount path Path is relative.
+	Disk string
+	Port int32
 }
 
 func (d *Description) claimPath(use Use, field, path string) {
@@ -31,4 +51,8 @@ func (d *Description) claimPath(use Use, field, path string) {
 	default:
 		d.Claims = append(d.Claims, Claim{Use: use, Field: field, Path: path})
 	}
+}
+
+func (d *Description) claimPort(use Use, field string, port int32) {
+	d.Claims = append(d.Claims, Claim{Use: use, Field: field, Port: port})
 }

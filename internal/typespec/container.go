@@ -2,14 +2,18 @@ package typespec
 
 import (
 	"fmt"
+	"path"
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/version"
 )
 
+// AgentStateDir is where an agent, also one in a container, keeps what must survive a restart.
+const AgentStateDir = "/var/lib/quorate"
+
 var container = Type{
-	Name: v1alpha1.TypeContainer, Field: "spec.container", UsesPaths: true, UsesAddresses: true, ClusterAware: true,
+	Name: v1alpha1.TypeContainer, Field: "spec.container", RunsServer: true, RunsProbes: true, UsesPaths: true, UsesAddresses: true, ClusterAware: true,
 	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.Container != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		p := s.Container
@@ -18,8 +22,17 @@ var container = Type{
 		d.Variables = p.Env
 		d.Limits = p.Limits
 		d.UsesNetworkName = p.UseNetworkName
+		if p.LooksAlive != nil {
+			d.ProbeField = "spec.container.looksAlive"
+		} else if p.IsAlive != nil {
+			d.ProbeField = "spec.container.isAlive"
+		}
 		for i, m := range p.Mounts {
 			d.claimPath(HostPath, fmt.Sprintf("spec.container.mounts[%d].hostPath", i), m.HostPath)
+			if p.ClusterSupport && m.Path == AgentStateDir {
+				field := fmt.Sprintf("spec.container.mounts[%d].subPath", i)
+				d.Claims = append(d.Claims, Claim{Use: NodeState, Field: field, Path: path.Join(m.HostPath, m.SubPath), Disk: m.Disk})
+			}
 		}
 		for i, device := range p.Devices {
 			d.claimPath(Device, fmt.Sprintf("spec.container.devices[%d]", i), device)
@@ -36,6 +49,6 @@ var container = Type{
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
 		// The agent reports the full name of the image, with its registry and tag.
-		return p.Reason == v1alpha1.ProblemContainerd || strings.Contains(p.Object, s.Container.Image)
+		return p.Reason == v1alpha1.ProblemContainerd || p.Reason == v1alpha1.ProblemMissingImage && strings.Contains(p.Object, s.Container.Image)
 	},
 }

@@ -1,14 +1,14 @@
 package typespec
 
 import (
-	"path"
+	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/version"
 )
 
 var custom = Type{
-	Name: v1alpha1.TypeCustom, Field: "spec.custom", RunsAsRoot: true, ClusterAware: true,
+	Name: v1alpha1.TypeCustom, Field: "spec.custom", RunsServer: true, RunsAsRoot: true, ClusterAware: true,
 	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.Custom != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.Summary = s.Custom.Driver
@@ -18,6 +18,6 @@ var custom = Type{
 		d.gate(version.Level2, "spec.custom.secretParameters", len(s.Custom.SecretParameters) > 0)
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
-		return path.Base(p.Object) == s.Custom.Driver
+		return strings.HasSuffix(p.Object, "/drivers/"+s.Custom.Driver)
 	},
 }

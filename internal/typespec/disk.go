@@ -1,6 +1,7 @@
 package typespec
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -50,8 +51,14 @@ func (d *Description) addDisk(k Disk, deviceField string) {
 	}
 }
 
-func diskNeeds(_ *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
-	// A tool has a plain name, unlike units and OCF agents.
-	isTool := !strings.Contains(p.Object, "/") && !strings.HasSuffix(p.Object, ".service")
-	return p.Reason == "Unsupported" || p.Reason == v1alpha1.ProblemMissingTool && isTool
+// diskNeeds reports whether a problem is about the disk's device, or the tools of its file system.
+func diskNeeds(k Disk, p *v1alpha1.AgentProblem) bool {
+	if p.Reason == ProblemUnsupported {
+		return p.Object == k.Device || p.Object == k.FSType
+	}
+	tools := []string{"e2fsck", "mkfs.ext4", "resize2fs"}
+	if k.FSType == "xfs" {
+		tools = []string{"xfs_repair", "mkfs.xfs", "xfs_growfs"}
+	}
+	return k.MountPath != "" && slices.Contains(tools, p.Object)
 }

@@ -10,12 +10,17 @@ import (
 )
 
 var fileShare = Type{
-	Name: v1alpha1.TypeFileShare, Field: "spec.fileShare",
+	Name: v1alpha1.TypeFileShare, Field: "spec.fileShare", RunsServer: true,
 	Exclusive: "a share needs a disk, which only one node at a time can mount: put both into a group of mode Failover",
 	isSet:     func(s *v1alpha1.ResourceSpec) bool { return s.FileShare != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		p, smb := s.FileShare, smbconf.Options(s.FileShare)
 		d.Summary = string(p.Protocol) + " " + p.ShareName
+		port := int32(2049)
+		if p.Protocol == v1alpha1.ShareSMB {
+			port = 445
+		}
+		d.claimPort(VirtualIPPort, "spec.fileShare.protocol", port)
 		d.gate(version.Level2, "spec.fileShare", true)
 		d.gate(version.Level3, "spec.fileShare.nfs.allowUnenforcedACLs", p.NFS != nil && p.NFS.AllowUnenforcedACLs)
 		d.gate(version.Level3, "spec.fileShare.smb.users", len(smb.Users) > 0)
@@ -28,6 +33,14 @@ var fileShare = Type{
 		d.gate(version.Level3, "spec.fileShare.smb.domain.idMapping", smb.Domain != nil && smb.Domain.IDMapping != nil)
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
-		return strings.HasPrefix(p.Object, string(s.FileShare.Protocol)+"/")
+		share := s.FileShare
+		part, ofProtocol := strings.CutPrefix(p.Object, string(share.Protocol)+"/")
+		switch {
+		case part == "rpcbind":
+			return ofProtocol && share.NFS != nil && share.NFS.Version3
+		case part == "wbinfo" || strings.Contains(part, "winbind"):
+			return ofProtocol && smbconf.Options(share).Domain != nil
+		}
+		return ofProtocol
 	},
 }

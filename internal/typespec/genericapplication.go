@@ -8,12 +8,15 @@ import (
 )
 
 var genericApplication = Type{
-	Name: v1alpha1.TypeGenericApplication, Field: "spec.genericApplication", RunsAsRoot: true, ClusterAware: true,
+	Name: v1alpha1.TypeGenericApplication, Field: "spec.genericApplication", RunsServer: true, RunsProbes: true, RunsAsRoot: true, ClusterAware: true,
 	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.GenericApplication != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		p := s.GenericApplication
 		if len(p.Command) > 0 {
-			d.Summary = p.Command[0]
+			d.Summary, d.Program = p.Command[0], p.Command[0]
+		}
+		if p.Health != nil {
+			d.ProbeField = "spec.genericApplication.health"
 		}
 		d.Variables = p.Env
 		d.Limits = p.Limits
@@ -21,6 +24,15 @@ var genericApplication = Type{
 		d.gate(version.Level2, "spec.genericApplication.limits.openFiles", p.Limits != nil && p.Limits.OpenFiles != nil)
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
-		return slices.Index(s.GenericApplication.Command, p.Object) == 0
+		app := s.GenericApplication
+		switch {
+		case p.Reason == problemUserMissing:
+			return p.Object == app.User
+		case p.Reason == problemControllerMissing:
+			return app.Limits != nil
+		case p.Object == "systemd-journald":
+			return app.Output == v1alpha1.OutputJournal
+		}
+		return slices.Index(app.Command, p.Object) == 0
 	},
 }

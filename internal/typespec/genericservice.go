@@ -6,7 +6,7 @@ import (
 )
 
 var genericService = Type{
-	Name: v1alpha1.TypeGenericService, Field: "spec.genericService", RunsAsRoot: true, ClusterAware: true,
+	Name: v1alpha1.TypeGenericService, Field: "spec.genericService", RunsServer: true, RunsAsRoot: true, ClusterAware: true,
 	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.GenericService != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.Summary = s.GenericService.Unit

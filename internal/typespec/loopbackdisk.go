@@ -12,5 +12,4 @@ var loopbackDisk = Type{
 		p := s.LoopbackDisk
 		return Disk{Device: p.File, Shared: true, MountPath: p.MountPath, FSType: p.FSType, Options: p.Options, MountHolders: p.MountHolders}
 	},
-	needs: diskNeeds,
 }

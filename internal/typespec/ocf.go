@@ -1,14 +1,14 @@
 package typespec
 
 import (
-	"path"
+	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/version"
 )
 
 var ocf = Type{
-	Name: v1alpha1.TypeOCF, Field: "spec.ocf", RunsAsRoot: true,
+	Name: v1alpha1.TypeOCF, Field: "spec.ocf", RunsServer: true, RunsAsRoot: true,
 	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.OCF != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.Summary = s.OCF.Agent
@@ -18,6 +18,6 @@ var ocf = Type{
 		d.gate(version.Level2, "spec.ocf.promotable", s.OCF.Promotable != nil)
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
-		return path.Base(p.Object) == s.OCF.Agent
+		return strings.HasSuffix("/"+p.Object, "/"+s.OCF.Provider+"/"+s.OCF.Agent)
 	},
 }

@@ -12,5 +12,7 @@ var physicalDisk = Type{
 		p := s.PhysicalDisk
 		return Disk{Device: p.Device, Shared: true, MountPath: p.MountPath, FSType: p.FSType, Options: p.Options, MountHolders: p.MountHolders}
 	},
-	needs: diskNeeds,
+	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
+		return s.PhysicalDisk.LVM != nil && (p.Object == "lvm" || p.Object == "dmsetup")
+	},
 }

@@ -1,19 +1,22 @@
 package typespec
 
 import (
+	"cmp"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/version"
 )
 
 var postgreSQL = Type{
-	Name: v1alpha1.TypePostgreSQL, Field: "spec.postgreSQL", UsesPaths: true,
+	Name: v1alpha1.TypePostgreSQL, Field: "spec.postgreSQL", RunsServer: true, UsesPaths: true,
 	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.PostgreSQL != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		p := s.PostgreSQL
 		d.Summary = p.DataDirectory
 		d.Network = p.Network
 		d.claimPath(DataDirectory, "spec.postgreSQL.dataDirectory", p.DataDirectory)
+		d.claimPort(WildcardPort, "spec.postgreSQL.port", cmp.Or(p.Port, pgconf.DefaultPort))
 		d.addSecrets(pgconf.Passwords(p))
 		d.OptionalSecrets = true // the database runs without that user, and reports it
 		d.gate(version.Level2, "spec.postgreSQL", true)

@@ -1,6 +1,8 @@
 package typespec
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -12,6 +14,7 @@ var replicatedDisk = Type{
 		d.addDisk(d.Type.disk(s), "spec.replicatedDisk.device")
 		p := s.ReplicatedDisk
 		d.Network = p.Network
+		d.claimPort(NodePort, "spec.replicatedDisk.port", p.Port)
 		d.gate(version.Level2, "spec.replicatedDisk", true)
 		d.gate(version.Level3, "spec.replicatedDisk.minSyncMiBPerSecond", p.MinSyncMiBPerSecond != 0)
 		d.gate(version.Level3, "spec.replicatedDisk.verifyAt", p.VerifyAt != nil)
@@ -21,5 +24,7 @@ var replicatedDisk = Type{
 		p := s.ReplicatedDisk
 		return Disk{Device: p.Device, MountPath: p.MountPath, FSType: p.FSType, Options: p.Options, MountHolders: p.MountHolders}
 	},
-	needs: diskNeeds,
+	needs: func(_ *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
+		return slices.Contains([]string{"drbdadm", "drbdsetup", "drbdmeta"}, p.Object)
+	},
 }

@@ -3,6 +3,7 @@
 package typespec
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -26,6 +27,8 @@ type Type struct {
 	UsesPaths, UsesAddresses bool
 	// ClusterAware is set if the type runs an application that can use the agent's socket.
 	ClusterAware bool
+	// RunsServer is set if spec.health applies. RunsProbes is set if its commands run as the workload does, not as root on the host.
+	RunsServer, RunsProbes bool
 	// Exclusive, if set, says why the type cannot be in a LoadBalanced group, and what to do instead.
 	Exclusive string
 
@@ -45,6 +48,10 @@ type Description struct {
 	Type *Type
 	// Summary is the parameter that identifies the resource best.
 	Summary string
+	// Program is a program of the hosts that the resource starts. It may lie on a disk of the group.
+	Program string
+	// ProbeField is the path of the type's own probes, if the spec has some.
+	ProbeField string
 	// Claims are the paths and ports that the resource uses on its hosts, and Devices the devices and backing files.
 	Claims, Devices []Claim
 	// Gates are the fields in use that older agents ignore. Such a field must not have a default in the CRD.
@@ -93,16 +100,14 @@ func TypeOf(spec *v1alpha1.ResourceSpec) *Type {
 func Describe(spec *v1alpha1.ResourceSpec) *Description {
 	d := &Description{Type: TypeOf(spec)}
 	d.Type.describe(spec, d)
+	for i, c := range spec.Checkpoints {
+		d.claimPath(Checkpoint, fmt.Sprintf("spec.checkpoints[%d].path", i), c.Path)
+	}
+	d.gate(version.Level3, "spec.health", spec.Health != nil)
 	d.gate(version.Level2, "spec.checkpoints", len(spec.Checkpoints) > 0)
 	d.gate(version.Level2, "spec.storagePauseTimeout", spec.StoragePauseTimeout != nil)
 	d.gate(version.Level2, "spec.clusterAware", spec.ClusterAware != nil)
 	return d
-}
-
-// Needs reports whether a problem that a host reports is about something that the spec requires.
-func Needs(spec *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
-	t := TypeOf(spec)
-	return t.needs != nil && t.needs(spec, p)
 }
 
 func (d *Description) gate(level int32, field string, inUse bool) {

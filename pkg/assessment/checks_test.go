@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -89,7 +90,7 @@ var cases = map[string]struct {
 		agent(o, "node-c").Disks[0].Identity = ""
 	}, []string{"SameDisk Unknown: these nodes see " + wwn + ", but cannot identify it [Node/node-c Resource/demo/shop-disk]"}},
 	"a disk without reservations": {func(o *snapshot.Objects) {
-		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: problemUnsupported, Object: wwn, Message: "it has none"}}
+		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: typespec.ProblemUnsupported, Object: wwn, Message: "it has none"}}
 	}, []string{"Reservations Fail: node-c cannot use " + wwn + ": it has none [Node/node-c Resource/demo/shop-disk]"}},
 	"a reservation by agreement": {func(o *snapshot.Objects) {
 		agent(o, "node-b").Disks[1].Reservation = v1alpha1.ReservationAdvisory
@@ -150,14 +151,14 @@ var cases = map[string]struct {
 	}, []string{"HeartbeatKeys Warning: nodes sign heartbeats with different keys [Cluster/demo]"}},
 	"a program that is missing": {func(o *snapshot.Objects) {
 		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemMissingTool, Object: "mkfs.xfs", Message: "mkfs.xfs is not installed"}}
-	}, []string{"Software Fail: mkfs.xfs is not installed (MissingTool): install what is missing on node-c [Node/node-c Resource/demo/news-disk Resource/demo/shop-disk]"}},
+	}, []string{"Software Fail: mkfs.xfs is not installed (MissingTool): install what is missing on node-c [Node/node-c Resource/demo/shop-disk]"}},
 	"a service that is missing where it never runs": {func(o *snapshot.Objects) {
 		service(o, "node-a", "node-b")
 		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemMissingTool, Object: "nginx.service", Message: "not there"}}
 	}, nil},
 	"parameters that a host refuses": {func(o *snapshot.Objects) {
 		service(o)
-		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: problemInvalid, Object: "nginx.service", Message: "no such parameter"}}
+		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: typespec.ProblemInvalidSpec, Object: "nginx.service", Message: "no such parameter"}}
 	}, []string{"Software Fail: no such parameter (InvalidSpec): correct the resource's spec [Node/node-c Resource/demo/news-app]"}},
 	"a service that is missing": {func(o *snapshot.Objects) {
 		service(o)
@@ -171,7 +172,7 @@ var cases = map[string]struct {
 		}
 		r.Spec.Type, r.Spec.GenericApplication = v1alpha1.TypeFileShare, nil
 		r.Spec.FileShare = &v1alpha1.FileShare{Protocol: v1alpha1.ShareNFS, Path: snapshot.MountPath(resourceOf(o, "news-disk")) + "/a", ShareName: "a"}
-		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: problemPortInUse, Object: "NFS/2049", Message: "taken"}}
+		agent(o, "node-c").Problems = []v1alpha1.AgentProblem{{Reason: typespec.ProblemPortInUse, Object: "NFS/2049", Message: "taken"}}
 	}, []string{"Software Fail: taken (PortInUse): free the port on node-c [Node/node-c Resource/demo/news-app]"}},
 	"unenforced ACLs": {func(o *snapshot.Objects) {
 		r := resourceOf(o, "news-app")

@@ -10,20 +10,8 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// Reasons that types of resources give, beside those of the API.
-const (
-	problemUnsupported = "Unsupported"
-	problemUnusable    = "AgentUnusable"
-	problemNoProgram   = "NotExecutable"
-	problemInvalid     = "InvalidSpec"
-	problemPortInUse   = "PortInUse"
-)
-
 // softwareProblems are what a host lacks for a resource.
-var softwareProblems = []string{
-	v1alpha1.ProblemMissingTool, v1alpha1.ProblemMissingImage, v1alpha1.ProblemContainerd, problemUnsupported, problemUnusable, problemNoProgram,
-	problemInvalid, problemPortInUse,
-}
+var softwareProblems = append([]string{v1alpha1.ProblemMissingImage}, typespec.CannotRunReasons...)
 
 // software looks at what hosts lack for resources that they may get.
 func software(s *scene) []Finding {
@@ -34,7 +22,7 @@ func software(s *scene) []Finding {
 			open = append(open, nodeRef(n))
 		}
 		for _, p := range n.Status.Agent.Problems {
-			if !slices.Contains(softwareProblems, p.Reason) || p.Reason == problemUnsupported && strings.HasPrefix(p.Object, "/") {
+			if !slices.Contains(softwareProblems, p.Reason) || p.Reason == typespec.ProblemUnsupported && strings.HasPrefix(p.Object, "/") {
 				continue // a disk without reservations is told of by Reservations
 			}
 			needed, here := s.neededBy(n, &p)
@@ -63,9 +51,9 @@ func unenforcedACLs(s *scene) []Finding {
 
 func remedy(reason, node string) string {
 	switch reason {
-	case problemInvalid:
+	case typespec.ProblemInvalidSpec:
 		return "correct the resource's spec, or remove " + node + " from possibleOwners"
-	case problemPortInUse:
+	case typespec.ProblemPortInUse:
 		return "free the port on " + node + ", or remove it from possibleOwners"
 	}
 	return "install what is missing on " + node + ", or remove it from possibleOwners"
@@ -76,7 +64,7 @@ func remedy(reason, node string) string {
 func (s *scene) neededBy(n *v1alpha1.Node, p *v1alpha1.AgentProblem) (names []string, here bool) {
 	elsewhere := false
 	for _, r := range s.Resources {
-		if p.Object != "" && !typespec.Needs(&r.Spec, p) {
+		if p.Object != "" && !typespec.Concerns(p, r) {
 			continue
 		}
 		if slices.Contains(s.owners[snapshot.GroupKeyOf(r)], n) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
 )
@@ -156,7 +157,7 @@ func reserves(s *scene) []Finding {
 			seen = true
 			kind = v.seen.Reservation
 			for _, p := range v.node.Status.Agent.Problems {
-				if r.Spec.PhysicalDisk != nil && p.Reason == problemUnsupported && p.Object == snapshot.Disk(r) {
+				if r.Spec.PhysicalDisk != nil && p.Reason == typespec.ProblemUnsupported && p.Object == snapshot.Disk(r) {
 					found = append(found, fail([]string{v.ref, resourceRef(r)}, "%s cannot use %s: %s; the disk must have SCSI-3 or NVMe persistent reservations",
 						v.node.Name, p.Object, p.Message))
 				}

@@ -211,7 +211,11 @@ func agentProblems(s *scene) []Finding {
 			if p.Object != "" {
 				about = fmt.Sprintf("%s %s", p.Reason, p.Object)
 			}
-			found = append(found, fail([]string{nodeRef(n)}, "%s: %s", about, p.Message))
+			report := fail
+			if snapshot.IsAdvisory(p.Reason) {
+				report = warning
+			}
+			found = append(found, report([]string{nodeRef(n)}, "%s: %s", about, p.Message))
 		}
 	}
 	return found

@@ -46,7 +46,7 @@ var rules = []func(*scope) []Finding{
 	privateAddresses,    // addresses behind the hosts that two containers of a host, or the cluster's networks, have too
 	namesTwice,          // one name, two users
 	disksTwice,          // one disk, two groups
-	replicatedDisks,     // not two owners; a minor, port or device that is taken
+	replicatedDisks,     // not two owners; a minor or device that is taken
 	devicesTwice,        // a container with the disk of another group
 	witnessOfAGroup,     // a witness that a group uses
 	witnessTwice,        // one witness, two clusters
@@ -57,14 +57,14 @@ var rules = []func(*scope) []Finding{
 	containers,          // a container's disks that are not there, or not before it
 	programs,            // limits under which nothing can run
 	postgreSQLSpecs,     // settings that would break synchronous replication
-	postgreSQLTwice,     // one port or data directory, two servers
 	driverParameters,    // parameters that a driver cannot be given
+	healthProbes,        // probes for a type without a server, or in two places
 	clusterAware,        // a socket for a type without an application
-	pathsTwice,          // one mount path, two groups: a warning without exclusivePaths
 	unknownTimeZones,    // a failback window nobody can compute
 	withoutEffect,       // settings that the mode has no use for: a warning
 	residentAddresses,   // separateMonitor on an address: a warning
 	checkpoints,         // paths that may not, or cannot, follow their resource
+	overlappingClaims,   // one path or port of the hosts, two users
 	tooManyInstances,    // more promotable resources than a node can report
 	neverFits,           // more than any node has: a warning
 	idleBalancers,       // settings of a balancer that do nothing, clients that nobody answers: a warning

@@ -9,6 +9,8 @@ import (
 	"github.com/quorate/quorate/pkg/version"
 )
 
+const checkpointSuspended = "; until then, the resource's files are neither saved nor restored"
+
 // checkpoints refuses paths that cannot follow their resource. A path that is already accepted gets only a warning, and the agents
 // leave the resource's files alone: an earlier release accepted any path, and a refusal would keep a running group from failing over.
 func checkpoints(s *scope) []Finding {
@@ -23,7 +25,7 @@ func checkpoints(s *scope) []Finding {
 			if !checkpointAccepted(r, c.Path) {
 				return f, true
 			}
-			f.Message += "; until then, the resource's files are neither saved nor restored"
+			f.Message += checkpointSuspended
 			warning = warn(f)
 		}
 		return warning, warning.Warning
@@ -40,6 +42,14 @@ func InactiveCheckpoints(o *snapshot.Objects, r *v1alpha1.Resource) string {
 	for _, c := range r.Spec.Checkpoints {
 		if _, message := s.checkpointProblem(r, c.Path); message != "" {
 			return message
+		}
+	}
+	for _, other := range o.Resources {
+		s.refused[nameOf(other)] = snapshot.LastAccepted(other) == nil && s.forbidden(other)
+	}
+	for _, c := range s.compareClaims() {
+		if c.unsafe != "" && nameOf(c.by) == nameOf(r) {
+			return c.unsafe
 		}
 	}
 	return ""
@@ -68,26 +78,5 @@ func (s *scope) checkpointProblem(r *v1alpha1.Resource, path string) (reason, me
 		return v1alpha1.ResourceReasonNotAllowed, fmt.Sprintf("%q is not under any of the checkpointRoots that Cluster %s allows for %s in "+
 			"namespace %s: add it to spec.allowedResourceTypes", path, s.Name, r.Spec.Type, r.Namespace)
 	}
-	overlaps := func(other string) bool { return below(path, other) || below(other, path) }
-	for _, other := range s.Resources {
-		if mount := snapshot.MountPath(other); overlaps(mount) && (snapshot.LastAccepted(other) != nil || !s.forbidden(other)) {
-			return v1alpha1.ResourceReasonPathInUse, fmt.Sprintf("%q overlaps with the mount path of Resource %s/%s, whose files already "+
-				"follow their group: name only files of the host", path, other.Namespace, other.Name)
-		}
-		for _, c := range other.Spec.Checkpoints {
-			if nameOf(other) != nameOf(r) && overlaps(c.Path) && s.checkpointAllowed(other, c.Path) && keepsCheckpoint(other, c.Path, r, path) {
-				return v1alpha1.ResourceReasonPathInUse, fmt.Sprintf("%q overlaps with the checkpoint %q of Resource %s/%s: name each path "+
-					"in only one resource", path, c.Path, other.Namespace, other.Name)
-			}
-		}
-	}
 	return "", ""
-}
-
-// keepsCheckpoint reports whether a wins against b: an accepted path goes before a new one, and then age decides.
-func keepsCheckpoint(a *v1alpha1.Resource, pathOfA string, b *v1alpha1.Resource, pathOfB string) bool {
-	if accepted := checkpointAccepted(a, pathOfA); accepted != checkpointAccepted(b, pathOfB) {
-		return accepted
-	}
-	return olderFirst(a, b) < 0
 }

@@ -40,7 +40,7 @@ func TestCheckpoints(t *testing.T) {
 				c.change(o)
 			}
 			if accepted {
-				r.Status.Accepted = &v1alpha1.AcceptedResource{Spec: r.Spec}
+				accept(o.Resources...)
 			}
 			found := Check(o).All()
 			if len(found) != min(1, len(c.want)) || c.want != "" && (!strings.Contains(found[0].Text(), c.want) || found[0].Warning != accepted) {

@@ -8,10 +8,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 )
-
-// agentStateDir is where the agent in a container keeps what must survive a restart.
-const agentStateDir = "/var/lib/quorate"
 
 // clusterNodeFault returns the field that keeps a container from being a cluster node, and why.
 func clusterNodeFault(r *v1alpha1.Resource) (field, why string) {
@@ -38,7 +36,7 @@ func nodeStorageFault(r *v1alpha1.Resource) (field, why string) {
 	c := r.Spec.Container
 	switch state := stateMount(c); {
 	case state == nil || state.ReadOnly:
-		return "spec.container.mounts", "a container with clusterSupport needs a writable mount at " + agentStateDir + " for its agent's state"
+		return "spec.container.mounts", "a container with clusterSupport needs a writable mount at " + typespec.AgentStateDir + " for its agent's state"
 	case len(r.Spec.PossibleOwners) != 1 && len(c.SharedDisks) > 0:
 		return "spec.possibleOwners", "a container with sharedDisks is tied to its host's storage: list exactly one node"
 	case len(r.Spec.PossibleOwners) != 1 && state.HostPath != "":
@@ -53,7 +51,7 @@ func nodeStorageFault(r *v1alpha1.Resource) (field, why string) {
 }
 
 func stateMount(c *v1alpha1.Container) *v1alpha1.ContainerMount {
-	if i := slices.IndexFunc(c.Mounts, func(m v1alpha1.ContainerMount) bool { return m.Path == agentStateDir }); i >= 0 {
+	if i := slices.IndexFunc(c.Mounts, func(m v1alpha1.ContainerMount) bool { return m.Path == typespec.AgentStateDir }); i >= 0 {
 		return &c.Mounts[i]
 	}
 	return nil

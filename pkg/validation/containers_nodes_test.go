@@ -25,7 +25,7 @@ func newNested() nested {
 		r.Spec.GroupName, r.Spec.Type, r.Spec.PossibleOwners = group, v1alpha1.TypeContainer, []string{host}
 		r.Spec.Container = &v1alpha1.Container{
 			Image: "box", Network: v1alpha1.ContainerNetworkBridged, Address: address, ClusterSupport: true,
-			Mounts:      []v1alpha1.ContainerMount{{HostPath: "/srv/quorate/nodes", SubPath: name, Path: agentStateDir}},
+			Mounts:      []v1alpha1.ContainerMount{{HostPath: "/srv/quorate/nodes", SubPath: name, Path: "/var/lib/quorate"}},
 			SharedDisks: []v1alpha1.ContainerSharedDisk{{Device: "/array/inner.img"}},
 		}
 		o.Resources = append(o.Resources, r)

@@ -48,7 +48,7 @@ func TestContainers(t *testing.T) {
 		}, want: "spec.container.address: 10.77.2.101 is the address of Resource demo/shop-ip"},
 		"device is a disk of another": {change: func(c *v1alpha1.Container) { c.Devices = []string{"/array/disk-2.img"} }, want: "spec.container.devices[0]: /array/disk-2.img is the disk of Resource demo/news-disk of group news"},
 		"cluster support": {change: func(c *v1alpha1.Container) {
-			c.ClusterSupport, c.Network, c.Address, c.Mounts[0].Path = true, v1alpha1.ContainerNetworkBridged, "10.77.2.171/24", agentStateDir
+			c.ClusterSupport, c.Network, c.Address, c.Mounts[0].Path = true, v1alpha1.ContainerNetworkBridged, "10.77.2.171/24", "/var/lib/quorate"
 		}, want: `spec.container.clusterSupport: Cluster demo: entry "demo" of spec.allowedResourceTypes does not set containerClusterSupport`},
 		"no network name": {change: func(c *v1alpha1.Container) { c.UseNetworkName = true }, want: "spec.container.useNetworkName: the resource can use its group's network name only if"},
 		"value from": {change: func(c *v1alpha1.Container) {

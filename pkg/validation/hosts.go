@@ -37,6 +37,9 @@ func (s *scope) allowed(r *v1alpha1.Resource) (Finding, bool) {
 		return aboutResource(r, "spec.type", v1alpha1.ResourceReasonNotAllowed,
 			fmt.Sprintf("Cluster %s: spec.allowedResourceTypes does not allow %s in namespace %s", s.Name, r.Spec.Type, r.Namespace)), true
 	}
+	if f, bad := s.forbiddenProbe(r); bad {
+		return f, true
+	}
 	entries, badNetwork := s.allowingNetwork(r, entries)
 	if len(entries) == 0 {
 		return badNetwork, true
@@ -66,7 +69,15 @@ func (s *scope) allowed(r *v1alpha1.Resource) (Finding, bool) {
 }
 
 // hostPaths are the directories of a resource to which mountRoots applies.
-func (s *scope) hostPaths(r *v1alpha1.Resource) []typespec.Claim { return s.describe(r).Claims }
+func (s *scope) hostPaths(r *v1alpha1.Resource) []typespec.Claim {
+	var paths []typespec.Claim
+	for _, c := range s.describe(r).Claims {
+		if c.Use == typespec.MountPoint || c.Use == typespec.DataDirectory || c.Use == typespec.HostPath {
+			paths = append(paths, c)
+		}
+	}
+	return paths
+}
 
 // AllowedBy returns a function that reports whether the Cluster's allowedResourceTypes allow a resource.
 func AllowedBy(c *v1alpha1.Cluster) func(*v1alpha1.Resource) bool {

@@ -1,7 +1,6 @@
 package validation
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,12 +30,6 @@ func postgreSQLSpecs(s *scope) []Finding {
 			return aboutResource(r, postgreSQLField+"minSynchronousStandbys", v1alpha1.ReasonInvalid, fmt.Sprintf(
 				"no commit could complete: set it to at most %d, or add possible owners", len(owners)-1)), true
 		}
-		for _, disk := range s.resources[snapshot.GroupKeyOf(r)] {
-			if mount := snapshot.MountPath(disk); below(spec.DataDirectory, mount) || below(mount, spec.DataDirectory) {
-				return aboutResource(r, postgreSQLField+"dataDirectory", v1alpha1.ResourceReasonPathInUse, fmt.Sprintf(
-					"it overlaps with the disk %s, which is mounted only on the owner: choose a directory on each host's local disk", disk.Name)), true
-			}
-		}
 		return crashRestartWarning(r)
 	})
 }
@@ -50,50 +43,4 @@ func crashRestartWarning(r *v1alpha1.Resource) (Finding, bool) {
 		"restart_after_crash is always off, because Quorate compares the copies before it restarts a crashed server: remove it, and use spec.restart")
 	f.Warning = true
 	return f, at >= 0
-}
-
-// postgreSQLTwice refuses a server whose directory or port another one uses on one of its hosts. Each runs on all of its possible
-// owners, so they always collide. The strongest claim wins.
-func postgreSQLTwice(s *scope) []Finding {
-	servers := slices.DeleteFunc(slices.Clone(s.Resources), func(r *v1alpha1.Resource) bool { return r.Spec.PostgreSQL == nil })
-	rank := make(map[*v1alpha1.Resource]claim, len(servers))
-	for _, r := range servers {
-		rank[r] = s.claimOf(r, func(r *v1alpha1.Resource) string { return fmt.Sprint(postgreSQLPort(r), r.Spec.PossibleOwners) })
-	}
-	sortByRank(servers, rank)
-	var found []Finding
-	var keepers []*v1alpha1.Resource
-next:
-	for _, r := range servers {
-		for _, keeper := range keepers {
-			if f, collides := s.postgreSQLCollision(r, keeper); collides {
-				found = append(found, f)
-				continue next
-			}
-		}
-		keepers = append(keepers, r)
-	}
-	return found
-}
-
-func (s *scope) postgreSQLCollision(r, keeper *v1alpha1.Resource) (Finding, bool) {
-	common := snapshot.PossibleOwners(slices.Concat(s.resources[snapshot.GroupKeyOf(r)], s.resources[snapshot.GroupKeyOf(keeper)]))
-	own, other := r.Spec.PostgreSQL.DataDirectory, keeper.Spec.PostgreSQL.DataDirectory
-	switch {
-	case common != nil && len(common) == 0:
-	case below(own, other) || below(other, own):
-		return aboutResource(r, postgreSQLField+"dataDirectory", v1alpha1.ResourceReasonPathInUse,
-			fmt.Sprintf("%s overlaps with the data directory of Resource %s/%s: choose another path", own, keeper.Namespace, keeper.Name)), true
-	case postgreSQLPort(r) == postgreSQLPort(keeper):
-		return aboutResource(r, postgreSQLField+"port", v1alpha1.ResourceReasonAddressInUse,
-			fmt.Sprintf("Resource %s/%s uses port %d on the same hosts: choose another port", keeper.Namespace, keeper.Name, postgreSQLPort(r))), true
-	}
-	return Finding{}, false
-}
-
-func postgreSQLPort(r *v1alpha1.Resource) int32 {
-	if r.Spec.PostgreSQL == nil {
-		return 0
-	}
-	return cmp.Or(r.Spec.PostgreSQL.Port, pgconf.DefaultPort)
 }

@@ -84,8 +84,7 @@ func (s *scope) ofCluster(private netip.Prefix) string {
 // meets returns the first of the others that may be on one host with it.
 func (n neighbour) meets(others []neighbour) *neighbour {
 	i := slices.IndexFunc(others, func(o neighbour) bool {
-		return snapshot.GroupKeyOf(o.Resource) == snapshot.GroupKeyOf(n.Resource) || o.owners == nil || n.owners == nil ||
-			slices.ContainsFunc(o.owners, func(node string) bool { return slices.Contains(n.owners, node) })
+		return snapshot.GroupKeyOf(o.Resource) == snapshot.GroupKeyOf(n.Resource) || intersect(o.owners, n.owners)
 	})
 	if i < 0 {
 		return nil

@@ -55,16 +55,14 @@ func (s *scope) unusableReplicatedDisk(r *v1alpha1.Resource) (Finding, bool) {
 // replicatedDiskConflict reports what another resource has taken on one of the disk's nodes.
 func (s *scope) replicatedDiskConflict(r, other *v1alpha1.Resource) (Finding, bool) {
 	d, o := r.Spec.ReplicatedDisk, other.Spec.ReplicatedDisk
-	var field, reason string
+	var field string
 	switch {
 	case r == other:
 		return Finding{}, false
 	case o != nil && o.Minor == d.Minor:
-		field, reason = "minor", v1alpha1.ResourceReasonDiskInUse
-	case o != nil && o.Port == d.Port:
-		field, reason = "port", v1alpha1.ResourceReasonAddressInUse
+		field = "minor"
 	case slices.ContainsFunc(s.describe(other).Devices, func(p typespec.Claim) bool { return p.Path == d.Device || p.Path == wholeDisk(d.Device) }):
-		field, reason = "device", v1alpha1.ResourceReasonDiskInUse
+		field = "device"
 	default:
 		return Finding{}, false
 	}
@@ -76,6 +74,6 @@ func (s *scope) replicatedDiskConflict(r, other *v1alpha1.Resource) (Finding, bo
 	if mine, rival := s.claimOf(r, place), s.claimOf(other, place); mine < rival || mine == rival && olderFirst(r, other) < 0 {
 		return Finding{}, false
 	}
-	return aboutResource(r, "spec.replicatedDisk."+field, reason,
+	return aboutResource(r, "spec.replicatedDisk."+field, v1alpha1.ResourceReasonDiskInUse,
 		fmt.Sprintf("Resource %s/%s uses this %s on the same node: recreate the resource with another one", other.Namespace, other.Name, field)), true
 }

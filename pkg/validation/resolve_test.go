@@ -140,6 +140,7 @@ var resolveCases = map[string]struct {
 	"claims ahead from a namespace that is not allowed": {
 		adds: []*v1alpha1.Resource{address("ip2", "shop", "10.77.2.9/24"), disk("disk2", "shop", "/array/9")},
 		change: func(o *snapshot.Objects) {
+			specOf(o, "disk2").LoopbackDisk.MountPath = "/srv/quorate/outside"
 			addOutsiders(o, address("i", "outside", "10.77.2.9/24"), disk("d", "outside", "/array/9"))
 		},
 		blocked: "outside",
@@ -151,7 +152,7 @@ var resolveCases = map[string]struct {
 		},
 		refused: "box:Invalid",
 	},
-	"nested mount path":                         {change: func(o *snapshot.Objects) { specOf(o, "news-disk").LoopbackDisk.MountPath = "/srv/quorate/shop/x" }},
+	"nested mount path":                         {change: func(o *snapshot.Objects) { specOf(o, "news-disk").LoopbackDisk.MountPath = "/srv/quorate/shop/x" }, refused: "news-disk:PathInUse"},
 	"path below that of an exclusive namespace": {change: laxNews, refused: "news-disk:PathInUse"},
 	"accepted overlap while the older group moves": {change: func(o *snapshot.Objects) {
 		laxNews(o)

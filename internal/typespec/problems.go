@@ -1,0 +1,44 @@
+package typespec
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+// Reasons that the types' host checks report, in addition to those of the API.
+const (
+	ProblemInvalidSpec       = "InvalidSpec"
+	ProblemUnsupported       = "Unsupported"
+	ProblemPortInUse         = "PortInUse"
+	problemNotExecutable     = "NotExecutable"
+	problemUserMissing       = "UserMissing"
+	problemControllerMissing = "ControllerMissing"
+)
+
+// CannotRunReasons are the reasons with which a host reports that it cannot run a resource.
+var CannotRunReasons = []string{
+	v1alpha1.ProblemMissingTool, v1alpha1.ProblemContainerd, ProblemInvalidSpec, ProblemUnsupported, ProblemPortInUse, problemNotExecutable,
+	problemUserMissing, problemControllerMissing, "AgentUnusable", "UnitUnfit",
+}
+
+// ProblemObject is the object of a problem that concerns this resource alone.
+func ProblemObject(r *v1alpha1.Resource) string { return r.Namespace + "/" + r.Name }
+
+// Concerns reports whether a host's problem is about the resource, or about something that it requires.
+func Concerns(p *v1alpha1.AgentProblem, r *v1alpha1.Resource) bool {
+	t := TypeOf(&r.Spec)
+	if t.disk != nil && diskNeeds(t.disk(&r.Spec), p) {
+		return true
+	}
+	return p.Object == ProblemObject(r) || t.needs != nil && t.needs(&r.Spec, p)
+}
+
+// Prevents reports whether a problem keeps the resource from running on the host that reports it.
+func Prevents(p *v1alpha1.AgentProblem, r *v1alpha1.Resource) bool {
+	if p.Reason == ProblemInvalidSpec {
+		// Earlier agents name the driver or OCF agent, which does not say whose parameters it refuses.
+		return p.Object == ProblemObject(r)
+	}
+	return slices.Contains(CannotRunReasons, p.Reason) && Concerns(p, r)
+}
