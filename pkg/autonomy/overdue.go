@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/replica"
@@ -179,6 +180,14 @@ func capabilities(r *Report) []string {
 			list = append(list, image.Name)
 		}
 	}
+	// A node reports only the software that it lacks. One entry stands for the rest, and changes with each repair.
+	software := "software except"
+	for _, p := range r.Agent.Problems {
+		if slices.Contains(typespec.CannotRunReasons, p.Reason) {
+			software += " " + p.Reason + ":" + p.Object
+		}
+	}
+	list = append(list, software)
 	return list
 }
 

@@ -158,7 +158,13 @@ type Group struct {
 	SpecHash string `json:",omitempty"`
 	// ApplicationOnline says that a resource other than a disk, an address or a name is online, so a move would interrupt it.
 	ApplicationOnline bool `json:",omitempty"`
-	// Tools are the drivers and file servers that the group's resources need, named as in Node.LackedTools.
+	// Unrunnable has, by node, why the node cannot run one of the resources. Such a node keeps the group, but does not take it.
+	Unrunnable map[string]string `json:",omitempty"`
+	// Unprepared is Unrunnable for resources that have never been online. Such a node takes the group only if no other can.
+	Unprepared map[string]string `json:",omitempty"`
+	// StrayCopies has, by node, a resource of the group that runs there outside the cluster's control.
+	StrayCopies map[string]string `json:",omitempty"`
+	// Tools are needed on every owner, and named as in Node.LackedTools. Package snapshot sets Unrunnable instead.
 	Tools []string `json:",omitempty"`
 	// ReportOnlyDisks are the disks with mountHolders: Report. A start does not end the processes that hold them.
 	ReportOnlyDisks []string `json:",omitempty"`

@@ -72,6 +72,9 @@ func missingImages(_ *planner, g *groupState, n *nodeState) string {
 }
 
 func missingTools(_ *planner, g *groupState, n *nodeState) string {
+	if why := g.Unrunnable[n.Name]; why != "" {
+		return why
+	}
 	return few(slices.DeleteFunc(slices.Clone(g.Tools), func(tool string) bool { return !slices.Contains(n.LackedTools, tool) }), ", ")
 }
 

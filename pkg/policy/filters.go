@@ -21,7 +21,7 @@ type filter struct {
 // keepFilters are mayKeep: a healthy group stays while none of them speaks. Class, capacity and preference are not among them, so
 // that editing those moves nothing that runs (A25).
 var keepFilters = []filter{
-	{model.ReasonNodeDown, nodeDown, "is not in the quorate view", true, nil},
+	{model.ReasonNodeDown, nodeDown, "is down", true, nil},
 	{model.ReasonNodeDrained, nodeDrained, "is drained", true, nil},
 	{model.ReasonNotPossibleOwner, notPossibleOwner, "is not a possible owner of every resource of the group", false, hasPossibleOwners},
 	{model.ReasonDiskNotVisible, diskHidden, "cannot see a disk of the group", false, seesDisks},
@@ -37,7 +37,7 @@ var takeFilters = []filter{
 	{model.ReasonAgentDisconnected, agentDisconnected, "cannot reach the API server", true, nil},
 	{model.ReasonUnsafeFencing, unsafeFencing, "cannot be fenced if it hangs, and the cluster requires fencing", false, mustBeFenced},
 	{model.ReasonImageMissing, imageMissing, "cannot pull a container image of the group", false, needsImages},
-	{model.ReasonMissingTool, toolMissing, "lacks software that the group needs", false, needsTools},
+	{model.ReasonMissingTool, toolMissing, "cannot run a resource of the group", false, needsTools},
 	{model.ReasonNotPromotable, notPromotable, "has no instance that may be promoted", false, isPromotable},
 	{model.ReasonAffinityUnmet, affinityUnmet, "does not meet a required affinity", false, hasLeaders},
 	{model.ReasonInsufficientCapacity, noRoom, "has insufficient capacity for the group's requests", false, hasRequests},
@@ -50,7 +50,7 @@ var groupFilters = slices.DeleteFunc(slices.Concat(keepFilters, takeFilters), fu
 func hasPossibleOwners(_ *planner, g *groupState) bool { return g.PossibleOwners != nil }
 func seesDisks(p *planner, g *groupState) bool         { return p.disksHidden && len(g.Disks) > 0 }
 func needsImages(p *planner, g *groupState) bool       { return p.imagesLacked && len(g.Images) > 0 }
-func needsTools(_ *planner, g *groupState) bool        { return len(g.Tools) > 0 }
+func needsTools(_ *planner, g *groupState) bool        { return len(g.Unrunnable)+len(g.Tools) > 0 }
 func mustBeFenced(p *planner, _ *groupState) bool      { return p.s.Cluster.RequireFencing }
 func hasRequests(_ *planner, g *groupState) bool       { return len(g.Requests) > 0 }
 func mustBeApart(p *planner, g *groupState) bool {
@@ -76,7 +76,7 @@ func imageMissing(_ *planner, g *groupState, n *nodeState) bool {
 }
 
 func toolMissing(_ *planner, g *groupState, n *nodeState) bool {
-	return slices.ContainsFunc(g.Tools, func(tool string) bool { return slices.Contains(n.LackedTools, tool) })
+	return g.Unrunnable[n.Name] != "" || slices.ContainsFunc(g.Tools, func(tool string) bool { return slices.Contains(n.LackedTools, tool) })
 }
 
 func nodePaused(_ *planner, _ *groupState, n *nodeState) bool        { return n.Availability == model.Paused }

@@ -6,11 +6,14 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 )
 
-// blockedByHolder says why a start of the group on another node would fail on a busy mount, or "". Only planned moves ask.
+// blockedByHolder says why a start of the group on another node would fail on a busy mount or a stray copy, or "". Only planned moves ask.
 // A failover does not: the report may be out of date, and a group that is down loses nothing by trying.
 func blockedByHolder(g *groupState, n *nodeState) string {
 	if n.index == g.owner {
 		return ""
+	}
+	if resource := g.StrayCopies[n.Name]; resource != "" {
+		return n.Name + " runs a stray copy of " + resource + " (StrayCopy): stop it there"
 	}
 	if disk := occupiedDisk(g, n); disk != "" {
 		return n.Name + " cannot mount " + disk + " (MountBusy): remove the files that the node's status names from the mount point"
@@ -44,6 +47,9 @@ func (p *planner) findPlanned(g *groupState, s search) (*nodeState, Candidates) 
 		n := &p.nodes[i]
 		if why := blockedByHolder(g, n); why != "" {
 			reasons := []model.Reason{model.Reason(model.PreconditionMountBusy)}
+			if g.StrayCopies[n.Name] != "" {
+				reasons[0] = "StrayCopy"
+			}
 			found.others = append(found.others, Candidate{Node: n.Name, ID: n.ID, Reasons: reasons, Message: why})
 			continue
 		}

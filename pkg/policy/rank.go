@@ -54,11 +54,12 @@ type ranking struct {
 }
 
 // numRanks is how many ranks there are.
-const numRanks = 19
+const numRanks = 20
 
 // ranks is the ranking of docs/design/placement.md, in its order. A list of preferred owners gives every node a place of its own, so that what
 // comes after it in the ranking is not asked.
 var ranks = [numRanks]ranking{
+	{unprepared, hasUnprepared, "can run the group's new resources", true},
 	{imagesAwaited, needImages, "has the images of the group's containers", false},
 	{failuresHere, afterResourceWithRules, "has seen fewer failures of the group", true},
 	{strandedFollowers, hasFollowers, "can take more of the groups that must follow this one", true},
@@ -77,7 +78,7 @@ var ranks = [numRanks]ranking{
 	{requestedShare, hasNoList, "has a smaller share of its capacity in use", false},
 	{groupCount, hasNoList, "has fewer groups", false},
 	{staysPut, movesToBest, "is the group's current owner", false},
-	{lowestID, hasNoList, "has the lower id", false},
+	{lowestID, hasNoList, "joined the cluster earlier", false},
 }
 
 func hasDomains(p *planner, g *groupState, _ *search) bool {
@@ -93,6 +94,16 @@ func afterRestart(_ *planner, g *groupState, s *search) bool {
 }
 func movesToBest(_ *planner, g *groupState, s *search) bool {
 	return s.occasion == moveToBest && len(g.PreferredOwners) == 0
+}
+
+func hasUnprepared(_ *planner, g *groupState, _ *search) bool { return len(g.Unprepared) > 0 }
+
+// unprepared puts last the nodes that cannot run a resource which has never been online.
+func unprepared(_ *planner, g *groupState, n *nodeState, _ *search) int64 {
+	if g.Unprepared[n.Name] != "" {
+		return 1
+	}
+	return 0
 }
 
 // imagesAwaited is rank 0: a container starts at once where its image is, and elsewhere when that has been fetched.

@@ -23,11 +23,20 @@ type facts struct {
 	advisory map[string]bool
 	doubts   map[string]*model.Doubt
 	nodes    []*v1alpha1.Node
+	troubled []*v1alpha1.Node
+	level    int32
+}
+
+func factsOf(o *Objects, view *model.View, opts Options) *facts {
+	return &facts{
+		view: view, invalid: opts.Invalid, advisory: advisoryDisks(o.Nodes), doubts: o.Doubts, nodes: o.Nodes,
+		troubled: troubledNodes(o.Nodes), level: o.FunctionalLevel(),
+	}
 }
 
 // Build translates the objects. The result shares slices and maps with them.
 func Build(o *Objects, opts Options) *model.Snapshot {
-	f := &facts{view: o.View(), invalid: opts.Invalid, advisory: advisoryDisks(o.Nodes), doubts: o.Doubts, nodes: o.Nodes}
+	f := factsOf(o, o.View(), opts)
 	s := &model.Snapshot{
 		Cluster: clusterOf(o),
 		View:    f.view,

@@ -40,7 +40,6 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		Maintenance:         spec.Maintenance,
 		Disks:               disksOf(resources),
 		Images:              imagesOf(resources),
-		Tools:               toolsOf(resources),
 		ResourceCount:       len(resources),
 		NeedsFencing:        needsFencing(resources, facts.advisory),
 		RetryPeriod:         retryPeriod(resources),
@@ -72,6 +71,7 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 	}
 	addRecoveryFacts(&group, g, resources)
 	addPlacement(&group, g, resources, facts)
+	addHostProblems(&group, resources, facts)
 	if status.PlacedByOperator && status.LastMove != nil {
 		group.PlacedAt = timeOf(status.LastMove.Time)
 	}

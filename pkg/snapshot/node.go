@@ -56,7 +56,6 @@ func nodeOf(n *v1alpha1.Node, view *model.View) model.Node {
 			}
 		}
 		node.LackedImages, node.GotImages = lackedImages(agent.Images), gotImages(agent.Images)
-		node.LackedTools = lackedTools(agent)
 	}
 	return node
 }

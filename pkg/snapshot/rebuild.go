@@ -8,7 +8,7 @@ import (
 // Rebuild translates some of the groups anew, those at the places in changed, and leaves the rest of the snapshot as it is. resources are
 // theirs. It gives what Build would as long as nothing else has changed: no spec, no node's state, no view.
 func Rebuild(s *model.Snapshot, o *Objects, changed []int, resources map[model.GroupKey][]*v1alpha1.Resource, opts Options) {
-	f := &facts{view: s.View, invalid: opts.Invalid, advisory: advisoryDisks(o.Nodes), doubts: o.Doubts, nodes: o.Nodes}
+	f := factsOf(o, s.View, opts)
 	for _, i := range changed {
 		g := o.Groups[i]
 		var reports []model.OwnerReport

@@ -1,58 +1,106 @@
 package snapshot
 
 import (
-	"path"
+	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/version"
 )
 
-// Names of the software that placement knows of.
-const (
-	toolSamba   = "Samba"
-	toolWinbind = "winbind"
-	toolGanesha = "NFS-Ganesha"
-	toolDriver  = "driver "
-)
-
-// toolsOf returns the drivers and file servers that the resources need. A resource that is to stay offline needs none.
-func toolsOf(resources []*v1alpha1.Resource) []string {
-	var tools []string
-	for _, r := range resources {
-		switch share := r.Spec.FileShare; {
-		case r.Spec.DesiredState == v1alpha1.DesiredOffline:
-		case r.Spec.Custom != nil:
-			tools = append(tools, toolDriver+r.Spec.Custom.Driver)
-		case share == nil:
-		case share.Protocol == v1alpha1.ShareNFS:
-			tools = append(tools, toolGanesha)
-		case share.SMB != nil && share.SMB.Domain != nil:
-			tools = append(tools, toolSamba, toolWinbind)
-		default:
-			tools = append(tools, toolSamba)
+// CannotRun returns the problem with which an agent reports that its host cannot run the resource, or nil. The agent may be nil.
+// Missing disks and images are not among these problems: they have their own fields.
+func CannotRun(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource) *v1alpha1.AgentProblem {
+	if agent == nil {
+		return nil
+	}
+	for i := range agent.Problems {
+		if typespec.Prevents(&agent.Problems[i], r) {
+			return &agent.Problems[i]
 		}
 	}
-	slices.Sort(tools)
-	return slices.Compact(tools)
+	return nil
 }
 
-// lackedTools returns the drivers and file servers that the agent's MissingTool problems name. A problem's object is the driver's
-// path, or PROTOCOL/FILE.
-func lackedTools(agent *v1alpha1.AgentStatus) []string {
-	var tools []string
-	for _, p := range agent.Problems {
-		switch dir, file := path.Split(p.Object); {
-		case p.Reason != v1alpha1.ProblemMissingTool:
-		case strings.HasSuffix(dir, "/quorate/drivers/"):
-			tools = append(tools, toolDriver+file)
-		case dir == "NFS/" && file != "rpcbind": // only NFSv3 needs rpcbind, and it may merely be starting
-			tools = append(tools, toolGanesha)
-		case dir == "SMB/" && (strings.Contains(file, toolWinbind) || file == "wbinfo"):
-			tools = append(tools, toolWinbind)
-		case dir == "SMB/":
-			tools = append(tools, toolSamba)
+// troubledNodes are the nodes whose problems addHostProblems has to read. There are usually none.
+func troubledNodes(nodes []*v1alpha1.Node) []*v1alpha1.Node {
+	var troubled []*v1alpha1.Node
+	for _, n := range nodes {
+		if HasProblem(n.Status.Agent, typespec.CannotRunReasons...) || HasProblem(n.Status.Agent, v1alpha1.ProblemStrayCopy) {
+			troubled = append(troubled, n)
 		}
 	}
-	return tools
+	return troubled
+}
+
+// addHostProblems adds what the nodes report about the group's resources. group.PossibleOwners must be set.
+func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *facts) {
+	for _, n := range f.troubled {
+		for _, r := range resources {
+			if hasStrayCopy(n.Status.Agent, r) {
+				note(&group.StrayCopies, n.Name, r.Name)
+			}
+			p := CannotRun(n.Status.Agent, r)
+			if p == nil || r.Spec.DesiredState == v1alpha1.DesiredOffline || hasAlternative(n.Status.Agent, r, resources) {
+				continue
+			}
+			// A resource that never ran, or can run nowhere, is no reason to keep the rest of its group down.
+			why := "Resource " + r.Name + ": " + cmp.Or(p.Message, p.Reason+" "+p.Object)
+			switch {
+			case !runsSomewhere(r, group.PossibleOwners, f.nodes):
+			case group.Mode != model.ModeLoadBalanced && neverOnline(r, f.level):
+				note(&group.Unprepared, n.Name, why)
+			default:
+				note(&group.Unrunnable, n.Name, why)
+			}
+		}
+	}
+}
+
+// note keeps the first text for each node.
+func note(byNode *map[string]string, node, text string) {
+	if *byNode == nil {
+		*byNode = map[string]string{}
+	}
+	(*byNode)[node] = cmp.Or((*byNode)[node], text)
+}
+
+func hasStrayCopy(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource) bool {
+	return slices.ContainsFunc(agent.Problems, func(p v1alpha1.AgentProblem) bool {
+		return p.Reason == v1alpha1.ProblemStrayCopy && p.Object == typespec.ProblemObject(r)
+	})
+}
+
+// runsSomewhere counts nodes that are down, too: the group waits for one of those, or for a repair, rather than start incomplete.
+func runsSomewhere(r *v1alpha1.Resource, owners []string, nodes []*v1alpha1.Node) bool {
+	return slices.ContainsFunc(nodes, func(n *v1alpha1.Node) bool {
+		return (owners == nil || slices.Contains(owners, n.Name)) && n.Status.Agent != nil && CannotRun(n.Status.Agent, r) == nil
+	})
+}
+
+// neverOnline relies on status.provisioned. Below functional level 3, only a resource that no node has tried is known to be new.
+func neverOnline(r *v1alpha1.Resource, level int32) bool {
+	wasOnline := r.Status.Provisioned || r.Status.OnlineSince != nil || r.Status.State == v1alpha1.ResourceOnline
+	return !wasOnline && (level >= version.Level3 || r.Status.Epoch == 0)
+}
+
+// hasAlternative reports whether r is named only in anyOf lists, each of which has another resource that the host can run.
+func hasAlternative(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource, resources []*v1alpha1.Resource) bool {
+	named := false
+	for _, dependent := range resources {
+		for _, d := range dependent.Spec.DependsOn {
+			if d.Name != r.Name && !slices.Contains(d.AnyOf, r.Name) {
+				continue
+			}
+			named = true
+			if !slices.ContainsFunc(resources, func(other *v1alpha1.Resource) bool {
+				return slices.Contains(d.AnyOf, other.Name) && other.Spec.DesiredState != v1alpha1.DesiredOffline && CannotRun(agent, other) == nil
+			}) {
+				return false
+			}
+		}
+	}
+	return named && Disk(r) == ""
 }

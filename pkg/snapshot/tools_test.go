@@ -4,28 +4,56 @@ import (
 	"slices"
 	"testing"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 )
 
-func TestLackedTools(t *testing.T) {
-	resources := map[string]*v1alpha1.Resource{"driver": {}, "offline": {}, "nfs": {}, "smb": {}, "domain": {}}
-	resources["driver"].Spec.Custom = &v1alpha1.Custom{Driver: "tick"}
-	resources["offline"].Spec.Custom, resources["offline"].Spec.DesiredState = &v1alpha1.Custom{Driver: "tick"}, v1alpha1.DesiredOffline
-	resources["nfs"].Spec.FileShare = &v1alpha1.FileShare{Protocol: "NFS"}
-	resources["smb"].Spec.FileShare = &v1alpha1.FileShare{Protocol: "SMB"}
-	resources["domain"].Spec.FileShare = &v1alpha1.FileShare{Protocol: "SMB", SMB: &v1alpha1.SMBOptions{Domain: &v1alpha1.ShareDomain{}}}
-	for object, want := range map[string][]string{
-		"/opt/quorate/drivers/tick": {"driver"}, "/opt/quorate/drivers/other": nil, "/usr/lib/ocf/resource.d/heartbeat/tick": nil,
-		"NFS/ganesha.nfsd": {"nfs"}, "NFS/rpcbind": nil,
-		"SMB/smbd": {"domain", "smb"}, "SMB/libnss_wrapper.so": {"domain", "smb"}, "SMB/winbindd": {"domain"}, "SMB/wbinfo": {"domain"},
+// The problems are those that released agents report, except for the last.
+func TestCannotRun(t *testing.T) {
+	specs := map[string]string{
+		"driver": "custom: {driver: tick}", "ocf": "ocf: {provider: heartbeat, agent: tick}", "unit": "genericService: {unit: tick.service}",
+		"nfs": "fileShare: {protocol: NFS}", "nfs3": "fileShare: {protocol: NFS, nfs: {version3: true}}",
+		"smb": "fileShare: {protocol: SMB}", "domain": "fileShare: {protocol: SMB, smb: {domain: {}}}",
+		"app": "genericApplication: {command: [/bin/tick], user: tick}", "box": "container: {image: tick}", "db": "postgreSQL: {binDirectory: /pg}",
+		"xfs": "physicalDisk: {device: /dev/a, fsType: xfs, mountPath: /a}", "lvm": "physicalDisk: {device: /dev/b, lvm: {}}",
+		"drbd": "replicatedDisk: {fsType: ext4, mountPath: /b}",
+	}
+	for problem, want := range map[[2]string][]string{
+		{"MissingTool", "/opt/quorate/drivers/tick"}:                {"driver"},
+		{"InvalidSpec", "/opt/quorate/drivers/tick"}:                nil,
+		{"AgentUnusable", "/usr/lib/ocf/resource.d/heartbeat/tick"}: {"ocf"},
+		{"MissingTool", "/usr/lib/ocf/resource.d/other/tick"}:       nil,
+		{"MissingTool", "tick.service"}:                             {"unit"},
+		{"UnitUnfit", "tick.service"}:                               {"unit"},
+		{"UnitEnabled", "tick.service"}:                             nil,
+		{"MissingTool", "NFS/ganesha.nfsd"}:                         {"nfs", "nfs3"},
+		{"MissingTool", "NFS/rpcbind"}:                              {"nfs3"},
+		{"MissingTool", "SMB/libnss_wrapper.so"}:                    {"smb", "domain"},
+		{"PortInUse", "SMB/445"}:                                    {"smb", "domain"},
+		{"MissingTool", "SMB/winbindd"}:                             {"domain"},
+		{"MissingTool", "SMB/wbinfo"}:                               {"domain"},
+		{"NotExecutable", "/bin/tick"}:                              {"app"},
+		{"UserMissing", "tick"}:                                     {"app"},
+		{"ContainerdNotUsable", "/run/containerd.sock"}:             {"box"},
+		{"MissingTool", "/pg"}:                                      {"db"},
+		{"MissingTool", "xfs_repair"}:                               {"xfs"},
+		{"MissingTool", "dmsetup"}:                                  {"lvm"},
+		{"Unsupported", "/dev/b"}:                                   {"lvm"},
+		{"MissingTool", "e2fsck"}:                                   {"drbd"},
+		{"MissingTool", "drbdadm"}:                                  {"drbd"},
+		{"SecretNotUsable", "demo/driver"}:                          nil,
+		{"InvalidSpec", "demo/driver"}:                              {"driver"},
 	} {
-		lacked := lackedTools(&v1alpha1.AgentStatus{Problems: []v1alpha1.AgentProblem{
-			{Reason: v1alpha1.ProblemMissingTool, Object: object}, {Reason: "PortInUse", Object: "SMB/445"},
-		}})
-		for name, r := range resources {
-			got := slices.ContainsFunc(toolsOf([]*v1alpha1.Resource{r}), func(tool string) bool { return slices.Contains(lacked, tool) })
-			if got != slices.Contains(want, name) {
-				t.Errorf("without %s, resource %s is affected: %v", object, name, got)
+		agent := &v1alpha1.AgentStatus{Problems: []v1alpha1.AgentProblem{{Reason: problem[0], Object: problem[1]}}}
+		for name, spec := range specs {
+			r := &v1alpha1.Resource{}
+			r.Namespace, r.Name = "demo", name
+			if err := yaml.UnmarshalStrict([]byte(spec), &r.Spec); err != nil {
+				t.Fatal(err)
+			}
+			if got := CannotRun(agent, r) != nil; got != slices.Contains(want, name) {
+				t.Errorf("%v keeps %s from running: %t", problem, name, got)
 			}
 		}
 	}

@@ -192,8 +192,8 @@ func TestShape(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `{"event":"node-down=a","quorate":true,"actions":[{"group":"demo/web","action":"Offline","from":"a","to":"","reason":"NodeDown","message":"a is down; no node is eligible for the group: ` +
-		`a is not in the quorate view; b has insufficient capacity for the group's requests (cpu: 1 requested, 0 of 1 free); c has insufficient capacity for the group's requests (cpu: 1 requested, 0 of 0 free)"}],` +
-		`"placement":{"demo/db":"b"},"unplaced":{"demo/web":{"reason":"InsufficientCapacity","message":"no node is eligible for the group: a is not in the quorate view; ` +
+		`a is down; b has insufficient capacity for the group's requests (cpu: 1 requested, 0 of 1 free); c has insufficient capacity for the group's requests (cpu: 1 requested, 0 of 0 free)"}],` +
+		`"placement":{"demo/db":"b"},"unplaced":{"demo/web":{"reason":"InsufficientCapacity","message":"no node is eligible for the group: a is down; ` +
 		`b has insufficient capacity for the group's requests (cpu: 1 requested, 0 of 1 free); c has insufficient capacity for the group's requests (cpu: 1 requested, 0 of 0 free)",` +
 		`"nodes":{"a":"NodeDown","b":"InsufficientCapacity","c":"InsufficientCapacity"}}}}`
 	if diff := cmp.Diff(want, string(raw)); diff != "" {

@@ -232,6 +232,7 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 			})
 		}
 	}
+	found.problems = append(found.problems, s.missingPrograms(w, resources)...)
 	if ctx.Err() != nil {
 		return // what was told under pressure of time may be wrong
 	}
@@ -298,7 +299,8 @@ func (s *Scanner) checkResource(ctx context.Context, r *v1alpha1.Resource, found
 		problems = checker.Check(ctx, spec)
 	}
 	for _, p := range problems {
-		found.problems = append(found.problems, v1alpha1.AgentProblem{Reason: problemReason(p.Reason), Object: p.Object, Message: p.Message})
+		problem := v1alpha1.AgentProblem{Reason: problemReason(p.Reason), Object: p.Object, Message: p.Message}
+		found.problems = append(found.problems, attribute(problem, r))
 		if p.Reason == resourcetype.ReasonDeviceMissing {
 			disk.Visible, disk.Message = false, state.Truncate(p.Message, state.MaxProblemText)
 		}

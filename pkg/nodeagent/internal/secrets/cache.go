@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/dnsupdate"
@@ -178,10 +179,8 @@ func usable(data map[string][]byte, key string) error {
 // Run refreshes the Secrets until ctx ends.
 func (c *Cache) Run(ctx context.Context) {
 	for pause := time.Duration(0); ; {
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, pause) != nil {
 			return
-		case <-time.After(pause):
 		}
 		pause = time.Second
 		if w := c.cfg.Objects(); w != nil && c.refresh(ctx, w) {
