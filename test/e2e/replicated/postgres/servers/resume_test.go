@@ -22,10 +22,10 @@ const earlierAgentVariable = "QUORATE_TEST_EARLIER_AGENT"
 
 // earlierAgent is the input of that process.
 type earlierAgent struct {
-	Instance                *resourcetype.Instance
-	Peers                   []resourcetype.Peer
-	Primary, PrepareRestore string
-	Create                  bool
+	Instance                          *resourcetype.Instance
+	Peers                             []resourcetype.Peer
+	Primary, PrepareRestore, StateDir string
+	Create                            bool
 	// Description is the primary's answer to every request.
 	Description []byte
 }
@@ -41,7 +41,7 @@ func playEarlierAgent(t *testing.T) {
 	must(t, json.Unmarshal([]byte(input), &agent))
 	goal := resourcetype.Goal{
 		Peers: agent.Peers, Primary: agent.Primary, PrepareRestore: agent.PrepareRestore, Create: agent.Create, MayRewind: true,
-		Wake: func() {}, Call: func(context.Context, string, []byte) ([]byte, error) { return agent.Description, nil },
+		StateDir: agent.StateDir, Wake: func() {}, Call: func(context.Context, string, []byte) ([]byte, error) { return agent.Description, nil },
 	}
 	kind := postgresql.New()
 	if agent.Create {
@@ -79,7 +79,10 @@ func (n *node) killAgentAtGate(primary *node, change func(*resourcetype.Goal)) {
 	n.exclusively(func() {
 		n.set(func() { change(&n.goal) })
 		_, inst, goal := n.call()
-		agent := earlierAgent{Instance: inst, Peers: goal.Peers, Primary: goal.Primary, PrepareRestore: goal.PrepareRestore, Create: goal.Create}
+		agent := earlierAgent{
+			Instance: inst, Peers: goal.Peers, StateDir: goal.StateDir,
+			Primary: goal.Primary, PrepareRestore: goal.PrepareRestore, Create: goal.Create,
+		}
 		if primary != nil {
 			var err error
 			agent.Description, err = goal.Call(n.t.Context(), primary.name, []byte("checkpoint"))
