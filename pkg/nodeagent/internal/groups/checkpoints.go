@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -23,7 +24,7 @@ func checkpointsOf(w *apicache.Reader, g *v1alpha1.ResourceGroup, around *groupC
 		return nil, err
 	}
 	objects := &snapshot.Objects{Name: around.cluster.Name, Cluster: around.cluster, Groups: []*v1alpha1.ResourceGroup{g}}
-	objects.Resources = slices.DeleteFunc(all, func(r *v1alpha1.Resource) bool { return !hasCheckpoints(r) && snapshot.MountPath(r) == "" })
+	objects.Resources = slices.DeleteFunc(all, func(r *v1alpha1.Resource) bool { return !hasCheckpoints(r) && !typespec.TypeOf(&r.Spec).UsesPaths })
 	found := map[string]*monitor.Checkpoints{}
 	for _, r := range around.resources {
 		if !hasCheckpoints(r) {
