@@ -171,10 +171,11 @@ func mayRunOn(r *v1alpha1.Resource, node string) bool {
 
 // unsupportedOn reports whether the node is known to lack what the resource needs.
 func unsupportedOn(r *v1alpha1.Resource, node *v1alpha1.Node) bool {
-	if address := r.Spec.IPAddress; address != nil {
-		return !slices.ContainsFunc(node.Spec.Addresses, func(a v1alpha1.NodeAddress) bool { return a.Network == address.Network })
+	if snapshot.CannotRun(node.Status.Agent, r) != nil {
+		return true
 	}
-	return false
+	address := r.Spec.IPAddress
+	return address != nil && !slices.ContainsFunc(node.Spec.Addresses, func(a v1alpha1.NodeAddress) bool { return a.Network == address.Network })
 }
 
 // failTokenOf is the simulated failure that the annotation asks of this node; a token longer than a name is nobody's.

@@ -2,11 +2,14 @@ package groups
 
 import (
 	"context"
+	"hash/crc32"
 	"maps"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/kube"
 )
 
@@ -34,11 +37,29 @@ func (rec *Reconciler) Touch(obj kube.Object) {
 			rec.shared.all = rec.shared.all || rec.shared.specs[level] != int64(c.Status.FunctionalLevel)
 			rec.shared.specs[level] = int64(c.Status.FunctionalLevel)
 		}
+		if n, isNode := o.(*v1alpha1.Node); isNode && n.Name == rec.cfg.NodeName { // its problems decide which alternatives apply
+			problems, digest := specKey{reflect.TypeOf(n.Status), n.Name}, problemDigest(n.Status.Agent)
+			rec.shared.all = rec.shared.all || rec.shared.specs[problems] != digest
+			rec.shared.specs[problems] = digest
+		}
 	case nil:
 		rec.shared.all = true
 	}
 	rec.shared.mu.Unlock()
 	rec.WakeUp()
+}
+
+// problemDigest changes with the problems that keep resources from running on the host. It is 0 if there are none.
+func problemDigest(agent *v1alpha1.AgentStatus) (digest int64) {
+	if agent == nil {
+		return 0
+	}
+	for _, p := range agent.Problems {
+		if slices.Contains(typespec.CannotRunReasons, p.Reason) {
+			digest += int64(crc32.ChecksumIEEE([]byte(p.Reason + p.Object)))
+		}
+	}
+	return digest
 }
 
 // takeDirty returns what has been touched since the last time.
