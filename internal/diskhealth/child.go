@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime/debug"
 	"syscall"
 )
 
@@ -17,8 +16,9 @@ const (
 	childName = "quorate-probe"
 	// replyFormat is the child's answer to each byte on its standard input: the state and the error message.
 	replyFormat = "%d %q\n"
-	// childGCPercent keeps the child's heap under 1 MiB.
-	childGCPercent = 10
+	// childGC keeps the child's heap under 1 MiB. Importing runtime/debug instead would delay ServeIfChild, and with it the agent's
+	// rise in priority, until many more packages are initialised.
+	childGC = "GOGC=10"
 )
 
 // dispatches is true in a program that has called ServeIfChild.
@@ -37,7 +37,6 @@ func ServeIfChild() {
 // serve answers requests until the parent exits.
 func serve(dir string) {
 	_ = os.WriteFile("/proc/self/comm", []byte(childName), 0)
-	debug.SetGCPercent(childGCPercent)
 	for request := make([]byte, 1); ; {
 		if _, err := os.Stdin.Read(request); err != nil {
 			return
@@ -106,7 +105,7 @@ func (c *child) ask(ctx context.Context) (state State, message string, err error
 func (c *child) start(ctx context.Context) error {
 	// This path also works for a program that was replaced on disk, or that runs from memory.
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", c.dir)
-	cmd.Args[0], cmd.Env, cmd.SysProcAttr = childName, []string{"GOMAXPROCS=1"}, &syscall.SysProcAttr{Setsid: true}
+	cmd.Args[0], cmd.Env, cmd.SysProcAttr = childName, []string{"GOMAXPROCS=1", childGC}, &syscall.SysProcAttr{Setsid: true}
 	requests, err := cmd.StdinPipe()
 	if err != nil {
 		return err
