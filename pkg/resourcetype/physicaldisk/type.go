@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
@@ -165,6 +166,7 @@ func (t *Type) Device(inst *resourcetype.Instance) (string, error) {
 // Reserve implements resourcetype.Reserver: every disk below must be idle on this host (O17), or held by another resource of the
 // group at this very epoch; a resource that is online here at an older epoch has its epoch changed in place (O9).
 func (t *Type) Reserve(ctx context.Context, inst *resourcetype.Instance) (resourcetype.ReserveResult, error) {
+	ctx = blockio.AllowPendingTimeout(ctx, inst)
 	var result resourcetype.ReserveResult
 	err := t.faults(inst).Acquire(ctx, inst, func() (err error) {
 		result, err = t.reserve(ctx, inst)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
@@ -91,7 +92,9 @@ func (d *disk) inspect(ctx context.Context) (content drbd.Content, current bool,
 	}
 	if err == nil {
 		_ = d.device.FindMetadata(ctx) // Inspect tells what is there
-		content, err = bounded.Do(ctx, d.spec.Device, inspectLimit, func() (drbd.Content, error) { return drbd.Inspect(d.spec.Device) })
+		content, err = bounded.Do(ctx, d.spec.Device, blockio.Limit(ctx, inspectLimit), func() (drbd.Content, error) {
+			return drbd.Inspect(d.spec.Device)
+		})
 	}
 	if err != nil {
 		return content, false, &finding{reasonDeviceUnusable, fmt.Sprintf(

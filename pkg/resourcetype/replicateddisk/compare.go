@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/stamp"
 )
@@ -73,7 +74,9 @@ func (d *disk) examine(ctx context.Context, stampOffset int64) (e evidence, head
 	if e.Generations, err = d.device.Generations(ctx); err != nil {
 		return e, head, err
 	}
-	head, err = bounded.Do(ctx, d.spec.Device, inspectLimit, func() (drbd.Content, error) { return drbd.InspectHead(d.spec.Device) })
+	head, err = bounded.Do(ctx, d.spec.Device, blockio.Limit(ctx, inspectLimit), func() (drbd.Content, error) {
+		return drbd.InspectHead(d.spec.Device)
+	})
 	if err != nil {
 		return e, head, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
@@ -36,7 +37,7 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 
 // Demote implements resourcetype.Promotable.
 func (t *Type) Demote(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
-	return t.with(inst, goal, func(d *disk) error { return d.demote(ctx, orderly) })
+	return t.with(inst, goal, func(d *disk) error { return d.demote(blockio.AllowPendingTimeout(ctx, inst), orderly) })
 }
 
 // StopInstance implements resourcetype.Promotable.

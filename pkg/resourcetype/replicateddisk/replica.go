@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
@@ -104,7 +105,9 @@ func (d *disk) localCopy(ctx context.Context) (c localCopy, err error) {
 // inspectBody looks for data behind a blank start, on a device that Quorate has not initialised.
 func (d *disk) inspectBody(ctx context.Context) (drbd.Content, error) {
 	if d.body == nil {
-		body, err := bounded.Do(ctx, d.spec.Device, inspectLimit, func() (drbd.Content, error) { return drbd.InspectBody(d.spec.Device) })
+		body, err := bounded.Do(ctx, d.spec.Device, blockio.Limit(ctx, inspectLimit), func() (drbd.Content, error) {
+			return drbd.InspectBody(d.spec.Device)
+		})
 		if err != nil {
 			return body, err
 		}
