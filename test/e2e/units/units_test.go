@@ -1,0 +1,67 @@
+package units
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/lab"
+)
+
+var bed = &e2etest.Suite{
+	Options: lab.Options{Name: "units", Hosts: 2, Systemd: true, DiskSize: 256 << 20},
+	Timeout: 6 * time.Minute, Patience: 90 * time.Second,
+}
+
+func TestMain(m *testing.M) {
+	bed.Samples, _ = filepath.Abs("testdata/cluster") // without a working directory, the lab finds no manifests and says so
+	os.Exit(bed.Main(m))
+}
+
+func create(c *e2etest.Test, file string) {
+	c.Helper()
+	manifests, err := os.ReadFile(filepath.Join("testdata", file))
+	c.Must(err)
+	c.Create(string(manifests))
+}
+
+func TestNginx(t *testing.T) {
+	c := bed.Begin(t)
+	c.RunOnAll("install -d /var/log/nginx") // the lab replaces /var/log
+	c.RunOnAll("systemctl enable --now nginx") // as the installation of the package leaves it
+	create(c, "nginx.yaml")
+	s := &service{
+		name: "nginx", unit: "nginx.service", process: "nginx", config: "/etc/nginx/nginx.conf", packages: "nginx_* nginx-common_*",
+		request: "curl -fsS -m 3 http://10.77.2.181/ | grep -q nginx",
+	}
+	s.awaitServed(c)
+	s.awaitProblem(c, s.standby(c), v1alpha1.ProblemStrayCopyStopped)
+	c.RunOnAll("systemctl disable nginx")
+	s.survivesAdministration(c)
+	s.inPlace(c, "reinstallation of an enabled unit", 0, s.reinstall) // only then does the package start it on the standby
+	c.Step("maintenance allows a start by hand", s.maintenance)
+	c.Step("deletion gives the unit back", s.deletion)
+}
+
+func TestPostgreSQL(t *testing.T) {
+	c := bed.Begin(t)
+	create(c, "postgresql-storage.yaml")
+	c.AwaitOnline("postgresql", "node-a")
+	config := c.Host("node-a").Run(`
+		pg_createcluster 15 main -d /srv/quorate/postgresql/main -o "listen_addresses=*" -- --no-sync >&2
+		echo 'host all postgres 10.77.2.0/24 trust' >>/etc/postgresql/15/main/pg_hba.conf
+		tar -C /etc/postgresql -cz 15 | base64 -w0`)
+	c.Host("node-b").Run(`echo "$1" | base64 -d | tar -C /etc/postgresql -xz; systemctl daemon-reload`, config)
+	create(c, "postgresql.yaml")
+	const psql = "PGCONNECT_TIMEOUT=3 psql -h 10.77.2.182 -U postgres -Atc "
+	c.Host("node-b").Eventually(psql + `"create table orders as select 'first' as name"`)
+	s := &service{
+		name: "postgresql", unit: "postgresql@15-main.service", process: "postgres", config: "/etc/postgresql/15/main/postgresql.conf",
+		packages: "postgresql-15_* postgresql-common_*", request: psql + "'table orders' | grep -qx first",
+	}
+	s.awaitServed(c)
+	s.survivesAdministration(c)
+}
