@@ -12,6 +12,9 @@ import (
 // ReasonUnitUnfit is the reason of problems with a unit that is there and cannot be the cluster's.
 const ReasonUnitUnfit = "UnitUnfit"
 
+// agentUnit is the unit of the packaged agent.
+const agentUnit = "quorate-agent.service"
+
 // unfitError says why a unit cannot be run by the cluster, and what to do about it.
 type unfitError struct{ reason, message string }
 
@@ -87,6 +90,8 @@ func nameFits(name string) error {
 		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s has no type suffix: write %s.service", name, name)
 	case !strings.HasSuffix(name, ".service"):
 		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s is not a service, and only services have processes that Quorate can stop: name the corresponding .service", name)
+	case name == agentUnit || name == systemd.ShutdownUnit:
+		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s is part of Quorate, and must run on every host: name another unit", name)
 	case strings.Contains(name, "@.service"):
 		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s is a template: name an instance of it, such as %s", name, strings.Replace(name, "@.", "@main.", 1))
 	}

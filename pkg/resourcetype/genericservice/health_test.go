@@ -144,6 +144,7 @@ func TestCheck(t *testing.T) {
 		"until the boot": {change: func(u *systemd.Unit) { u.File = "enabled-runtime" }, reason: v1alpha1.ProblemUnitEnabled, want: "disable --runtime"},
 		"transient":      {change: func(u *systemd.Unit) { u.File = "transient" }, reason: ReasonUnitUnfit, want: "write a unit file"},
 		"template":       {unit: "web@.service", reason: resourcetype.ReasonInvalidSpec, want: "web@main.service"},
+		"the agent":      {unit: agentUnit, reason: resourcetype.ReasonInvalidSpec, want: "part of Quorate"},
 		"no type":        {unit: "web", reason: resourcetype.ReasonInvalidSpec, want: "web.service"},
 		"a timer":        {unit: "web.timer", reason: resourcetype.ReasonInvalidSpec, want: "not a service"},
 		"guarded socket": {

@@ -25,6 +25,9 @@ func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (stri
 	if err != nil {
 		return "", err
 	}
+	if err := nameFits(s.unit); err != nil {
+		return "", err
+	}
 	state, err := s.units.State(ctx, s.unit)
 	if err != nil || !state.Runs() || s.belongsToOther() {
 		return "", err

@@ -52,7 +52,7 @@ type Type struct {
 func New() *Type {
 	return &Type{
 		units: systemd.New(), dropIns: "/run/systemd/system", mount: systemdMount, packageLocks: packageLocks,
-		guards: guards{persistent: "/etc/systemd/system", packageFile: "/usr/lib/systemd/system/quorate-agent.service"},
+		guards: guards{persistent: "/etc/systemd/system", packageFile: "/usr/lib/systemd/system/" + agentUnit},
 	}
 }
 

@@ -47,6 +47,9 @@ func (w *Watcher) check(ctx context.Context, t *target) (rest time.Duration) {
 		// The inventory reports a host that lacks what the resource needs.
 		w.cfg.Log.V(1).Info("Failed to check for a stray copy", "resource", resource.Resource.String(), "reason", err.Error())
 	}
+	if w.isRunning(t) {
+		return 0 // its report refuses moves, and must end soon after the copy
+	}
 	return rest
 }
 
