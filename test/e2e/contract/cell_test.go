@@ -79,13 +79,14 @@ func (c *cell) try(host, script string) (string, error) {
 	for name, value := range c.variables {
 		fmt.Fprintf(&text, "%s=%s\n", name, value)
 	}
+	text.WriteString(". /srv/contract/lib.sh\n")
 	ctx, cancel := context.WithTimeout(c.Ctx, c.bed.Patience)
 	defer cancel()
 	limited := *c.Test
 	limited.Ctx = ctx
-	out, err := c.bed.exec(&limited, host, text.String()+". /srv/contract/lib.sh\n"+script)
-	if err != nil {
-		err = fmt.Errorf("on %s: %s: %w: %s", host, script, err, out)
+	out, err := c.bed.exec(&limited, host, text.String()+script)
+	if err != nil { // the error would repeat the whole preamble
+		err = fmt.Errorf("%s: %s", strings.ReplaceAll(err.Error(), text.String(), ""), out)
 	}
 	return strings.TrimSpace(out), err
 }

@@ -63,6 +63,8 @@ type operation struct {
 	host, hold, release string
 	// during is the state of the resource meanwhile, if a start does not wait for the operation.
 	during v1alpha1.ResourceState
+	// afterStart is set if hold itself begins the operation, on a resource that is Online.
+	afterStart bool
 	// ownTimeout is set if the fixture allows 30 minutes or more in another way than with pendingTimeout.
 	ownTimeout bool
 }
@@ -118,9 +120,10 @@ func fileShare(protocol string, port int, directory, program, settings, use stri
 		support: []support{address, {"-disk", "{type: LoopbackDisk, loopbackDisk: {file: $DISK, size: 16Mi, mountPath: $MOUNT, resize: None}}"}},
 		spec: "dependsOn: [{name: $NAME-ip}, {name: $NAME-disk}]\n" +
 			"fileShare: {protocol: " + protocol + ", path: $MOUNT/share, shareName: share, " + settings + "}",
-		use:        use,
-		outages:    []string{crash, freeze},
-		operations: []operation{{name: "start"}, {name: stop, hold: "suspend $(listeners $ADDRESS $PORT)", release: "resume"}},
+		use:     use,
+		outages: []string{crash, freeze},
+		// A stop waits for no data: the server is killed if need be, and its clients recover as they do in a failover.
+		operations: []operation{{name: "start"}},
 		missing:    hidden(directory+program, program),
 		broken:     gateFails,
 		exempt: map[string]string{
@@ -261,8 +264,9 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 	},
 	{
 		kind: v1alpha1.TypeLoopbackDisk, local: true,
-		install:      "wrap /usr/sbin/e2fsck",
-		prepare:      "truncate -s 0 $STATE/e2fsck.hooks; intercept e2fsck '*' fsck",
+		install: "wrap /usr/sbin/e2fsck",
+		prepare: `truncate -s 0 $STATE/e2fsck.hooks; intercept e2fsck '*' fsck
+[ "$(hostname)" != node-a ] || mkfs.ext4 -q $DISK`,
 		spec:         "loopbackDisk: {file: $DISK, size: 16Mi, mountPath: $MOUNT, fsck: Force}",
 		use:          "writable",
 		outages:      diskOutages,
@@ -346,9 +350,14 @@ until grep -q begin $STATE/$NAME.stop.log; do sleep 0.2; done`,
 		prepare: `local_disk; intercept e2fsck "*/dev/drbd$OCTET\ *" fsck`,
 		spec: `possibleOwners: [node-a, node-b]
 replicatedDisk: {device: /dev/disk/by-partlabel/$NAME, minor: $OCTET, port: $PORT, fsType: ext4, mountPath: $MOUNT, fsck: Force}`,
-		use:          "writable",
-		outages:      diskOutages,
-		operations:   []operation{{name: "fsck"}},
+		use:     "writable",
+		outages: diskOutages,
+		operations: []operation{{name: "fsck"}, {
+			name: "copy", host: standby, during: v1alpha1.ResourceOnline, afterStart: true,
+			hold: "drbdsetup pause-sync $OCTET; drbdsetup invalidate $OCTET; note begin; connections >$STATE/$NAME.connections",
+			// The kernel would start the copy anew if an agent had disconnected the devices.
+			release: `test "$(connections)" = "$(cat $STATE/$NAME.connections)"; drbdsetup resume-sync $OCTET; note end`,
+		}},
 		stray:        fault{cause: "mkdir -p $MOUNT; drbdsetup primary $OCTET; mount /dev/drbd$OCTET $MOUNT", repair: "umount $MOUNT", symptom: "writable"},
 		strayRefused: true,
 		missing:      hidden("/usr/sbin/drbdmeta", "drbdmeta"),

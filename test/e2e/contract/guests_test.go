@@ -110,14 +110,13 @@ func execInGuest(c *e2etest.Test, host, script string) (string, error) {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(c.Ctx, func() { _ = conn.Close() })()
-	quoted := "'" + strings.ReplaceAll(script, "'", `'\''`) + "'"
-	if _, err := fmt.Fprintf(conn, "sh -ec %s </dev/null 2>&1 && printf '%s'; exit\n", quoted, scriptSucceeded); err != nil {
+	if _, err := fmt.Fprintf(conn, "sh -ec %s </dev/null 2>&1 && printf '%s'; exit\n", machine.Quote(script), scriptSucceeded); err != nil {
 		return "", err
 	}
 	received, err := io.ReadAll(conn)
 	out, succeeded := strings.CutSuffix(string(received), scriptSucceeded)
 	if err == nil && !succeeded {
-		err = errors.New("the script failed")
+		err = fmt.Errorf("on %s: %s", host, script)
 	}
 	return out, err
 }

@@ -111,7 +111,7 @@ func TestHosts(t *testing.T) {
 	}
 	b.Suite = e2etest.Up(t, e2etest.Suite{
 		Options: lab.Options{
-			Name: "contract", Hosts: 2, Managers: 1, Disks: 64, DiskSize: 16 << 20,
+			Name: "contract", Hosts: 2, Managers: 1, ManagerArgs: []string{"--leader-elect=false"}, Disks: 64, DiskSize: 16 << 20,
 			Systemd: true, HostRoot: filepath.Join(os.Getenv("QUORATE_BIN"), "stock-host-servers"),
 		},
 		Samples:  clusterFile(t, "11", "12", "1s"),

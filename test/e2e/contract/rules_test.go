@@ -143,12 +143,16 @@ func (c *cell) holdOperation(op operation, settings ...string) (release func()) 
 	c.on(host, "install -m 666 /dev/null $STATE/$NAME.$OPERATION.log")
 	// A health check must not take a suspended process for a failure.
 	settings = append(settings, "{looksAliveInterval: 1h, isAliveInterval: 1h}")
-	if op.name == stop {
+	switch {
+	case op.afterStart:
+		c.startSubject(settings...)
+		release = c.inject(hold, host)
+	case op.name == stop:
 		c.startSubject(settings...)
 		release = c.inject(hold, host)
 		c.setGroup(v1alpha1.DesiredOffline)
 		c.await("the stop begins", c.is(v1alpha1.ResourceOfflinePending))
-	} else {
+	default:
 		c.createGroup()
 		release = c.inject(hold, host)
 		c.addSubject(settings...)
@@ -187,7 +191,7 @@ func (c *cell) finished(op operation) {
 		c.await("the stop ends", c.is(v1alpha1.ResourceOffline))
 	} else {
 		c.await("the start ends", c.serving)
-		c.Must(c.groupOnline(home)())
+		c.await("the group has stayed", c.groupOnline(home))
 	}
 	c.await("the operation ends", c.logged(op, "begin end"))
 	s := c.status()
@@ -260,7 +264,8 @@ func checkStray(c *cell) {
 	c.await("the copy is prevented or stopped", gone)
 	c.await("the owner serves", c.serving)
 	s := c.status()
-	c.Must(cmp.Or(c.groupOnline(home)(), unless(s.Restarts == 0, s)))
+	c.Must(unless(s.Restarts == 0, s))
+	c.await("the group has stayed", c.groupOnline(home))
 }
 
 func checkPlacement(c *cell) {

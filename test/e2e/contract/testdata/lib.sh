@@ -65,7 +65,12 @@ serve() {
 }
 
 nginx_config() {
-	printf 'pid /run/%s.pid;\nevents {}\nhttp {\nserver {\nlisten %s;\nroot %s/www;\naccess_log off;\n}\n}\n' "$NAME" "$PORT" $STATE >"$STATE/$NAME.conf"
+	cat >"$STATE/$NAME.conf" <<-END
+		pid /run/$NAME.pid;
+		error_log /run/$NAME.log;
+		events {}
+		http { server { listen $PORT; root $STATE/www; access_log off; } }
+	END
 }
 
 # firewall VERDICT applies a verdict to the DNS traffic that this host sends; without one, it removes the rule.
@@ -103,6 +108,9 @@ shared_disk() {
 	until device=$(ls /sys/class/scsi_disk/*:"$OCTET"/device/block) && [ -b "/dev/$device" ]; do sleep 1; done
 	ln -s "/dev/$device" "/dev/disk/by-partlabel/$NAME"
 }
+
+# connections prints the TCP connections of the resource's port.
+connections() { ss -Htn state established "( sport = :$PORT or dport = :$PORT )" | awk '{ print $3, $4 }' | sort; }
 
 # local_disk gives a guest the blank disk /dev/disk/by-partlabel/$NAME.
 local_disk() {
