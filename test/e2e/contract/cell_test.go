@@ -184,6 +184,7 @@ func (c *cell) add(suffix string, documents ...string) {
 	r.Labels = map[string]string{"cell": c.name}
 	r.Spec.GroupName = c.name
 	c.Must(c.Cluster.Create(c.Ctx, r))
+	c.variables["RESOURCE_UID"] = string(r.UID)
 	c.await(r.Name+" is accepted", func() error {
 		conditions := c.Resource(r.Name).Status.Conditions
 		return unless(meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionAccepted), conditions)
@@ -260,6 +261,11 @@ func (c *cell) groupOnline(node string) func() error {
 		})
 		return unless(there && g.Status.State == v1alpha1.GroupOnline, observe.Describe(g))
 	}
+}
+
+func (c *cell) groupOffline() error {
+	g := c.Group(c.name)
+	return unless(g.Status.State == v1alpha1.GroupOffline, observe.Describe(g))
 }
 
 // answers uses the resource once, as a client does.

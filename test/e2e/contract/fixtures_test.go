@@ -88,10 +88,9 @@ const (
 	webProbe  = "health: {isAlive: {http: {port: $PORT}, timeout: 10s}}\n"
 	onAddress = "dependsOn: [{name: $NAME-ip}]\n"
 
-	noIdentity = "a copy is identified by the cgroup that the agent creates; the same program, started by hand, is not a copy of the resource"
-	noProgram  = "it runs no program, so it has no output"
-	reserved   = "a node reserves all disks of a group before it starts any resource (O12), so a disk is never optional"
-	promoted   = "its group runs only where its instance is promoted, so it is never optional"
+	noProgram = "it runs no program, so it has no output"
+	reserved  = "a node reserves all disks of a group before it starts any resource (O12), so a disk is never optional"
+	promoted  = "its group runs only where its instance is promoted, so it is never optional"
 )
 
 var (
@@ -105,6 +104,17 @@ var (
 
 func hidden(path, symptom string) fault {
 	return fault{cause: "hide " + path, repair: "unhide " + path, symptom: symptom}
+}
+
+// leftInCgroup is a server in the resource's cgroup that the agent has no record of. Elsewhere, a program is not a copy of a resource.
+func leftInCgroup(prefix string) fault {
+	return fault{
+		cause: "group=/sys/fs/cgroup/quorate/" + prefix + `-$RESOURCE_UID; mkdir -p $group
+setsid /bin/busybox httpd -f -p $PORT -h $STATE/www >/dev/null 2>&1 &
+echo $! >$group/cgroup.procs`,
+		repair:  crash,
+		symptom: listening,
+	}
 }
 
 // offNetwork takes all of a host's addresses on a subnet away.
@@ -148,7 +158,7 @@ var fixtures = []*fixture{
 		operations: []operation{{name: "start"}, {name: stop, ownTimeout: true}},
 		missing:    fault{cause: "userdel contract", repair: "useradd contract", symptom: "contract"},
 		broken:     gateFails,
-		exempt:     map[string]string{strays: noIdentity},
+		stray:      leftInCgroup("app"),
 	},
 	{
 		kind: v1alpha1.TypeContainer, server: true,
@@ -167,7 +177,7 @@ ctr -n quorate images import /var/log/image.tar`,
 		operations: []operation{{name: "start"}, {name: stop, ownTimeout: true}},
 		missing:    fault{cause: "ctr -n quorate images rm --sync " + image, repair: "ctr -n quorate images import /var/log/image.tar", symptom: image},
 		broken:     gateFails,
-		exempt:     map[string]string{strays: noIdentity},
+		stray:      leftInCgroup("container"),
 	},
 	{
 		kind: v1alpha1.TypeGenericService, server: true,

@@ -188,7 +188,7 @@ func (c *cell) stillWaits(op operation) func() error {
 func (c *cell) finished(op operation) {
 	c.Helper()
 	if op.name == stop {
-		c.await("the stop ends", c.is(v1alpha1.ResourceOffline))
+		c.await("the stop ends", c.groupOffline)
 	} else {
 		c.await("the start ends", c.serving)
 		c.await("the group has stayed", c.groupOnline(home))
@@ -229,10 +229,10 @@ func checkAgentRestart(c *cell, op operation) {
 }
 
 func checkStray(c *cell) {
-	if c.balanced {
-		c.startSubject("possibleOwners: [node-a]")
-	} else {
-		c.startSubject()
+	c.startSubject()
+	if c.balanced { // it runs on every node otherwise
+		c.setGroup(v1alpha1.DesiredOffline)
+		c.await("the stop", c.groupOffline)
 	}
 	c.later(func(c *cell) { _, _ = c.try(standby, c.stray.repair) }) // it fails if no copy is left
 	runs := func() error {
@@ -262,6 +262,7 @@ func checkStray(c *cell) {
 
 	started()
 	c.await("the copy is prevented or stopped", gone)
+	c.setGroup(v1alpha1.DesiredOnline)
 	c.await("the owner serves", c.serving)
 	s := c.status()
 	c.Must(unless(s.Restarts == 0, s))
@@ -271,7 +272,7 @@ func checkStray(c *cell) {
 func checkPlacement(c *cell) {
 	c.startSubject()
 	c.setGroup(v1alpha1.DesiredOffline)
-	c.await("the stop", c.is(v1alpha1.ResourceOffline))
+	c.await("the stop", c.groupOffline)
 	repair := c.inject(c.missing, standby)
 	c.await("explain says why", c.prints([]string{"explain", "rg/" + c.name}, standby, c.missing.symptom))
 	if !c.balanced {
