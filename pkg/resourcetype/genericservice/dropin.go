@@ -146,13 +146,25 @@ func (s *subject) takeCharge(ctx context.Context, found *systemd.Unit) error {
 
 // writeDropIn puts a drop-in in its place as a whole; systemd goes by it when it has read its units again.
 func (s *subject) writeDropIn(content string) error {
-	if err := os.MkdirAll(filepath.Dir(s.record.DropIn), 0o755); err != nil {
-		return fmt.Errorf("creating the directory of the drop-in: %w", err)
-	}
-	if err := durable.ReplaceVolatile(s.record.DropIn, []byte(content), 0o644); err != nil {
+	if err := writeInUnitDir(s.record.DropIn, content, durable.ReplaceVolatile); err != nil {
 		return fmt.Errorf("writing the drop-in: %w", err)
 	}
 	return nil
+}
+
+// writeInUnitDir creates a unit's drop-in directory and writes a file in it. The drop-in and the guard come and go independently,
+// and the removal of either deletes the empty directory, so one attempt may find it gone.
+func writeInUnitDir(path, content string, replace func(string, []byte, fs.FileMode) error) error {
+	write := func() error {
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		return replace(path, []byte(content), 0o644)
+	}
+	if err := write(); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return write()
 }
 
 // remove takes the drop-in away; what systemd has read of it stays in force until it reads the unit again.

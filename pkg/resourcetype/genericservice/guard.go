@@ -93,9 +93,7 @@ func (t *Type) removeGuardsExcept(units map[string]bool) (err error) {
 			}
 			t.guards.unloaded = true
 			err = errors.Join(err, os.Remove(path))
-			if dir != t.dropIns { // there, a start may be about to write its drop-in
-				_ = os.Remove(filepath.Dir(path)) // others may have theirs there
-			}
+			_ = os.Remove(filepath.Dir(path)) // others may have theirs there
 		}
 	}
 	return err
@@ -117,10 +115,7 @@ func (t *Type) writeGuardIn(dir, unit string) error {
 	if old, err := os.ReadFile(path); err == nil && string(old) == content {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	if err := durable.Replace(path, []byte(content), 0o644); err != nil {
+	if err := writeInUnitDir(path, content, durable.Replace); err != nil {
 		return err
 	}
 	t.guards.unloaded = true

@@ -85,8 +85,8 @@ func TestGuards(t *testing.T) {
 		}
 		f.gone = false
 		must(t, next.PreventStrays(t.Context(), nil))
-		if _, err := os.Stat(guard); err == nil || f.reloads != 2 {
-			t.Errorf("after the removal: %d reloads, and the guard: %v", f.reloads, err)
+		if _, err := os.Stat(filepath.Dir(guard)); err == nil || f.reloads != 2 {
+			t.Errorf("after the removal: %d reloads, and the guard's directory: %v", f.reloads, err)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (w *Watcher) handle(ctx context.Context, t *target, inst *resourcetype.Inst
 	if err != nil || current == nil {
 		return err
 	}
-	if why := current.exemption(w.cfg.OtherManager); why != "" {
+	if why := current.reasonToLeave(w.cfg.OtherManager); why != "" {
 		w.setRunning(t, found+" outside Quorate's control; it is left running because "+why)
 		return nil
 	}

@@ -45,6 +45,18 @@ func (t *target) exemption(otherManager func() string) string {
 	return ""
 }
 
+// reasonToLeave says why a copy that runs is not stopped, or is "". It is stricter than exemption next to another cluster manager:
+// a group may be set Online by mistake while that manager still runs it, and then its copy is the only one that serves.
+func (t *target) reasonToLeave(otherManager func() string) string {
+	if why := t.exemption(otherManager); why != "" || t.resource.Status.State == v1alpha1.ResourceOnline {
+		return why
+	}
+	if name := otherManager(); name != "" {
+		return "the resource is not Online under Quorate, and " + name + " may be running it"
+	}
+	return ""
+}
+
 // listTargets returns the targets in the order in which their copies can be stopped: disks last. It leaves out groups that cannot
 // run here, because the host may use their units and paths for something else.
 func (w *Watcher) listTargets(objects *apicache.Reader) ([]*target, error) {

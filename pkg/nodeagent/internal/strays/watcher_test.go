@@ -151,7 +151,8 @@ func TestStrayCopies(t *testing.T) {
 	}{
 		"standby":                    {func(*world) {}, stopped, 1},
 		"offline":                    {func(w *world) { w.group.Spec.DesiredState = v1alpha1.DesiredOffline }, stopped, 1},
-		"online next to Pacemaker":   {func(w *world) { w.manager = "Pacemaker" }, stopped, 1},
+		"online next to Pacemaker":   {func(w *world) { w.manager, w.resources[0].Status.State = "Pacemaker", v1alpha1.ResourceOnline }, stopped, 1},
+		"set online by mistake":      {func(w *world) { w.manager = "Pacemaker" }, left + "the resource is not Online", 1},
 		"handed back to Pacemaker":   {func(w *world) { w.manager, w.group.Spec.DesiredState = "Pacemaker", v1alpha1.DesiredOffline }, left + "the resource is Offline", 0},
 		"never online":               {func(w *world) { w.resources[0].Status.Provisioned = false }, left + "the resource has not been online", 0},
 		"cluster in maintenance":     {func(w *world) { w.cluster.Spec.Maintenance = true }, left + "the cluster", 0},
