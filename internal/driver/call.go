@@ -172,25 +172,32 @@ func (c *Call) environment() []string {
 	return env
 }
 
-// await runs the driver, passes progress on and enforces the timeout. It ends the driver at the first invalid line of its reply.
-func (c *Call) await(ctx context.Context, replies *replyFile) (reply Reply, err error) {
-	running, kill := context.WithCancel(ctx)
+// launch runs the driver in the background. stop ends it, unless the next agent continues the call. With children, it also kills
+// the process group of a driver that has exited.
+func (c *Call) launch(ctx context.Context, replies *replyFile) (exited <-chan error, stop func(children bool)) {
+	running, cancel := context.WithCancelCause(ctx)
 	var group atomic.Int64
-	exited, done := make(chan error, 1), make(chan struct{})
+	exit, done := make(chan error, 1), make(chan struct{})
 	go func() {
 		defer close(done)
-		exited <- c.execute(running, replies, func(pid int) { group.Store(int64(pid)) })
+		exit <- c.execute(running, replies, func(pid int) { group.Store(int64(pid)) })
 	}()
-	defer func() {
-		kill()
+	return exit, func(children bool) {
+		cancel(context.Cause(ctx)) // a detachment must not turn into a plain cancellation
 		select {
 		case <-done:
 		case <-time.After(killTimeout):
 		}
-		if pid := int(group.Load()); pid != 0 && (err != nil || c.Cgroup == nil) && !c.leftRunning(ctx) {
-			_ = unix.Kill(-pid, unix.SIGKILL) // the children of a driver that has exited
+		if pid := int(group.Load()); pid != 0 && children && !c.leftRunning(ctx) {
+			_ = unix.Kill(-pid, unix.SIGKILL)
 		}
-	}()
+	}
+}
+
+// await runs the driver, passes progress on and enforces the timeout. It ends the driver at the first invalid line of its reply.
+func (c *Call) await(ctx context.Context, replies *replyFile) (reply Reply, err error) {
+	exited, stop := c.launch(ctx, replies)
+	defer func() { stop(err != nil || c.Cgroup == nil) }()
 	poll := time.NewTicker(replyInterval)
 	defer poll.Stop()
 	for lastProgress := time.Now(); ; {
