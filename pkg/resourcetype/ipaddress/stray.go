@@ -2,6 +2,7 @@ package ipaddress
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/netip"
@@ -16,41 +17,66 @@ import (
 
 var _ resourcetype.StrayFinder = (*Type)(nil)
 
+// FindStray implements resourcetype.StrayFinder.
+func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (string, error) {
+	return t.strays().FindStray(ctx, inst)
+}
+
+// StopStray implements resourcetype.StrayFinder.
+func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error {
+	return t.strays().StopStray(ctx, inst)
+}
+
+func (t *Type) strays() *strayFinder {
+	return &strayFinder{guard: t.guard, recent: &t.recent, params: params}
+}
+
+// NewStrayFinder serves another type whose resources have an address under the guard. params reads it from a spec.
+func NewStrayFinder(
+	guard addressguard.Guard, params func(spec json.RawMessage) (network string, address netip.Prefix, err error),
+) resourcetype.StrayFinder {
+	return &strayFinder{guard: guard, recent: &recent{}, params: params}
+}
+
+type strayFinder struct {
+	guard  addressguard.Guard
+	recent *recent
+	params func(json.RawMessage) (string, netip.Prefix, error)
+}
+
 // stray is the resource's address where no resource has put it.
 type stray struct {
 	link    netlink.Link
 	address netlink.Addr
 }
 
-// FindStray implements resourcetype.StrayFinder.
-func (t *Type) FindStray(_ context.Context, inst *resourcetype.Instance) (string, error) {
-	found, err := t.findStray(inst)
+func (f *strayFinder) FindStray(_ context.Context, inst *resourcetype.Instance) (string, error) {
+	found, err := f.findStray(inst)
 	if found == nil {
 		return "", err
 	}
 	return fmt.Sprintf("address %s on interface %s", found.address.IP, found.link.Attrs().Name), nil
 }
 
-// StopStray implements resourcetype.StrayFinder.
-func (t *Type) StopStray(_ context.Context, inst *resourcetype.Instance) error {
-	found, err := t.findStray(inst)
+func (f *strayFinder) StopStray(_ context.Context, inst *resourcetype.Instance) error {
+	found, err := f.findStray(inst)
 	if found == nil {
 		return err
 	}
-	defer t.recent.forget()
+	defer f.recent.forget()
 	return removeFrom(found.link, found.address)
 }
 
-func (t *Type) findStray(inst *resourcetype.Instance) (*stray, error) {
-	network, want, err := params(inst.Spec)
+func (f *strayFinder) findStray(inst *resourcetype.Instance) (*stray, error) {
+	network, want, err := f.params(inst.Spec)
 	if err != nil {
 		return nil, err
 	}
 	// A resource guards its address from before it adds it until it has removed it. So an address that is unguarded before and
 	// after the listing belongs to none.
 	ip := want.Addr()
-	seen, err := t.recent.within(recentFor)
-	if err != nil || len(seen.on[ip]) == 0 || t.guarded(ip) {
+	seen, err := f.recent.within(recentFor)
+	if err != nil || len(seen.on[ip]) == 0 || f.guarded(ip) {
 		return nil, err
 	}
 	prefixes, err := prefixesOf(network, inst.Networks[network].CIDRs, want)
@@ -58,11 +84,11 @@ func (t *Type) findStray(inst *resourcetype.Instance) (*stray, error) {
 		return nil, err
 	}
 	all, err := addresses(netlink.FAMILY_ALL)
-	if err != nil || t.guarded(ip) {
+	if err != nil || f.guarded(ip) {
 		return nil, err
 	}
 	for _, a := range all {
-		if own, ok := prefixOf(&a); !ok || own.Addr() != ip || !t.isAdditional(&a, all, prefixes) {
+		if own, ok := prefixOf(&a); !ok || own.Addr() != ip || !f.isAdditional(&a, all, prefixes) {
 			continue
 		}
 		link, err := kernel().LinkByIndex(a.LinkIndex)
@@ -76,11 +102,11 @@ func (t *Type) findStray(inst *resourcetype.Instance) (*stray, error) {
 	return nil, nil
 }
 
-func (t *Type) guarded(ip netip.Addr) bool { return t.guard.State(ip) != addressguard.Unmanaged }
+func (f *strayFinder) guarded(ip netip.Addr) bool { return f.guard.State(ip) != addressguard.Unmanaged }
 
 // isAdditional reports whether an address was added to an interface that is on the network without it. Any other may be the host's
 // own: the only one there, one from DHCP or a router advertisement, or a primary address, whose removal takes others with it.
-func (t *Type) isAdditional(a *netlink.Addr, all []netlink.Addr, network []netip.Prefix) bool {
+func (f *strayFinder) isAdditional(a *netlink.Addr, all []netlink.Addr, network []netip.Prefix) bool {
 	if a.Flags&unix.IFA_F_PERMANENT == 0 {
 		return false
 	}
@@ -99,7 +125,7 @@ func (t *Type) isAdditional(a *netlink.Addr, all []netlink.Addr, network []netip
 		// An address in another prefix, such as one of the other family, does not replace a first one in this prefix.
 		replaces := candidate.IsSingleIP() && own.Addr().Is4() == candidate.Addr().Is4() || own.Masked().Contains(candidate.Addr())
 		staticHostRoute := own.IsSingleIP() && other.Flags&unix.IFA_F_PERMANENT != 0 // such as another stray
-		hostHasOwn = hostHasOwn || onNetwork && replaces && !staticHostRoute && !t.guarded(own.Addr())
+		hostHasOwn = hostHasOwn || onNetwork && replaces && !staticHostRoute && !f.guarded(own.Addr())
 	}
 	return hostHasOwn
 }

@@ -38,6 +38,7 @@ type Hub interface {
 type Type struct {
 	guard  addressguard.Guard
 	hub    Hub
+	strays resourcetype.StrayFinder
 	offers func(uid string) (balancing.Offer, bool)
 	make   func(sharefilter.Config) (sharefilter.Filter, error)
 	// tables and onRepair are set by EnableRepair.
@@ -55,7 +56,8 @@ type Type struct {
 func New(guard addressguard.Guard, hub Hub, offers func(uid string) (balancing.Offer, bool)) *Type {
 	return &Type{
 		guard: guard, hub: hub, offers: offers, filters: map[string]sharefilter.Filter{}, announcing: map[string]context.CancelFunc{},
-		make: func(c sharefilter.Config) (sharefilter.Filter, error) { return sharefilter.New(c) },
+		strays: ipaddress.NewStrayFinder(guard, clusterIP),
+		make:   func(c sharefilter.Config) (sharefilter.Filter, error) { return sharefilter.New(c) },
 	}
 }
 

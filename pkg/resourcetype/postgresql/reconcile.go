@@ -44,6 +44,9 @@ func (i *instance) reconcile(ctx context.Context) (resourcetype.InstanceState, e
 		}
 		state := resourcetype.InstanceState{Role: v1alpha1.RolePrimary}
 		if observeOnly {
+			if !i.state.Promoted {
+				i.note(v1alpha1.ProblemStrayCopy, "the standby was promoted outside Quorate's control, and is left running during maintenance")
+			}
 			return state, nil
 		}
 		if !i.state.Promoted {
@@ -58,6 +61,9 @@ func (i *instance) reconcile(ctx context.Context) (resourcetype.InstanceState, e
 	}
 	kind, err := i.inspect()
 	if err != nil || observeOnly {
+		if i.goal.Frozen && kind == dataUsable && !i.running() && i.checkUnused() != nil {
+			i.note(v1alpha1.ProblemStrayCopy, "a server was started outside Quorate's control, and is left running during maintenance")
+		}
 		state, _ := i.observe(ctx, kind)
 		return state, err
 	}

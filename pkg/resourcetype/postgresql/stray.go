@@ -11,14 +11,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/pidfd"
 )
 
-const (
-	reasonStrayStopped = "StrayCopyStopped"
-	// strayShown is how long the status reports a server that the agent has stopped.
-	strayShown = 10 * time.Minute
-)
+// strayShown is how long the status reports a server that the agent has stopped.
+const strayShown = 10 * time.Minute
 
 // strayMemory is the last server that ran outside Quorate's control.
 type strayMemory struct {
@@ -35,7 +33,7 @@ func (i *instance) noteStray(message string) {
 
 func (i *instance) reportStray() {
 	if time.Since(i.stray.at) < strayShown {
-		i.note(reasonStrayStopped, i.stray.message)
+		i.note(v1alpha1.ProblemStrayCopyStopped, i.stray.message)
 	}
 }
 

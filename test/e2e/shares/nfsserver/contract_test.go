@@ -60,7 +60,7 @@ func TestNextAgentWaitsForTheStartingServer(t *testing.T) {
 		ended := make(chan error)
 		go func() { ended <- shares.Online(ctx, share) }()
 		eventually(t, func() error {
-			_, err := run("grep", "-rq", `"name":"`+program, "--include=state.json", g.runDir)
+			_, err := run("sh", "-c", `grep -qF "$0" "$1"/shares/*-"$2"/state.json`, `"name":"`+program, g.runDir, g.name())
 			return err
 		})
 		pid := g.process(program)

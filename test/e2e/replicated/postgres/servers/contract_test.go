@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql"
@@ -117,8 +116,8 @@ func TestRecoveryOutlastsTheAgentAndReportsOnlyProgress(t *testing.T) {
 }
 
 func TestServerStartedByHandIsStoppedOutsideMaintenance(t *testing.T) {
-	a, b, _ := newReplicated(t)
-	b.exclusively(func() { b.set(func() { b.goal.Frozen = true }) })
+	a, b, c := newReplicated(t)
+	each(func(n *node) { n.exclusively(func() { n.set(func() { n.goal.Frozen = true }) }) }, b, c)
 	b.sh(asPostgres + `pg_ctl restart -D "$data" -l "$data/log.txt" -o "-c listen_addresses= -k $data"`)
 	stray := b.postmaster()
 	if process, err := os.FindProcess(stray); err == nil { // it holds a pidfd, so it never names another process
@@ -126,7 +125,7 @@ func TestServerStartedByHandIsStoppedOutsideMaintenance(t *testing.T) {
 	}
 	for range 2 {
 		b.exclusively(func() {})
-		b.await("stopped", func(s resourcetype.InstanceState) bool { return s.Role == v1alpha1.RoleStopped })
+		b.awaitReport("StrayCopy", "was started")
 	}
 	must(t, syscall.Kill(stray, 0))
 	b.set(func() { b.goal.Frozen = false })
@@ -136,6 +135,8 @@ func TestServerStartedByHandIsStoppedOutsideMaintenance(t *testing.T) {
 	}
 	a.insert("one")
 	b.awaitRows("one")
+	c.exec("SELECT pg_promote()")
+	c.awaitReport("StrayCopy", "was promoted")
 }
 
 // pg_basebackup sometimes leaves its last segment without a status, and so does the agent's copy of a peer's segment.
