@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/quorate/quorate/pkg/nodeagent"
+	"github.com/quorate/quorate/pkg/overview"
 )
 
 func statusCommand() *cobra.Command {
@@ -65,6 +66,10 @@ func printTable(w io.Writer, s *nodeagent.LocalStatus) error {
 	row("Acting / keeping", fmt.Sprintf("%v / %v, lease left %s", s.Acting, s.Keeping, s.LeaseLeft))
 	row("Vote record", s.Record)
 	row("Reaches the API", fmt.Sprintf("%v, reporter %s", s.ReachesAPI, s.Reporter))
+	if s.APIError != "" {
+		row("API error", s.APIErrorReason+": "+s.APIError)
+		row("", "next: "+overview.APIErrorRemedy(s.APIErrorReason))
+	}
 	if s.Journal != "" {
 		row("Using the journal", "the hosts decide for themselves until a manager has recorded their journal (details: -o json)")
 	}

@@ -143,7 +143,7 @@ func xfsSize(path string) (int64, error) {
 	return int64(geometry.Blocks) * int64(geometry.BlockSize), nil
 }
 
-// Room says whether the file system has space left; ErrFull when not, with how large it is.
+// Room says whether the file system has space left; ErrFull when not, with how large it is, and ErrNearlyFull before that.
 func (p Place) Room() error {
 	var st unix.Statfs_t
 	err := unix.Statfs(p.Path, &st)
@@ -155,5 +155,5 @@ func (p Place) Room() error {
 	case st.Bavail == 0 && !p.ReadOnly:
 		return fmt.Errorf("%w: all %d MiB on %s are used; delete files, or make the disk larger", ErrFull, int64(st.Blocks)*st.Bsize>>20, p.Path)
 	}
-	return nil
+	return p.nearlyFull(&st)
 }

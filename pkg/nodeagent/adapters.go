@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/diagnosis"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
@@ -28,9 +29,14 @@ type (
 	lateGroups  struct{ *groups.Reconciler }
 	lateStore   struct{ *runstate.Store }
 	lateMonitor struct{ *monitor.Monitor }
-	lateAPI     struct{ *apicache.Connection }
 	lateClient  struct{ *kube.Client }
 	lateWitness struct{ *journal.WitnessStore }
+	lateAPI     struct {
+		*apicache.Connection
+		identity     *diagnosis.Identity
+		certificates *diagnosis.Certificates
+		relay        *diagnosis.Relay
+	}
 )
 
 // systemClock is the real groups.Clock and journal.Clock.

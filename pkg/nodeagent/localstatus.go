@@ -36,6 +36,9 @@ type LocalStatus struct {
 	Keeping    bool   `json:"keeping"`
 	ReachesAPI bool   `json:"reachesAPI"`
 	Reporter   string `json:"reporter,omitempty"`
+	// APIError says why the agent cannot use the API server, and APIErrorReason classifies it. Both are empty while it can.
+	APIErrorReason string `json:"apiErrorReason,omitempty"`
+	APIError       string `json:"apiError,omitempty"`
 	// Journal tells of what is decided without the API server; empty while this node goes by the API server.
 	Journal string `json:"journal,omitempty"`
 	// Decided is the end of that journal: what the API server does not have yet.
@@ -94,6 +97,7 @@ func localStatus(o *publish.Observation, node, cluster string, pid int) *LocalSt
 		Node: node, Cluster: cluster, Version: o.Version, PID: pid, Written: time.Now().Truncate(time.Millisecond),
 		NodeID: s.Self.ID, Generation: s.Self.Generation, Incarnation: s.Incarnation, Ready: s.Ready, Acting: s.Acting,
 		Keeping: s.Keeping, ReachesAPI: s.ReachesAPI, Record: s.Committed.String(), Guards: o.Guards, Problems: o.Problems,
+		APIErrorReason: o.APIError.Reason, APIError: o.APIError.Message,
 		Keys: state.KeyIDs(s), Peers: localPeers(s), Links: localLinks(s), Disks: publish.Disks(o), Networks: o.Interfaces,
 		Heartbeat: map[string]uint64{
 			"sent": s.Heartbeat.Sent, "received": s.Heartbeat.Received, "sendErrors": s.Heartbeat.SendErrors,
@@ -142,10 +146,8 @@ func (a *agent) writeLocalStatus(ctx context.Context) {
 		if err := state.WriteVolatile(path, localStatus(a.observe(), a.opts.Node, a.opts.Cluster, a.pid)); err != nil {
 			a.log.Error(err, "Failed to write the local status")
 		}
-		select {
-		case <-ctx.Done():
+		if tick.Sleep(ctx, 200*time.Millisecond) != nil {
 			return
-		case <-time.After(200 * time.Millisecond):
 		}
 		select {
 		case <-ctx.Done():

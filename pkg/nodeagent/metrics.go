@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/metrics/endpoint"
 	"github.com/quorate/quorate/pkg/model"
@@ -141,10 +142,7 @@ func (a *agent) serveMetrics(ctx context.Context, address string) {
 		if err := a.listenForMetrics(ctx, address, mux); err != nil {
 			a.log.Error(err, "Failed to serve metrics; retrying", "address", address, "after", metricsPatience.String())
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(metricsPatience):
-		}
+		_ = tick.Sleep(ctx, metricsPatience) // the loop checks ctx
 	}
 }
 

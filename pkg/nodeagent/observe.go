@@ -24,6 +24,8 @@ func (a *agent) observe() *publish.Observation {
 		Host: a.api.HostFacts(a.scanner.Scanned()),
 	}
 	o.Assignments = a.gate.Current()
+	o.Host.CertificateExpiry, o.Host.WitnessCertificateExpiry = a.api.certificates.Expiries()
+	o.APIError, o.PeerAPIErrors = a.api.LastError(), a.api.relay.Errors()
 	sortReports(o.Reports)
 	o.Interfaces, o.Disks, o.Images = a.scanner.Inventory()
 	o.Unused = a.unused.Without(o.Disks)

@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
@@ -124,14 +123,10 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 	if err := a.initMonitor(now); err != nil {
 		return err
 	}
-	connection, err := apicache.New(apicache.Config{
-		Log: a.log.WithName("api"), Kubeconfig: a.opts.Kubeconfig, ServiceAccount: a.opts.ServiceAccount, Servers: a.opts.Servers,
-		Observer: apiObserver{a}, FastProbes: func() bool { s := a.enroller.Settings(); return s != nil && s.Autonomy },
-	})
+	connection, err := a.initAPI()
 	if err != nil {
 		return err
 	}
-	a.api.Connection, a.client.Client = connection, connection.Client()
 	a.scanner = inventory.New(inventory.Config{
 		Log: a.log.WithName("inventory"), Cluster: cluster, Types: a.types, Secrets: a.secrets, Objects: a.objects,
 		Settings: a.enroller.Settings, Interfaces: netwatch.InterfacesByAddress, Problems: a.problems, OnChange: a.nodeChanged,
@@ -217,7 +212,7 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 		func(ctx context.Context) { process.KeepPriority(ctx, a.scheduling.Priority, a.log) },
 		health.Run, a.witness.Run, a.journal.Run, a.links.Run, a.balancers.Run, a.balancers.Hub().Run, a.tickles.Run, clients.Run,
 		a.groups.Run, a.publisher.Run, reporter.Run, a.scanner.Run, a.unused.Run, a.reach.Run, a.api.Run, a.writeLocalStatus,
-		heartbeats.Run, a.serveSocket, a.groups.RunSelfFence, a.fencer.Run, a.clearer.Run, a.forcer.Run, a.secrets.Run,
+		heartbeats.Run, a.diagnose, a.serveSocket, a.groups.RunSelfFence, a.fencer.Run, a.clearer.Run, a.forcer.Run, a.secrets.Run,
 		a.repairer.Run, a.diskTest.Run, guardian.Run, a.freezer.Run, a.blackouts.Run, a.checkpoints.Run, a.promotions.Run, a.serveLogs,
 	}
 }

@@ -43,7 +43,11 @@ func newLeaseGetter(env *cli.Env) (LeaseGetter, error) {
 		return nil, fmt.Errorf("creating the API client: %w", err)
 	}
 	leases := server.JoinPath("apis", coordinationv1.SchemeGroupVersion.String(), "namespaces", v1alpha1.SystemNamespace, "leases")
-	probe := writeProbe{client: connection, leases: leases.String()}
+	api, err := env.Client()
+	if err != nil {
+		return nil, err
+	}
+	probe := writeProbe{api: api}
 	return func(ctx context.Context, name string) (LeaseReading, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, leases.JoinPath(name).String(), http.NoBody)
 		if err != nil {

@@ -2,22 +2,20 @@ package load
 
 import (
 	"context"
-	"io"
-	"net/http"
-	"strings"
 	"sync"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/apiservers"
 )
 
-// writeProbe finds out whether the API server refuses writes because etcd is full, which no read shows. It creates the manager's
-// Lease, which the caller has just read, so the request always fails: with etcd's error, or else with a conflict or for lack of
-// permission. A dry run would not reach etcd.
+// writeProbe finds out whether the API server refuses writes because etcd is full, which neither a read nor a dry run shows. It
+// creates a QuorumConfig that exists, so the request fails: with etcd's error, or else with a conflict or for lack of permission.
 type writeProbe struct {
-	client *http.Client
-	// leases is the URL of the Leases in the system namespace.
-	leases string
+	api client.Client
 
 	mu     sync.Mutex
 	sentAt time.Time
@@ -29,24 +27,21 @@ func (p *writeProbe) etcdFull(ctx context.Context) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if time.Since(p.sentAt) >= SilenceTimeout {
-		p.sentAt, p.full = time.Now(), apiservers.IsEtcdFull(p.send(ctx))
+		err := p.send(ctx)
+		p.sentAt, p.full = time.Now(), err != nil && apiservers.IsEtcdFull(err.Error())
 	}
 	return p.full
 }
 
-// send returns the API server's answer, or "" if there is none.
-func (p *writeProbe) send(ctx context.Context) string {
-	const lease = `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"` + ManagerLease + `"}}`
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, p.leases, strings.NewReader(lease))
-	if err != nil {
-		return ""
+func (p *writeProbe) send(ctx context.Context) error {
+	var list v1alpha1.QuorumConfigList
+	if err := p.api.List(ctx, &list, client.Limit(1)); err != nil || len(list.Items) == 0 {
+		return err
 	}
-	request.Header.Set("Content-Type", "application/json")
-	response, err := p.client.Do(request)
-	if err != nil {
-		return ""
-	}
-	defer func() { _ = response.Body.Close() }()
-	answer, _ := io.ReadAll(io.LimitReader(response.Body, 4096)) // a part of the answer is enough
-	return string(answer)
+	existing := &list.Items[0]
+	// If somebody deletes the original between the two requests, the garbage collector deletes the copy.
+	owner := metav1.OwnerReference{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "QuorumConfig", Name: existing.Name, UID: existing.UID}
+	return p.api.Create(ctx, &v1alpha1.QuorumConfig{
+		ObjectMeta: metav1.ObjectMeta{Name: existing.Name, OwnerReferences: []metav1.OwnerReference{owner}}, Spec: existing.Spec,
+	})
 }

@@ -2,6 +2,7 @@ package apicache
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/apiservers"
 	"github.com/quorate/quorate/pkg/kube"
 )
@@ -38,6 +40,9 @@ type Observer interface {
 // Config configures a Connection. Observer and FastProbes may be nil if Run is never called.
 type Config struct {
 	Log logr.Logger
+	// NodeName and Cluster are the agent's. Identity is optional.
+	NodeName, Cluster string
+	Identity          Identity
 	// Kubeconfig is a file. If it is empty, the pod's service account is used, from the directory ServiceAccount or its usual place.
 	Kubeconfig, ServiceAccount string
 	// Servers are the URLs of additional API servers.
@@ -54,6 +59,9 @@ type Connection struct {
 	client  *kube.Client
 	servers *apiservers.Servers
 	reached atomic.Bool
+	// fault is nil while the server is reachable. etcdFull is set by a write that etcd refused, and cleared by a probe.
+	fault    atomic.Pointer[fault]
+	etcdFull atomic.Bool
 	// host learns the server's time from its responses.
 	host hostFacts
 
@@ -82,6 +90,7 @@ func New(cfg Config) (*Connection, error) {
 	config.QPS = -1 // the events on this host bound the writes
 	config.UserAgent = "quorate-agent"
 	config.Wrap(c.host.wrap)
+	config.Wrap(c.watchWrites)
 	if c.client, err = kube.New(config); err != nil {
 		return nil, err
 	}
@@ -91,7 +100,7 @@ func New(cfg Config) (*Connection, error) {
 // Client returns the client for direct reads and for writes.
 func (c *Connection) Client() *kube.Client { return c.client }
 
-// Reachable reports whether the API server answers the probes.
+// Reachable reports whether the API server answers the probes and, as far as is known, accepts writes.
 func (c *Connection) Reachable() bool { return c.reached.Load() }
 
 // HostFacts returns status.agent.host. scanned says whether the host inventory is complete.
@@ -124,17 +133,22 @@ func (c *Connection) Run(ctx context.Context) {
 					stop()
 					stop, connected = c.connect(ctx), true
 				}
+				c.fault.Store(nil)
 				c.reached.Store(true)
 				c.cfg.Observer.ReachabilityChanged(ctx, true)
 			}
 		} else {
 			failures++
+			if failures >= probeFailures {
+				c.recordFault(err, time.Now())
+			}
 			if failures == probeFailures {
 				c.cfg.Log.Info("The API server is unreachable; resources keep running", "reason", err.Error())
 				c.reached.Store(false)
 				c.cfg.Observer.ReachabilityChanged(ctx, false)
 			}
-			if connected && time.Duration(failures)*interval >= probeFailures*probeInterval {
+			mayHang := !errors.Is(err, errEtcdFull) && time.Duration(failures)*interval >= probeFailures*probeInterval
+			if connected && mayHang {
 				connected = false
 				// A connection that hangs would keep a write or a watch for minutes.
 				c.servers.CloseAll()
@@ -159,7 +173,10 @@ func (c *Connection) interval() time.Duration {
 func (c *Connection) probe(ctx context.Context, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return c.servers.Probe(ctx)
+	if err := c.servers.Probe(ctx); err != nil || !c.etcdFull.Load() {
+		return err
+	}
+	return c.probeWrite(ctx)
 }
 
 // connect lists and watches everything anew. A cache that has just been cut off would come back by itself, but only after its
@@ -170,10 +187,7 @@ func (c *Connection) connect(ctx context.Context) (stop func()) {
 		for ctx.Err() == nil {
 			if err := c.watch(ctx); err != nil && ctx.Err() == nil {
 				c.cfg.Log.Error(err, "Failed to watch API objects; retrying")
-				select {
-				case <-ctx.Done():
-				case <-time.After(time.Second):
-				}
+				_ = tick.Sleep(ctx, time.Second) // the loop checks ctx
 			}
 		}
 	}()
@@ -219,9 +233,8 @@ func (c *Connection) changed(before, after kube.Object) {
 	}
 }
 
-// Reader returns a reader of the cache, also while the API server is unreachable. It is nil until all objects have been
-// listed once.
-func (c *Connection) Reader() *Reader {
+// UncheckedReader is Reader for the Identity itself: it also serves a duplicate agent.
+func (c *Connection) UncheckedReader() *Reader {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.objects == nil {

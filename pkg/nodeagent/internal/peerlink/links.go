@@ -2,7 +2,9 @@ package peerlink
 
 import (
 	"context"
+	"maps"
 	"net/netip"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -70,6 +72,9 @@ func (l *Links) needed() meshKey {
 	s, o := l.cfg.Snapshot(), l.cfg.Source()
 	if s.Settings == nil || s.Settings.Self == 0 {
 		return meshKey{}
+	}
+	if len(s.Listening) > 0 && !slices.Contains(slices.Collect(maps.Values(s.Listening)), true) {
+		return meshKey{} // a host without any of the node's addresses may be a clone, and would displace the real node's connections
 	}
 	if !s.Settings.Autonomy && !s.Settings.Balancers && !o.Pending && !s.MembersPending() && !l.channelNeeded() {
 		return meshKey{}

@@ -39,6 +39,9 @@ type Observation struct {
 	StorageTest   *v1alpha1.AgentStorageTest
 	Forcing       *v1alpha1.AgentForcing
 	Shutdown      *v1alpha1.AgentShutdown
+	// APIError is this agent's own; PeerAPIErrors are those that other members have sent.
+	APIError      state.APIError
+	PeerAPIErrors map[model.NodeID]state.APIError
 	// Assignments is the node's assignment source; nil means the API server.
 	Assignments *assignment.Source
 	// before is what the API shows now; a view that was published stays until this node publishes a higher one, so that the
@@ -123,7 +126,11 @@ func viewOf(o *Observation) *v1alpha1.AgentView {
 			p, _ := s.Peer(m.ID)
 			reaches = p.ReachesAPI
 		}
-		v.Members = append(v.Members, v1alpha1.AgentViewMember{ID: int32(m.ID), Generation: int64(m.Generation), ReachesAPI: reaches})
+		member := v1alpha1.AgentViewMember{ID: int32(m.ID), Generation: int64(m.Generation), ReachesAPI: reaches}
+		if e := o.PeerAPIErrors[m.ID]; !reaches {
+			member.APIErrorReason, member.APIError = e.Reason, e.Message
+		}
+		v.Members = append(v.Members, member)
 	}
 	if before != nil && before.ID.Number == v.ID.Number && before.ID.Coordinator == v.ID.Coordinator {
 		// It was installed once: an agent that was restarted in it does not know that moment as well as its predecessor did.

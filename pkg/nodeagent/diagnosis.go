@@ -1,0 +1,66 @@
+package nodeagent
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/diagnosis"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/netwatch"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
+)
+
+// fullDiskInterval is how often the monitor's reports are searched for full disks.
+const fullDiskInterval = 5 * time.Second
+
+// initAPI builds the connection to the API server, and the components that diagnose it.
+func (a *agent) initAPI() (*apicache.Connection, error) {
+	log := a.log.WithName("api")
+	a.api.identity = diagnosis.NewIdentity(diagnosis.IdentityConfig{
+		Log: log, NodeName: a.opts.Node, API: &a.api, Snapshot: a.member.Snapshot, Addresses: hostAddresses, Problems: a.problems,
+	})
+	connection, err := apicache.New(apicache.Config{
+		Log: log, NodeName: a.opts.Node, Cluster: a.opts.Cluster, Identity: a.api.identity,
+		Kubeconfig: a.opts.Kubeconfig, ServiceAccount: a.opts.ServiceAccount, Servers: a.opts.Servers,
+		Observer: apiObserver{a}, FastProbes: func() bool { s := a.enroller.Settings(); return s != nil && s.Autonomy },
+	})
+	if err != nil {
+		return nil, err
+	}
+	a.api.Connection, a.client.Client = connection, connection.Client()
+	a.api.certificates = diagnosis.NewCertificates(diagnosis.CertificatesConfig{
+		Own: connection.ClientCertificate, Settings: a.enroller.Settings, Now: connection.ServerTime, Problems: a.problems, OnChange: a.nodeChanged,
+	})
+	var channel *peerlink.Channel
+	a.api.relay = diagnosis.NewRelay(diagnosis.RelayConfig{
+		Snapshot: a.member.Snapshot, LastError: connection.LastError, OnChange: a.nodeChanged,
+		Send: func(to model.NodeID, key string, data []byte) { channel.Send(to, key, data) },
+	})
+	channel = a.links.Channel(diagnosis.RelayChannel, peerlink.ChannelConfig{Needed: a.api.relay.Needed, OnMessage: a.api.relay.Receive})
+	return connection, nil
+}
+
+func hostAddresses() ([]netip.Addr, error) {
+	interfaces, err := netwatch.InterfacesByAddress()
+	return slices.Collect(maps.Keys(interfaces)), err
+}
+
+// diagnose runs the components of package diagnosis until ctx ends.
+func (a *agent) diagnose(ctx context.Context) {
+	var loops sync.WaitGroup
+	defer loops.Wait()
+	for _, loop := range []func(context.Context){a.api.identity.Run, a.api.certificates.Run, a.api.relay.Run} {
+		loops.Go(func() { loop(ctx) })
+	}
+	for tick.Sleep(ctx, tick.Until(fullDiskInterval)) == nil {
+		reports := a.publisher.GroupReports()
+		sortReports(reports)
+		a.problems.Set("data disks", diagnosis.FullDisks(reports))
+	}
+}
