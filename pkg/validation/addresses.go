@@ -50,8 +50,11 @@ func addressesOutside(s *scope) []Finding {
 			parsed, err := netip.ParsePrefix(cidr)
 			return err == nil && parsed.Contains(prefix.Addr())
 		})
+		if inside {
+			return Finding{}, false
+		}
 		return aboutResource(r, d.AddressField, v1alpha1.ResourceReasonAddressOutsideNetwork,
-			fmt.Sprintf("%s is outside network %q of Cluster %s, which has %v", address, network, s.Name, known.CIDRs)), !inside
+			fmt.Sprintf("%s is outside network %q of Cluster %s, which has %v", address, network, s.Name, known.CIDRs)), true
 	})
 }
 

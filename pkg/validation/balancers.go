@@ -14,11 +14,11 @@ import (
 // balancers refuses what members could not agree on (A48).
 func balancers(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		b, g := r.Spec.NetworkLoadBalancer, s.groups[snapshot.GroupKeyOf(r)]
-		if b == nil || g == nil {
+		b := r.Spec.NetworkLoadBalancer
+		if b == nil || s.groups[snapshot.GroupKeyOf(r)] == nil {
 			return Finding{}, false
 		}
-		if !snapshot.Balanced(g) {
+		if g := s.groups[snapshot.GroupKeyOf(r)]; !snapshot.Balanced(g) {
 			return certain(aboutResource(r, "spec.type", v1alpha1.ReasonInvalid,
 				fmt.Sprintf("a NetworkLoadBalancer runs on several nodes at once, but group %s has mode Failover: create a group of mode "+
 					"LoadBalanced for the balancer and its backends", g.Name))), true
@@ -89,7 +89,7 @@ func samePriority(r *v1alpha1.Resource, field string, members []v1alpha1.RuleMem
 
 // balancedContainers wants containers that the host can hand clients on to, and that are there before the balancer.
 func (s *scope) balancedContainers(r *v1alpha1.Resource, b *v1alpha1.NetworkLoadBalancer) (Finding, bool) {
-	providers, _ := dependencies(r)
+	providers := providerNames(r)
 	for i, name := range b.Containers {
 		field := fmt.Sprintf("spec.networkLoadBalancer.containers[%d]", i)
 		switch c := s.sibling(r, name); {
@@ -124,8 +124,11 @@ func (s *scope) tooManyMembers(r *v1alpha1.Resource, b *v1alpha1.NetworkLoadBala
 func idleBalancers(s *scope) []Finding {
 	var found []Finding
 	for _, r := range s.Resources {
-		b, g := r.Spec.NetworkLoadBalancer, s.groups[snapshot.GroupKeyOf(r)]
-		if b == nil || g == nil || !snapshot.Balanced(g) {
+		b := r.Spec.NetworkLoadBalancer
+		if b == nil {
+			continue
+		}
+		if g := s.groups[snapshot.GroupKeyOf(r)]; g == nil || !snapshot.Balanced(g) {
 			continue
 		}
 		found = append(found, s.unknownMembers(r, b)...)

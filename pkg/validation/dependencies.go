@@ -10,19 +10,29 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// dependencies are the names that a resource depends on, with the path of the field that says so.
-func dependencies(r *v1alpha1.Resource) (names, fields []string) {
-	for i, d := range r.Spec.DependsOn {
+// providerNames are the names that a resource depends on, including all alternatives.
+func providerNames(r *v1alpha1.Resource) []string {
+	var names []string
+	for _, d := range r.Spec.DependsOn {
 		if d.Name != "" {
 			names = append(names, d.Name)
-			fields = append(fields, fmt.Sprintf("spec.dependsOn[%d].name", i))
 		}
-		for j, name := range d.AnyOf {
-			names = append(names, name)
-			fields = append(fields, fmt.Sprintf("spec.dependsOn[%d].anyOf[%d]", i, j))
+		names = append(names, d.AnyOf...)
+	}
+	return names
+}
+
+// dependencyField is the path of the first field that names a provider.
+func dependencyField(r *v1alpha1.Resource, name string) string {
+	for i, d := range r.Spec.DependsOn {
+		if d.Name == name {
+			return fmt.Sprintf("spec.dependsOn[%d].name", i)
+		}
+		if j := slices.Index(d.AnyOf, name); j >= 0 {
+			return fmt.Sprintf("spec.dependsOn[%d].anyOf[%d]", i, j)
 		}
 	}
-	return names, fields
+	return "spec.dependsOn"
 }
 
 func (s *scope) sibling(r *v1alpha1.Resource, name string) *v1alpha1.Resource {
@@ -62,10 +72,9 @@ func regroup(r, provider *v1alpha1.Resource) string {
 
 func missingDependencies(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		names, fields := dependencies(r)
-		for i, name := range names {
+		for _, name := range providerNames(r) {
 			if s.sibling(r, name) == nil {
-				return aboutResource(r, fields[i], v1alpha1.ResourceReasonMissingDependency,
+				return aboutResource(r, dependencyField(r, name), v1alpha1.ResourceReasonMissingDependency,
 					fmt.Sprintf("group %s has no Resource %q", r.Spec.GroupName, name)+s.elsewhere(r, name)), true
 			}
 		}
@@ -75,13 +84,15 @@ func missingDependencies(s *scope) []Finding {
 
 func dependencyCycles(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
+		if len(r.Spec.DependsOn) == 0 {
+			return Finding{}, false
+		}
 		circle := findCycle(r.Name, func(name string) []string {
 			next := s.sibling(r, name)
 			if next == nil {
 				return nil
 			}
-			names, _ := dependencies(next)
-			return names
+			return providerNames(next)
 		})
 		return certain(aboutResource(r, "spec.dependsOn", v1alpha1.ResourceReasonDependencyCycle,
 			"resources form a dependency cycle: "+strings.Join(circle, " -> "))), circle != nil
@@ -163,7 +174,7 @@ func (s *scope) reaches(r *v1alpha1.Resource, wanted func(*v1alpha1.Resource) bo
 	seen := map[string]bool{}
 	queue := []*v1alpha1.Resource{r}
 	for len(queue) > 0 {
-		names, _ := dependencies(queue[0])
+		names := providerNames(queue[0])
 		queue = queue[1:]
 		for _, name := range names {
 			provider := s.sibling(r, name)

@@ -10,10 +10,11 @@ import (
 // healthProbes refuses spec.health on a type without a server, and together with the type's own probes.
 func healthProbes(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
+		if r.Spec.Health == nil {
+			return Finding{}, false
+		}
 		message := ""
 		switch d := s.describe(r); {
-		case r.Spec.Health == nil:
-			return Finding{}, false
 		case !d.Type.RunsServer:
 			message = fmt.Sprintf("a resource of type %s runs no server: set the probes on the resource that does", r.Spec.Type)
 		case d.ProbeField != "":

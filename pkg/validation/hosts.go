@@ -2,6 +2,7 @@ package validation
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -19,10 +20,8 @@ func notAllowed(s *scope) []Finding {
 		return nil
 	}
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		if s.groups[snapshot.GroupKeyOf(r)] == nil || snapshot.IsCore(r, s.Name) {
-			return Finding{}, false
-		}
-		return s.allowed(r)
+		f, bad := s.allowed(r)
+		return f, bad && s.groups[snapshot.GroupKeyOf(r)] != nil && !snapshot.IsCore(r, s.Name)
 	})
 }
 
@@ -126,6 +125,9 @@ var partition = regexp.MustCompile(`^(/dev/disk/by-.*)-part[0-9]+$`)
 // wholeDisk is the disk of a partition, as far as its name tells.
 func wholeDisk(device string) string {
 	device = path.Clean(device)
+	if !strings.Contains(device, "-part") {
+		return device // the pattern is slow
+	}
 	if found := partition.FindStringSubmatch(device); found != nil {
 		return found[1]
 	}
@@ -146,15 +148,14 @@ func disksTwice(s *scope) []Finding {
 	users := map[string][]*v1alpha1.Resource{}
 	for _, r := range s.Resources {
 		if disk := snapshot.Disk(r); disk != "" && s.groups[snapshot.GroupKeyOf(r)] != nil {
-			users[wholeDisk(disk)] = append(users[wholeDisk(disk)], r)
+			disk = wholeDisk(disk)
+			users[disk] = append(users[disk], r)
 		}
 	}
+	maps.DeleteFunc(users, func(_ string, list []*v1alpha1.Resource) bool { return len(list) == 1 })
 	var found []Finding
 	for _, disk := range sortedKeys(users) {
 		list := users[disk]
-		if len(list) == 1 {
-			continue
-		}
 		rank := make(map[*v1alpha1.Resource]claim, len(list))
 		for _, r := range list {
 			rank[r] = s.claimOf(r, func(d *v1alpha1.Resource) string { return d.Spec.GroupName + " " + snapshot.Disk(d) })

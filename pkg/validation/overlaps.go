@@ -6,11 +6,13 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 
 	"k8s.io/utils/ptr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -62,7 +64,7 @@ func (s *scope) compareClaims() []*hostClaim {
 	}
 	for _, c := range claims {
 		s.compareWithAgent(c)
-		for key := c.key; key != "/" && key != "."; key = path.Dir(key) {
+		for key := c.key; key != ""; key = key[:max(0, strings.LastIndexByte(key, '/'))] {
 			s.compareWith(c, exclusive[key])
 			if !c.Use.Sharable() {
 				s.compareWith(c, sharable[key])
@@ -120,7 +122,7 @@ func (s *scope) compareWithAgent(c *hostClaim) {
 		return
 	}
 	for _, dir := range agentDirectories {
-		if below(dir, c.key) || c.Use == typespec.Checkpoint && below(c.key, dir) {
+		if c.key == "/" || sharedisk.Within(dir, c.key) || c.Use == typespec.Checkpoint && below(c.key, dir) {
 			s.lose(c, fmt.Sprintf("%s overlaps with %s, which belongs to each host's agent: choose another path", c.key, dir), false, true)
 		}
 	}

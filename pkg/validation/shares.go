@@ -18,6 +18,9 @@ import (
 
 // shares checks each file share, and then the shares of one server against each other.
 func shares(s *scope) []Finding {
+	if !slices.ContainsFunc(s.Resources, func(r *v1alpha1.Resource) bool { return r.Spec.FileShare != nil }) {
+		return nil
+	}
 	found := s.note(s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
 		if r.Spec.FileShare == nil {
 			return Finding{}, false

@@ -33,7 +33,7 @@ func Together(r *v1alpha1.Resource, all []*v1alpha1.Resource) []*v1alpha1.Resour
 
 // uses says that a resource names the other one as what it depends on, or sees a disk of it.
 func uses(r, other *v1alpha1.Resource) bool {
-	if names, _ := dependencies(r); slices.Contains(names, other.Name) {
+	if slices.Contains(providerNames(r), other.Name) {
 		return true
 	}
 	c := r.Spec.Container
