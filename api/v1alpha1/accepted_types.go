@@ -13,7 +13,7 @@ const (
 	ReasonNoLongerValid = "NoLongerValid"
 	// ReasonUndecodable means that a stored spec has a value that cannot be decoded.
 	ReasonUndecodable = "Undecodable"
-	// ResourceReasonPathInUse means that a path on the hosts is, contains or lies below the mount path of another group's disk.
+	// ResourceReasonPathInUse means that a path on the hosts is, contains or lies below a path that another resource or the agent uses.
 	ResourceReasonPathInUse = "PathInUse"
 )
 

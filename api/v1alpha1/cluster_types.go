@@ -372,8 +372,8 @@ type AllowedResourceTypes struct {
 	// +kubebuilder:validation:MaxItems=3
 	// +kubebuilder:validation:items:Enum=nosuid;nodev;noexec
 	RequiredMountOptions []string `json:"requiredMountOptions,omitempty"`
-	// exclusivePaths refuses a mountPath or hostPath that is, contains or lies below the mountPath of another group's disk. Without it
-	// such a path is only a warning.
+	// exclusivePaths refuses a mountPath or hostPath that is, contains or lies below the mountPath of another group's disk, even if
+	// the path was accepted earlier or the groups share no node. Without it, only a new path that can collide on a host is refused.
 	// +optional
 	ExclusivePaths bool `json:"exclusivePaths,omitempty"`
 	// devices are patterns (Go path.Match syntax) for the devices and backing files that disks may use. Empty allows none.

@@ -37,8 +37,8 @@ type AllowedResourceTypesApplyConfiguration struct {
 	MountOptions []string `json:"mountOptions,omitempty"`
 	// requiredMountOptions must be among the options of every mounted disk. Recommended: nosuid and nodev.
 	RequiredMountOptions []string `json:"requiredMountOptions,omitempty"`
-	// exclusivePaths refuses a mountPath or hostPath that is, contains or lies below the mountPath of another group's disk. Without it
-	// such a path is only a warning.
+	// exclusivePaths refuses a mountPath or hostPath that is, contains or lies below the mountPath of another group's disk, even if
+	// the path was accepted earlier or the groups share no node. Without it, only a new path that can collide on a host is refused.
 	ExclusivePaths *bool `json:"exclusivePaths,omitempty"`
 	// devices are patterns (Go path.Match syntax) for the devices and backing files that disks may use. Empty allows none.
 	Devices []string `json:"devices,omitempty"`

@@ -240,8 +240,8 @@ spec:
                       x-kubernetes-list-type: set
                     exclusivePaths:
                       description: |-
-                        exclusivePaths refuses a mountPath or hostPath that is, contains or lies below the mountPath of another group's disk. Without it
-                        such a path is only a warning.
+                        exclusivePaths refuses a mountPath or hostPath that is, contains or lies below the mountPath of another group's disk, even if
+                        the path was accepted earlier or the groups share no node. Without it, only a new path that can collide on a host is refused.
                       type: boolean
                     mountOptions:
                       description: |-
