@@ -160,7 +160,7 @@ func (w *World) lossOf(node string, u Unplaced) (reason, message string) {
 		return string(model.ReasonNoQuorum), w.votesText()
 	case h == nil || !h.up:
 		message = node + " is down"
-		if u.Message != "" {
+		if u.Message != "" && u.Message != message {
 			message += "; " + u.Message
 		}
 		return string(model.ReasonNodeDown), message

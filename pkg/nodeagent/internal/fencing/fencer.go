@@ -3,7 +3,6 @@ package fencing
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -223,10 +222,10 @@ func (f *Fencer) still(target model.Member) error {
 		return errors.New("this node has lost quorum")
 	}
 	if s.View.Has(target.ID) {
-		return errors.New("the node has rejoined the view")
+		return errors.New("the node has rejoined the cluster")
 	}
 	if p, found := s.Peer(target.ID); found && p.Generation > target.Generation {
-		return errors.New("the node has returned with a newer generation")
+		return errors.New("the node has restarted and returned")
 	}
 	return nil
 }
@@ -335,7 +334,7 @@ func (f *Fencer) failedFencings() []v1alpha1.AgentProblem {
 		if r := f.history.Fencings[name]; r.State == v1alpha1.FencingFailed {
 			list = append(list, v1alpha1.AgentProblem{
 				Reason: v1alpha1.ProblemFencing, Object: name,
-				Message: fmt.Sprintf("failed to fence generation %d of the node: %s", r.Generation, r.Message),
+				Message: "failed to fence the node: " + r.Message,
 			})
 		}
 	}
