@@ -83,6 +83,11 @@ var spare = strings.ReplaceAll(strings.ReplaceAll(strings.ReplaceAll(extra, "ext
 // plant breaks what the audit should find, and mends it at the test's end.
 func plant(c *e2etest.Test) {
 	c.Helper()
+	// In maintenance, an agent only reports a stray copy. Otherwise it would remove it before the audit is certain.
+	for _, node := range []string{"node-a", "node-c"} {
+		c.Patch(c.Node(node), `{"spec": {"maintenance": true}}`)
+		c.Defer(func(c *e2etest.Test) { c.Patch(c.Node(node), `{"spec": {"maintenance": null}}`) })
+	}
 	mend := func(host, script string) { c.Defer(func(c *e2etest.Test) { c.Host(host).Run(script) }) }
 	for _, object := range beside.Objects(c.T, strings.ReplaceAll(spare, "disk-3.img", "disk-5.img")) {
 		c.Must(c.Cluster.Create(c.Ctx, object))

@@ -3,7 +3,6 @@ package spare
 import (
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -52,9 +51,7 @@ func TestService(t *testing.T) {
 	c.Patch(c.DemoCluster(), `[{"op": "replace", "path": "/spec/allowedResourceTypes/0/types", "value": ["*"]}]`)
 	c.Create(west, func(c *e2etest.Test) {
 		c.NothingOn(t, c.Ctx, standby, s)
-		if out, err := c.Exec(c.Ctx, standby, "ls", "/run/systemd/system"); err != nil || strings.Contains(out, "west.service.d") {
-			t.Errorf("the drop-in is left: %s, %v", out, err)
-		}
+		c.Host(standby).Eventually("cd /run/systemd/system; test ! -e west.service.d")
 	})
 	c.AwaitOnline(s.Group, s.Home)
 
