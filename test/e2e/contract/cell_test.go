@@ -150,13 +150,14 @@ func (c *cell) meta(suffix string) metav1.ObjectMeta {
 }
 
 // createGroup creates the cell's group without starting it. The group and its resources are deleted when the check ends.
-func (c *cell) createGroup(settings ...string) {
+func (c *cell) createGroup() {
 	c.Helper()
-	base := "{clusterName: demo, desiredState: Offline, preferredOwners: [node-a, node-b]}"
+	// A busy machine can make home ineligible for a moment. The group then fails back.
+	base := "{clusterName: demo, desiredState: Offline, preferredOwners: [node-a, node-b], failback: {policy: Immediate}}"
 	if c.balanced {
 		base = "{clusterName: demo, desiredState: Offline, mode: LoadBalanced}"
 	}
-	spec := decode[v1alpha1.ResourceGroupSpec](c, append([]string{base}, settings...)...)
+	spec := decode[v1alpha1.ResourceGroupSpec](c, base)
 	c.Must(c.Cluster.Create(c.Ctx, &v1alpha1.ResourceGroup{ObjectMeta: c.meta(""), Spec: spec}))
 	c.later(func(c *cell) {
 		manifests := "{apiVersion: quorate.io/v1alpha1, kind: ResourceGroup, metadata: {namespace: demo, name: " + c.name + "}}"
@@ -210,12 +211,13 @@ func (c *cell) setGroup(state v1alpha1.DesiredState) {
 	c.patchGroup(fmt.Sprintf(`{"desiredState": %q}`, state))
 }
 
-// startSubject brings the resource under test online on home, in a group with the default settings.
+// startSubject brings the resource under test online on home.
 func (c *cell) startSubject(settings ...string) {
 	c.Helper()
 	c.createGroup()
 	c.addSubject(settings...)
 	c.setGroup(v1alpha1.DesiredOnline)
+	c.await("the first start", c.groupOnline(home))
 	c.await("the first start", c.serving)
 }
 
@@ -312,9 +314,6 @@ func (c *cell) prints(command []string, words ...string) func() error {
 // inject causes a fault, and returns the function that repairs it. It is repaired anyway when the check ends.
 func (c *cell) inject(f fault, hosts ...string) (repair func()) {
 	c.Helper()
-	if f.onClient {
-		hosts = []string{lab.Client}
-	}
 	repaired := false
 	c.later(func(c *cell) {
 		if !repaired {

@@ -50,11 +50,8 @@ func (f *fixture) String() string { return cmp.Or(f.variant, string(f.kind)) }
 // support is a resource that the resource under test needs. Its name is $NAME and the suffix.
 type support struct{ suffix, spec string }
 
-// fault is a pair of scripts that run on nodes, or else on the client.
-type fault struct {
-	cause, repair, symptom string
-	onClient               bool
-}
+// fault is a pair of scripts, and the sign by which the fault shows.
+type fault struct{ cause, repair, symptom string }
 
 // operation is something that can take long. It happens during a start, unless its name is stop. It logs "begin" and "end".
 type operation struct {
@@ -294,7 +291,7 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 		outages: []string{dropAddress},
 		stray:   strayIP,
 		missing: offNetwork("10.77.4.", "addresses"),
-		broken:  fault{cause: strayIP.cause, repair: strayIP.repair, onClient: true},
+		broken:  offNetwork("10.77.4.", ""),
 		exempt: map[string]string{
 			timeouts: "its start and stop are calls to the kernel and a duplicate check of fixed length, so there is nothing to wait for",
 			restart:  "its start and stop are calls to the kernel and a duplicate check of fixed length, so there is no work to lose",

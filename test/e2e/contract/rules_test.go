@@ -359,10 +359,8 @@ func checkAlternative(c *cell) {
 // breakEverywhere starts the resource, and then makes it fail and unable to start on any node.
 func (c *cell) breakEverywhere(settings ...string) (repair func()) {
 	c.Helper()
-	c.createGroup("failover: {threshold: 1}")
-	c.addSubject(append(settings, restartOnce)...)
-	c.setGroup(v1alpha1.DesiredOnline)
-	c.await("the first start", c.serving)
+	c.startSubject(append(settings, restartOnce)...)
+	c.patchGroup(`{"failover": {"threshold": 1}, "failback": {"policy": "Never"}}`)
 	repair = c.inject(c.broken, nodes...)
 	for _, node := range []string{standby, home} {
 		_, _ = c.try(node, c.outages[0]) // it fails where nothing runs
