@@ -381,11 +381,13 @@ func checkRetry(c *cell) {
 
 func checkRetryDisabled(c *cell) {
 	repair := c.breakEverywhere("retryPeriodOnFailure: 0s")
-	c.await("the failover threshold is used up", func() error {
-		g := c.Group(c.name)
-		return cmp.Or(c.is(v1alpha1.ResourceFailed)(), unless(g.Status.FailedSince != nil, observe.Describe(g)))
+	failedSince := time.Now()
+	c.await("the restarts and failovers are used up", func() error {
+		if c.is(v1alpha1.ResourceFailed)() != nil {
+			failedSince = time.Now()
+		}
+		return unless(time.Since(failedSince) > 3*c.bed.settle, c.status())
 	})
-	time.Sleep(c.bed.settle)
 	repair()
 	c.throughout(backOffCap+c.bed.settle, "the resource is not retried", c.notOnline)
 }
