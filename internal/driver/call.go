@@ -135,7 +135,13 @@ func (c *Call) prepare() (*replyFile, error) {
 func (c *Call) execute(ctx context.Context, replies *replyFile, onStart func(pid int)) error {
 	cmd := proc.Command{
 		Path: c.Path, Args: []string{string(c.Action)}, Env: c.environment(), CleanEnv: true,
-		ExtraFiles: []*os.File{replies.File}, Cgroup: c.Cgroup, OnStart: onStart,
+		Cgroup: c.Cgroup, OnStart: onStart,
+	}
+	// Each write to /dev/fd/3 truncates a file. That loses only progress messages of a job, but would lose lines of a description.
+	if replies.job.Dir != "" {
+		cmd.ExtraFiles = []*os.File{replies.File}
+	} else {
+		cmd.Piped = replies.File
 	}
 	if c.Output != nil {
 		cmd.Stdout, cmd.Stderr = c.Output, c.Output

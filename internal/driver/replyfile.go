@@ -16,8 +16,7 @@ import (
 // burst is the growth of a reply, in bytes, that is parsed at once. A driver that floods its reply must not fill the memory.
 const burst = 64 << 10
 
-// replyFile is a driver's file descriptor 3. It is always parsed from its beginning, because a driver that writes to /dev/fd/3
-// truncates it.
+// replyFile holds a driver's reply. It is always parsed from its beginning, because a job that writes to /dev/fd/3 truncates it.
 type replyFile struct {
 	*os.File
 	// job is the zero value if the file is in memory.

@@ -37,6 +37,8 @@ type Command struct {
 	Stdout, Stderr io.Writer
 	// ExtraFiles become the descriptors from 3 on.
 	ExtraFiles []*os.File
+	// Piped, if set, receives what a tool writes to a pipe at the next descriptor. Only Run accepts it.
+	Piped io.Writer
 	// Held are kept open by a Job's own process until the tool has exited, as the descriptors after ExtraFiles. The tool does not get them.
 	Held []*os.File
 	// Cgroup must exist. The process is created in it, or in the caller's if it is nil.

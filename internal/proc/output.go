@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,6 +57,14 @@ func (c *Command) pipeOutput() (finish func(), err error) {
 		for _, p := range pipes {
 			p.finish()
 		}
+	}
+	if c.Piped != nil {
+		p, err := newPipe(c.Piped)
+		if err != nil {
+			return finish, err
+		}
+		pipes = append(pipes, p)
+		c.ExtraFiles = append(slices.Clip(c.ExtraFiles), p.w)
 	}
 	combined := c.Stdout == c.Stderr
 	for _, stream := range []*io.Writer{&c.Stdout, &c.Stderr} {
