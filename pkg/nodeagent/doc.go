@@ -10,6 +10,8 @@
 //   - promotion: instances of promotable resources, and their replication records
 //   - publish: status writes
 //   - fencing, override: power fencing; forced quorum and foreign reservations
+//   - strays: copies of resources that were started outside the cluster
+//   - logserver: answers to LogRequests
 //   - storageprobe: the steps of validate --storage
 //   - inventory, netwatch, hosthealth: disks and images; networks; the agent's own directories and logs
 //   - secrets, nlb, repair: the Secret cache; load balancers; repair of network configuration
