@@ -139,6 +139,7 @@ func operatesReplicas(t *testing.T, env *controllertest.Environment) {
 	}
 	look(t, 1, "status"+in, "PromotionBlocked", loss, "kubectl quorate promote orders-db --node repl-b -n repl", "repl/orders-db   repl-a   Down      no    yes")
 	look(t, 1, "status -o json"+in, `"kind": "Promote"`, `"position": "0/3000060"`)
+	look(t, 0, "logs res/orders-db -n repl", "repl-a is Down", "repl.orders-db.log")
 	look(t, 2, "logs res/orders-db -n repl --node repl-a", "repl-a is Down", "repl.orders-db.log", "did not answer within 3s: the node is down")
 	look(t, 1, "promote orders --node repl-b"+in, loss, "Or instead: wait for repl-a", "add --accept-data-loss")
 	look(t, 2, "promote orders --node repl-b --accept-data-loss --timeout 1ms"+in, "The request was withdrawn")

@@ -27,7 +27,8 @@ type workload struct {
 	name      string
 	resources []*v1alpha1.Resource
 	// group is nil if it cannot be read.
-	group *v1alpha1.ResourceGroup
+	group   *v1alpha1.ResourceGroup
+	isGroup bool
 }
 
 // findWorkload returns the resource or group that an argument names, or nil if a name without a kind is neither. NAMESPACE/NAME is
@@ -75,7 +76,7 @@ func (o *logsOptions) findGroup(ctx context.Context, api client.Reader, ref cli.
 	if err := api.List(ctx, &list, client.InNamespace(g.Namespace)); err != nil {
 		return nil, fmt.Errorf("listing the resources: %w", err)
 	}
-	found := &workload{name: g.Name, group: g}
+	found := &workload{name: g.Name, group: g, isGroup: true}
 	for i := range list.Items {
 		if r := &list.Items[i]; snapshot.InEffect(r).Spec.GroupName == g.Name {
 			found.resources = append(found.resources, r)
@@ -138,7 +139,7 @@ func (o *logsOptions) showWorkload(c *cobra.Command, api client.Client, w *workl
 			c.PrintErrf("The group has also run on %s. To read the output there, add --node %s\n", strings.Join(others, " and "), others[0])
 		}
 	}
-	return reportFailures(c, shown)
+	return reportFailures(c, shown, w.isGroup || o.node != "")
 }
 
 func printSections(out, notes io.Writer, sections []output.Section, headings bool) error {
@@ -161,9 +162,9 @@ func printSections(out, notes io.Writer, sections []output.Section, headings boo
 	return nil
 }
 
-// reportFailures says how to read on the host what could not be fetched, and returns each cause once. A cluster from before
-// LogRequests is only a warning: there, the command works as it did in that release.
-func reportFailures(c *cobra.Command, sections []output.Section) error {
+// reportFailures says how to read on the host what could not be fetched, and reports each cause once. Unless strict is set, the
+// causes are warnings, because scripts may rely on exit code 0 for a resource. So is a cluster that does not support LogRequests.
+func reportFailures(c *cobra.Command, sections []output.Section, strict bool) error {
 	var causes []error
 	var resources []*v1alpha1.Resource
 	nodes := map[*v1alpha1.Resource][]string{}
@@ -180,7 +181,7 @@ func reportFailures(c *cobra.Command, sections []output.Section) error {
 		}
 		nodes[s.Resource] = append(nodes[s.Resource], s.Node)
 	}
-	failed := slices.ContainsFunc(causes, func(err error) bool { return !errors.Is(err, output.ErrUnsupported) })
+	failed := strict && slices.ContainsFunc(causes, func(err error) bool { return !errors.Is(err, output.ErrUnsupported) })
 	hints := c.OutOrStdout()
 	if failed {
 		hints = c.ErrOrStderr()

@@ -138,7 +138,8 @@ func TestLogsOfWorkloads(t *testing.T) {
 	logs(t, 2, "shop --node ../x", "is not the name of a node")
 	logs(t, 2, "out-a --node out-a", "--node needs a group or a resource")
 	logs(t, 2, "shpo", `node, group or resource "shpo" not found`)
-	logs(t, 2, "out/shop-app --as viewer", "is forbidden", "create, get and delete on logrequests.quorate.io in namespace out", "run on out-b: tail")
+	logs(t, 0, "out/shop-app --as viewer", "warning:", "is forbidden", "run on out-b: tail")
+	logs(t, 2, "shop -n out --as viewer", "is forbidden", "create, get and delete on logrequests.quorate.io in namespace out", "run on out-b: tail")
 	answer(t, env, "out-a")
 	logs(t, 0, "out/shop-app --node out-a --as tenant", "100 lines from out-a")
 
