@@ -1,0 +1,45 @@
+package causes
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/lab"
+)
+
+// TestClonedHost runs a copy of node-b's agent, with its state and credentials, on the host of node-c.
+func TestClonedHost(t *testing.T) {
+	c := bed.Begin(t)
+	const original, clone = "node-b", "node-c"
+	c.Must(c.StopProcess(c.Ctx, clone, "agent"))
+	c.AwaitNodes(v1alpha1.NodeDown, clone)
+	var state bytes.Buffer
+	c.Must(c.ExecStreams(c.Ctx, lab.Streams{Out: &state, Err: c.Output()}, original,
+		"sh", "-c", "cp -a /var/lib/quorate /tmp/clone; cp /opt/quorate/etc/agent.kubeconfig /tmp/clone && tar -C /tmp -c clone && rm -r /tmp/clone"))
+	c.Must(c.ExecStreams(c.Ctx, lab.Streams{In: &state, Err: c.Output()}, clone, "tar", "-C", "/run", "-x"))
+	before := c.Node(original).Status.Agent
+	c.Host(clone).Run(`setsid "$1" run --node "$2" --cluster demo --kubeconfig /run/clone/agent.kubeconfig --state-dir /run/clone `+
+		`--run-dir /run/clone-run --cgroup-root /sys/fs/cgroup/clone --sysrq-trigger "" >/run/clone.log 2>&1 </dev/null &`, agentBinary, original)
+
+	c.Await("the clone to be reported", func(context.Context) (bool, string, error) {
+		status := c.Node(original).Status
+		if status.Agent.Incarnation != before.Incarnation || len(status.Agent.Problems) > 0 {
+			t.Fatalf("the clone has overwritten the status: %+v", status.Agent)
+		}
+		log, _ := c.Host(clone).Try("tail /run/clone.log")
+		return status.DuplicateAgent != nil, log, nil
+	})
+	out := awaitStatus(c, "qnode/"+original, "DuplicateAgent", "10.77.1.13", "stop quorate-agent")
+	if strings.Contains(out, "cables") || strings.Contains(out, "MissingAddress") {
+		t.Error("status blames the network")
+	}
+	if local := c.Host(clone).Run(agentBinary + " status --run-dir /run/clone-run || true"); !strings.Contains(local, "probably a clone") {
+		t.Errorf("the clone's own status:\n%s", local)
+	}
+	c.PowerCut(clone)
+	// Status would show the last report for three more minutes.
+	c.Kubectl("--kubeconfig", c.AdminKubeconfig(), "patch", "qnode", original, "--subresource=status", "--type=merge", "-p", `{"status":{"duplicateAgent":null}}`)
+}
