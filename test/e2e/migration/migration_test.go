@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -220,6 +221,9 @@ func (s scene) handBothOver(t *testing.T) {
 
 // doubleRun has Pacemaker start www on a second host, by forbidding its probe on Quorate's. It also mounts shop's disk twice.
 func (s scene) doubleRun(t *testing.T) {
+	// In maintenance, the agents only report the second copies. Otherwise they would stop them.
+	const maintenance = `kubectl patch clusters.quorate.io prod --type merge -p '{"spec": {"maintenance": %t}}'`
+	s.run(t, fmt.Sprintf(maintenance, true))
 	s.forget()
 	s.run(t, `ssh node-a cibadmin --modify --scope configuration --xml-pipe <<EOF
 <configuration><resources>$(sed s/Stopped/Started/ www.xml)</resources><constraints>
@@ -241,6 +245,7 @@ EOF`)
 	s.run(t, "ssh "+other+" umount /srv/shop")
 	s.served(t, shop, quorate)
 	s.requireViolations(t, shop, "both products", "second mount", "two hosts")
+	s.run(t, fmt.Sprintf(maintenance, false))
 	s.forget()
 }
 
