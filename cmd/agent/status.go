@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
+	"github.com/quorate/quorate/internal/remedy"
 	"github.com/quorate/quorate/pkg/nodeagent"
-	"github.com/quorate/quorate/pkg/overview"
 )
 
 func statusCommand() *cobra.Command {
@@ -68,7 +68,7 @@ func printTable(w io.Writer, s *nodeagent.LocalStatus) error {
 	row("Reaches the API", fmt.Sprintf("%v, reporter %s", s.ReachesAPI, s.Reporter))
 	if s.APIError != "" {
 		row("API error", s.APIErrorReason+": "+s.APIError)
-		row("", "next: "+overview.APIErrorRemedy(s.APIErrorReason))
+		row("", "next: "+remedy.ForAPIError(s.APIErrorReason))
 	}
 	if s.Journal != "" {
 		row("Using the journal", "the hosts decide for themselves until a manager has recorded their journal (details: -o json)")

@@ -7,31 +7,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/remedy"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // duplicateTimeout is how long after its last report a duplicate agent counts as running. It reports once a minute.
 const duplicateTimeout = 3 * time.Minute
 
-// APIErrorRemedy returns the cure for a reason of v1alpha1.AgentViewMember.APIErrorReason.
-func APIErrorRemedy(reason string) string {
-	switch reason {
-	case v1alpha1.ReasonCredentialsRejected:
-		return "give the agent a new certificate or token, and restart it; its groups keep running"
-	case v1alpha1.ReasonServerNotTrusted:
-		return "check the API server's certificate, the CA in the agent's kubeconfig and the host's clock"
-	case v1alpha1.ReasonEtcdFull:
-		return "compact and defragment etcd, or raise its --quota-backend-bytes, then run: etcdctl alarm disarm"
-	}
-	return "check that the API server is running, and the network between it and the host"
-}
-
 // disconnectedNext is the next step for the condition AgentDisconnected, whose message names the reason of the last error if a peer
 // has relayed it.
 func disconnectedNext(c *metav1.Condition) string {
 	for _, reason := range []string{v1alpha1.ReasonCredentialsRejected, v1alpha1.ReasonServerNotTrusted, v1alpha1.ReasonEtcdFull, v1alpha1.NodeReasonNoAPI} {
 		if strings.Contains(c.Message, "("+reason+")") {
-			return APIErrorRemedy(reason)
+			return remedy.ForAPIError(reason)
 		}
 	}
 	return "run `quorate-agent status` on the host: it shows the last API error and its cure"
@@ -42,7 +30,7 @@ func etcdFullFinding(o *snapshot.Objects, since time.Time) Finding {
 	f := Finding{
 		Severity: Error, Kind: "Cluster", Name: o.Name, Reason: v1alpha1.ReasonEtcdFull, Since: &metav1.Time{Time: since},
 		Message: "etcd has exceeded its quota, so the API server refuses all writes: groups keep running, but their state here is out of date",
-		Next:    APIErrorRemedy(v1alpha1.ReasonEtcdFull),
+		Next:    remedy.ForAPIError(v1alpha1.ReasonEtcdFull),
 	}
 	if o.Cluster != nil && o.Cluster.Spec.Autonomy == v1alpha1.AutonomyEnabled {
 		f.Next += "; until then the hosts decide failovers, and accept `quorate-agent status`, `move` and `drain`"

@@ -16,9 +16,10 @@ func TestClonedHost(t *testing.T) {
 	const original, clone = "node-b", "node-c"
 	c.Must(c.StopProcess(c.Ctx, clone, "agent"))
 	c.AwaitNodes(v1alpha1.NodeDown, clone)
+	// The running agent may replace a file during the copy.
+	c.Host(original).Eventually("rm -rf /tmp/clone && cp -a /var/lib/quorate /tmp/clone && cp /opt/quorate/etc/agent.kubeconfig /tmp/clone")
 	var state bytes.Buffer
-	c.Must(c.ExecStreams(c.Ctx, lab.Streams{Out: &state, Err: c.Output()}, original,
-		"sh", "-c", "cp -a /var/lib/quorate /tmp/clone; cp /opt/quorate/etc/agent.kubeconfig /tmp/clone && tar -C /tmp -c clone && rm -r /tmp/clone"))
+	c.Must(c.ExecStreams(c.Ctx, lab.Streams{Out: &state, Err: c.Output()}, original, "tar", "-C", "/tmp", "-c", "clone"))
 	c.Must(c.ExecStreams(c.Ctx, lab.Streams{In: &state, Err: c.Output()}, clone, "tar", "-C", "/run", "-x"))
 	before := c.Node(original).Status.Agent
 	c.Host(clone).Run(`setsid "$1" run --node "$2" --cluster demo --kubeconfig /run/clone/agent.kubeconfig --state-dir /run/clone `+
