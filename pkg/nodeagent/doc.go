@@ -12,6 +12,7 @@
 //   - fencing, override: power fencing; forced quorum and foreign reservations
 //   - strays: copies of resources that were started outside the cluster
 //   - logserver: answers to LogRequests
+//   - diagnosis: API errors of peers, expiring certificates, cloned hosts and full data disks
 //   - storageprobe: the steps of validate --storage
 //   - inventory, netwatch, hosthealth: disks and images; networks; the agent's own directories and logs
 //   - secrets, nlb, repair: the Secret cache; load balancers; repair of network configuration
