@@ -118,7 +118,7 @@ func groupFinding(o *snapshot.Objects, g *v1alpha1.ResourceGroup, resources []*v
 	}
 	f.Next = groupNext(g, ready.Reason, culprit)
 	if neverOnline(o, g, culprit) {
-		f.Next = culprit.Name + " has never been online, so the group does not fail over: check its spec; " + f.Next
+		f.Next = culprit.Name + " has never been online, so its failure does not move the group or stop resources that do not depend on it: check its spec; " + f.Next
 	}
 	return f
 }

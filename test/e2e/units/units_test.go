@@ -30,7 +30,6 @@ func create(c *e2etest.Test, file string) {
 
 func TestNginx(t *testing.T) {
 	c := bed.Begin(t)
-	c.RunOnAll("install -d /var/log/nginx") // the lab replaces /var/log
 	c.RunOnAll("systemctl enable --now nginx") // as the installation of the package leaves it
 	create(c, "nginx.yaml")
 	s := &service{

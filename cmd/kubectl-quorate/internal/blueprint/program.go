@@ -158,7 +158,7 @@ func (d *draft) addService() {
 	d.prepare("Install the service on every host, and disable it there, so that only Quorate starts it.", shellquote.Join("systemctl", "disable", "--now", "--", unit))
 	r := d.addResource("service", v1alpha1.TypeGenericService, v1alpha1.ResourceParameters{GenericService: &v1alpha1.GenericService{Unit: unit}}, d.foundation()...)
 	if probe := d.probe(); probe != nil {
-		r.Spec.Health = &v1alpha1.Health{IsAlive: probe}
+		r.Spec.Health = &v1alpha1.Health{LooksAlive: probe}
 	}
 }
 

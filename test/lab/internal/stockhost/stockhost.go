@@ -66,6 +66,7 @@ func Configure(root string, c Config) error {
 		"etc/machine-id": strings.ReplaceAll(uuid.NewString(), "-", "") + "\n",
 	}
 	files["etc/systemd/journald.conf.d/lab.conf"] = "[Journal]\nForwardToSyslog=yes\n"
+	files["etc/tmpfiles.d/lab.conf"] = "d /var/log/nginx\n" // the lab replaces /var/log
 	for _, n := range network.Networks() {
 		files["etc/systemd/network/50-"+n.Interface()+".network"] = n.NetworkdFile(c.Number, c.Client)
 	}

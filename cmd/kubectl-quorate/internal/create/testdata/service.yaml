@@ -13,7 +13,7 @@ spec:
     unit: nginx.service
   groupName: shop
   health:
-    isAlive:
+    looksAlive:
       http:
         host: 10.77.2.101
         path: /
