@@ -280,6 +280,8 @@ func (c *cell) answers() error {
 	return err
 }
 
+func (c *cell) onlineAndAnswers() error { return cmp.Or(c.is(v1alpha1.ResourceOnline)(), c.answers()) }
+
 // serving is a condition: the resource is Online with all its members and replicas, and it answers.
 func (c *cell) serving() error {
 	s := c.status()

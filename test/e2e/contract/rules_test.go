@@ -32,7 +32,7 @@ var rules = []rule{
 		func(f *fixture) []check { return only(f.server, "probes", checkProbes) },
 	}},
 	// The operator's timeout is honoured. No default caps it.
-	{name: timeouts, phases: []phase{
+	{name: timeouts, unaudited: "the operations take longer than the 3m30s that the audit allows a start or stop", phases: []phase{
 		eachOperation(checkLongTimeout),
 		func(f *fixture) []check { return only(f.slowStart() != nil, "short", checkShortTimeout) },
 	}},
@@ -263,7 +263,8 @@ func checkStray(c *cell) {
 	started()
 	c.await("the copy is prevented or stopped", gone)
 	c.setGroup(v1alpha1.DesiredOnline)
-	c.await("the owner serves", c.serving)
+	// A replica that was promoted by hand has diverged, and keeps its data until an operator decides.
+	c.await("the owner serves", c.onlineAndAnswers)
 	s := c.status()
 	c.Must(unless(s.Restarts == 0, s))
 	c.await("the group has stayed", c.groupOnline(home))
@@ -374,9 +375,7 @@ func checkRetry(c *cell) {
 	c.throughout(*longOutage, "the resource is not Online while it is broken", c.notOnline)
 	c.Log(observe.Describe(c.Group(c.name)))
 	repair()
-	c.within(backOffCap+2*c.bed.settle, "the repaired resource returns", func() error {
-		return cmp.Or(c.is(v1alpha1.ResourceOnline)(), c.answers())
-	})
+	c.within(backOffCap+2*c.bed.settle, "the repaired resource returns", c.onlineAndAnswers)
 }
 
 func checkRetryDisabled(c *cell) {
