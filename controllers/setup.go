@@ -99,7 +99,7 @@ func SetupEnrolment(mgr ctrl.Manager, label string, precedence *inventory.Preced
 				mgr.GetLogger().Info("Failed to read Kubernetes nodes; enrolment by label is disabled", "label", label, "cause", err.Error())
 			}
 			if tick.Sleep(ctx, enrolPause) != nil {
-				return nil
+				return nil //nolint:nilerr // the end of ctx is an orderly stop
 			}
 		}
 	}))

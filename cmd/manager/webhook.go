@@ -69,7 +69,7 @@ func (p persistent) Start(ctx context.Context) error {
 			ctrl.Log.WithName("webhook").Error(err, "Failed to serve the webhook; changes are admitted without warnings", "again", p.retry.String())
 		}
 		if tick.Sleep(ctx, p.retry) != nil {
-			return nil
+			return nil //nolint:nilerr // the end of ctx is an orderly stop
 		}
 	}
 }

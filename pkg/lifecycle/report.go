@@ -33,12 +33,17 @@ func (m *Machine) shown(r *resource) (model.ResourceState, Reason, string) {
 	}
 	if r.op != nil && r.op.message != "" && r.Phase != PhaseOnline {
 		state, reason, _ := m.shownQuiet(r)
-		if r.Phase == PhaseOnlining && r.FailReason == ReasonPendingTimeout {
-			return state, reason, r.op.message + "; the last attempt was stopped: " + r.FailMessage
-		}
-		return state, reason, r.op.message
+		return state, reason, r.progressMessage()
 	}
 	return m.shownQuiet(r)
+}
+
+// progressMessage is the latest progress of the resource's op. A start that follows a timeout also says so.
+func (r *resource) progressMessage() string {
+	if r.Phase == PhaseOnlining && r.FailReason == ReasonPendingTimeout {
+		return r.op.message + "; the last attempt was stopped: " + r.FailMessage
+	}
+	return r.op.message
 }
 
 func (m *Machine) shownQuiet(r *resource) (model.ResourceState, Reason, string) {

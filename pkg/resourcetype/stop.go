@@ -44,7 +44,7 @@ func (s GracefulStop) Await(ctx context.Context, inst *Instance, target Stoppabl
 	// Many programs take a second signal as the order to exit without saving.
 	if !signalled {
 		if err := target.Signal(signal); err != nil {
-			return nil //nolint:nilerr // the processes are gone, or only the kill can end them
+			return nil // the processes are gone, or only the kill can end them
 		}
 		_ = s.Record(sinceBoot()) // without the record, the next agent repeats the signal
 	}

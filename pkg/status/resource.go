@@ -61,12 +61,17 @@ func ResourceConditions(f *ResourceFacts) []metav1.Condition {
 	return list
 }
 
+func wantedState(f *ResourceFacts) v1alpha1.ResourceState {
+	groupOffline := f.Group == nil || !wantedOnline(f.Group)
+	if groupOffline || f.Resource.Spec.DesiredState == v1alpha1.DesiredOffline || snapshot.NotApplicable(f.Resource) {
+		return v1alpha1.ResourceOffline
+	}
+	return v1alpha1.ResourceOnline
+}
+
 func resourceReadiness(f *ResourceFacts) (metav1.ConditionStatus, string, string) {
 	st := &f.Resource.Status
-	wanted := v1alpha1.ResourceOnline
-	if f.Resource.Spec.DesiredState == v1alpha1.DesiredOffline || f.Group == nil || !wantedOnline(f.Group) || snapshot.NotApplicable(f.Resource) {
-		wanted = v1alpha1.ResourceOffline
-	}
+	wanted := wantedState(f)
 	state := cmp.Or(st.State, v1alpha1.ResourceOffline)
 	shared := f.Group != nil && snapshot.Balanced(f.Group)
 	sentence := resourceSentence(st, state, shared)

@@ -71,7 +71,7 @@ func (k *Keeper) Start(ctx context.Context) error {
 			told = ""
 		}
 		if tick.Sleep(ctx, wait) != nil {
-			return nil
+			return nil //nolint:nilerr // the end of ctx is an orderly stop
 		}
 	}
 }

@@ -256,7 +256,7 @@ func (j *copyJob) rewind(ctx context.Context) error {
 func (j *copyJob) clone(ctx context.Context) error {
 	j.percent.Store(0)
 	j.askForNewSlot(ctx)
-	if _, err := j.beginCopy(); err != nil {
+	if err := j.beginCopy(); err != nil {
 		return err
 	}
 	return j.finishClone(ctx)

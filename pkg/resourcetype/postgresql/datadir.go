@@ -257,24 +257,24 @@ func (s *server) claim(dir string) error {
 	return s.setMark(claimPrefix + id)
 }
 
-// beginCopy returns an empty directory in which to build a database.
-func (s *server) beginCopy() (string, error) {
+// beginCopy creates the empty directory in which to build a database.
+func (s *server) beginCopy() error {
 	who, err := serverAccount()
 	if err != nil {
-		return "", err
+		return err
 	}
 	if err := s.makeWorkDir(); err != nil {
-		return "", err
+		return err
 	}
 	// The old copy goes first and for good: together with a new one, it means that the new one is complete.
 	if err := errors.Join(os.RemoveAll(s.workPath(oldCopy)), os.RemoveAll(s.workPath(trash)), durable.SyncDir(s.workPath(""))); err != nil {
-		return "", err
+		return err
 	}
 	dir := s.workPath(newCopy)
 	if err := os.RemoveAll(dir); err != nil {
-		return "", err
+		return err
 	}
-	return dir, makeDir(dir, 0o700, who.uid, who.gid)
+	return makeDir(dir, 0o700, who.uid, who.gid)
 }
 
 // installCopy replaces the data directory with the new copy, which must be complete and durable.

@@ -108,7 +108,7 @@ func (i *instance) createDatabase(ctx context.Context) error {
 		if err := errors.Join(i.stop(ctx), i.job().Kill(ctx), i.makeRunDir(), i.acceptPrograms(ctx)); err != nil {
 			return err
 		}
-		if _, err := i.beginCopy(); err != nil {
+		if err := i.beginCopy(); err != nil {
 			return err
 		}
 	}

@@ -63,7 +63,7 @@ func (i *instance) stopStray(ctx context.Context) error {
 	pid := i.recordedPID()
 	stray, err := pidfd.Open(pid)
 	if err != nil {
-		return nil //nolint:nilerr // no such process; the start checks again
+		return nil // no such process; the start checks again
 	}
 	defer stray.Close()
 	// The agent's own server may be starting, and not have its socket yet.

@@ -132,7 +132,7 @@ func (samba) Resume(ctx context.Context, srv *backend.Server) error {
 
 // hidesWinbind reports whether smbd must not see winbindd until smbd answers. With an id mapping for a named domain, winbindd maps no
 // id until it has asked a domain controller for that domain's SID, and smbd maps the guest's ids before it listens.
-func (run *runState) hidesWinbind() bool { return run.Member != nil && run.Member.IDs.Backend != "" }
+func (r *runState) hidesWinbind() bool { return r.Member != nil && r.Member.IDs.Backend != "" }
 
 // winbindLink reveals winbindd. The path of a socket must be short.
 func winbindLink(srv *backend.Server) string { return filepath.Join(srv.RunDir, "w") }
