@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/controllers/inventory"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // Reconciler keeps the manager's part of all Resources of a cluster.
@@ -138,6 +139,7 @@ func (r *Reconciler) write(ctx context.Context, at *pass, res *v1alpha1.Resource
 	facts := &status.ResourceFacts{
 		Resource: res, Group: group, View: at.view, Findings: at.findings.OfResource(res.Namespace, res.Name), Now: at.now,
 		Owner: at.Node(res.Status.Node), Conflict: conflict, Refused: at.resolution.OfResource(res),
+		RecordsProvisioned: at.FunctionalLevel() >= version.Level3,
 	}
 	if res, err = r.sumUp(ctx, facts); err != nil {
 		return 0, err

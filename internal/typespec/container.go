@@ -20,6 +20,7 @@ var container = Type{
 		d.Summary = p.Image
 		d.AddressField = "spec.container.address"
 		d.Variables = p.Env
+		d.Stop = s.Container.Stop
 		d.Limits = p.Limits
 		d.UsesNetworkName = p.UseNetworkName
 		if p.LooksAlive != nil {

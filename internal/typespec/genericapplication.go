@@ -19,6 +19,7 @@ var genericApplication = Type{
 			d.ProbeField = "spec.genericApplication.health"
 		}
 		d.Variables = p.Env
+		d.Stop = s.GenericApplication.Stop
 		d.Limits = p.Limits
 		d.UsesNetworkName = p.UseNetworkName
 		d.gate(version.Level2, "spec.genericApplication.limits.openFiles", p.Limits != nil && p.Limits.OpenFiles != nil)

@@ -69,6 +69,7 @@ type Description struct {
 	// Parameters are passed to a program that Quorate does not know.
 	Parameters []v1alpha1.NameValue
 	Limits     *v1alpha1.Limits
+	Stop       *v1alpha1.Stop
 }
 
 // Gate is a field that needs a functional level.

@@ -104,7 +104,7 @@ func (s *scene) left(g *groupScene, r *v1alpha1.Resource, h *Host, facts []strin
 	evidence := append(onHost(h, facts), s.fromAPI("group %s is %s", g.key, g.owner()))
 	grace, discriminator := s.stopGrace(), fmt.Sprint(h.Node, " ", g.assigned.Epoch)
 	if g.releasing(h.Node) {
-		grace = s.options.Pending
+		grace = s.pendingGrace(g)
 	}
 	if owner := s.host(g.assigned.Node); owner != nil {
 		if there := traces(owner, r); len(there) > 0 {

@@ -81,7 +81,7 @@ func strayMembers(s *scene) []suspicion {
 			}
 			grace := s.stopGrace()
 			if g.releasing(n.Name) {
-				grace = s.options.Pending
+				grace = s.pendingGrace(g)
 			}
 			all = append(all, s.suspect("S9", g.object(), fmt.Sprint("stray ", n.Name, report.Epoch),
 				fmt.Sprintf("it is on %s, which is not one of its members", n.Name),

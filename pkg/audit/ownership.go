@@ -260,7 +260,7 @@ func (s *scene) waits(g *groupScene, node string) suspicion {
 		found.finding.Message = fmt.Sprintf("%s is eligible to run it but is not a member", node)
 	}
 	if g.state == model.GroupPending {
-		found = found.within(s.options.Pending)
+		found = found.within(s.pendingGrace(g))
 	}
 	if g.state == model.GroupFailed || g.anyFailed() || g.Status.FailedSince != nil || g.state != model.GroupOnline && g.idleByChoice() {
 		found = found.notice()

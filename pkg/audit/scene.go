@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -95,6 +96,18 @@ func (s suspicion) notice() suspicion {
 
 // stopGrace is how long after an assignment an old owner may have something left.
 func (s *scene) stopGrace() time.Duration { return s.selfFence + s.options.Stop }
+
+// pendingGrace is how long the group may take to start or stop. It grows with timeouts that the operator has raised.
+func (s *scene) pendingGrace(g *groupScene) time.Duration {
+	longest := v1alpha1.DefaultPendingTimeout
+	for _, r := range g.resources {
+		longest = max(longest, snapshot.Timing(r, s.Objects.Cluster).Pending)
+		if stop := typespec.Describe(&r.Spec).Stop; stop != nil && stop.Timeout != nil {
+			longest = max(longest, stop.Timeout.Duration)
+		}
+	}
+	return s.options.Pending + longest - v1alpha1.DefaultPendingTimeout
+}
 
 func (s *scene) fromAPI(format string, args ...any) Evidence {
 	return Evidence{Time: s.Ended, Source: SourceAPI, Fact: fmt.Sprintf(format, args...)}

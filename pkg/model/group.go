@@ -164,6 +164,8 @@ type Group struct {
 	Unprepared map[string]string `json:",omitempty"`
 	// StrayCopies has, by node, a resource of the group that runs there outside the cluster's control.
 	StrayCopies map[string]string `json:",omitempty"`
+	// CutOff has, by node, a network of the group's virtual IPs that the node has lost while the owner has it.
+	CutOff map[string]string `json:",omitempty"`
 	// Tools are needed on every owner, and named as in Node.LackedTools. Package snapshot sets Unrunnable instead.
 	Tools []string `json:",omitempty"`
 	// ReportOnlyDisks are the disks with mountHolders: Report. A start does not end the processes that hold them.

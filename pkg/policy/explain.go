@@ -28,6 +28,12 @@ func Explain(s *model.Snapshot, key model.GroupKey, now time.Time) []Candidate {
 		_, found := p.find(g, search)
 		candidates := found.All()
 		p.whyNotFirst(candidates)
+		for i := range candidates {
+			c := &candidates[i]
+			if why := blockedByHolder(g, &p.nodes[p.byName[c.Node]]); why != "" && len(c.Reasons) == 0 {
+				c.Message = why + "; until then, only a failover tries it"
+			}
+		}
 		return candidates
 	}
 	return nil

@@ -15,6 +15,9 @@ func blockedByHolder(g *groupState, n *nodeState) string {
 	if resource := g.StrayCopies[n.Name]; resource != "" {
 		return n.Name + " runs a stray copy of " + resource + " (StrayCopy): stop it there"
 	}
+	if network := g.CutOff[n.Name]; network != "" {
+		return n.Name + " does not reach network " + network + " (NetworkLost): check its address and link there"
+	}
 	if disk := occupiedDisk(g, n); disk != "" {
 		return n.Name + " cannot mount " + disk + " (MountBusy): remove the files that the node's status names from the mount point"
 	}
@@ -49,6 +52,8 @@ func (p *planner) findPlanned(g *groupState, s search) (*nodeState, Candidates) 
 			reasons := []model.Reason{model.Reason(model.PreconditionMountBusy)}
 			if g.StrayCopies[n.Name] != "" {
 				reasons[0] = "StrayCopy"
+			} else if g.CutOff[n.Name] != "" {
+				reasons[0] = model.Reason(model.PreconditionNetwork)
 			}
 			found.others = append(found.others, Candidate{Node: n.Name, ID: n.ID, Reasons: reasons, Message: why})
 			continue

@@ -91,7 +91,9 @@ func MembersNow(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, repor
 		m := &members[i]
 		states := make([]model.ResourceState, 0, len(resources))
 		for _, r := range resources {
-			states = append(states, memberState(r, m, reports, view))
+			if state := memberState(r, m, reports, view); state != model.ResourceOffline || !NotApplicableOn(OnNode(r, m.Node)) {
+				states = append(states, state)
+			}
 		}
 		m.State = model.AggregateGroupState(states)
 	}

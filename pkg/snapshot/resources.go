@@ -24,15 +24,22 @@ func disksOf(resources []*v1alpha1.Resource) []string {
 	return disks
 }
 
-// imagesOf are the images of the group's containers, as the resources name them.
+// imagesOf are the images of the group's containers, as the resources name them. An image is left out if an alternative needs none, or another.
 func imagesOf(resources []*v1alpha1.Resource) []string {
 	var images []string
 	for _, r := range resources {
-		if r.Spec.Container != nil && !slices.Contains(images, r.Spec.Container.Image) {
+		if r.Spec.Container != nil && !slices.Contains(images, r.Spec.Container.Image) && !imageIsOptional(r, resources) {
 			images = append(images, r.Spec.Container.Image)
 		}
 	}
 	return images
+}
+
+func imageOf(r *v1alpha1.Resource) string {
+	if r.Spec.Container == nil {
+		return ""
+	}
+	return r.Spec.Container.Image
 }
 
 // PossibleOwners is the intersection of the resources' lists (A21); nil means every node, an empty list means none.

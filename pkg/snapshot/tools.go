@@ -28,7 +28,8 @@ func CannotRun(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource) *v1alpha1.Agen
 func troubledNodes(nodes []*v1alpha1.Node) []*v1alpha1.Node {
 	var troubled []*v1alpha1.Node
 	for _, n := range nodes {
-		if HasProblem(n.Status.Agent, typespec.CannotRunReasons...) || HasProblem(n.Status.Agent, v1alpha1.ProblemStrayCopy) {
+		isolated := n.Status.Agent != nil && len(isolatedNetworks(n.Status.Agent)) > 0
+		if isolated || HasProblem(n.Status.Agent, typespec.CannotRunReasons...) || HasProblem(n.Status.Agent, v1alpha1.ProblemStrayCopy) {
 			troubled = append(troubled, n)
 		}
 	}
@@ -41,6 +42,9 @@ func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *fact
 		for _, r := range resources {
 			if hasStrayCopy(n.Status.Agent, r) {
 				note(&group.StrayCopies, n.Name, r.Name)
+			}
+			if cutOff(n, r, group, f) && !hasAlternative(n.Status.Agent, r, resources) {
+				note(&group.CutOff, n.Name, r.Spec.IPAddress.Network)
 			}
 			p := CannotRun(n.Status.Agent, r)
 			if p == nil || r.Spec.DesiredState == v1alpha1.DesiredOffline || hasAlternative(n.Status.Agent, r, resources) {
@@ -57,6 +61,17 @@ func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *fact
 			}
 		}
 	}
+}
+
+// cutOff reports whether a virtual IP would lose its clients by moving from the group's owner to the node.
+func cutOff(n *v1alpha1.Node, r *v1alpha1.Resource, group *model.Group, f *facts) bool {
+	address := r.Spec.IPAddress
+	if address == nil || address.WhenIsolated == v1alpha1.IsolationIgnore || r.Status.State != v1alpha1.ResourceOnline {
+		return false
+	}
+	isolated := func(n *v1alpha1.Node) bool { return slices.Contains(isolatedNetworks(n.Status.Agent), address.Network) }
+	isolatedOwner := func(n *v1alpha1.Node) bool { return n.Name == group.Assignment.Node && isolated(n) }
+	return isolated(n) && !slices.ContainsFunc(f.troubled, isolatedOwner)
 }
 
 // note keeps the first text for each node.
@@ -88,6 +103,11 @@ func neverOnline(r *v1alpha1.Resource, level int32) bool {
 
 // hasAlternative reports whether r is named only in anyOf lists, each of which has another resource that the host can run.
 func hasAlternative(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource, resources []*v1alpha1.Resource) bool {
+	return isAlternative(r, resources, func(other *v1alpha1.Resource) bool { return other != r && CannotRun(agent, other) == nil })
+}
+
+// isAlternative reports whether r is named only in anyOf lists, each of which has a wanted resource that is usable.
+func isAlternative(r *v1alpha1.Resource, resources []*v1alpha1.Resource, usable func(*v1alpha1.Resource) bool) bool {
 	named := false
 	for _, dependent := range resources {
 		for _, d := range dependent.Spec.DependsOn {
@@ -96,7 +116,7 @@ func hasAlternative(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource, resources
 			}
 			named = true
 			if !slices.ContainsFunc(resources, func(other *v1alpha1.Resource) bool {
-				return slices.Contains(d.AnyOf, other.Name) && other.Spec.DesiredState != v1alpha1.DesiredOffline && CannotRun(agent, other) == nil
+				return slices.Contains(d.AnyOf, other.Name) && other.Spec.DesiredState != v1alpha1.DesiredOffline && usable(other)
 			}) {
 				return false
 			}

@@ -64,7 +64,7 @@ func memberServes(m *v1alpha1.GroupMember, f *GroupFacts) (serves, asWanted bool
 	for _, r := range f.Resources {
 		said := snapshot.OnNode(r, m.Node)
 		mine := said != nil && said.Epoch == m.Epoch
-		if r.Spec.DesiredState == v1alpha1.DesiredOffline {
+		if r.Spec.DesiredState == v1alpha1.DesiredOffline || mine && snapshot.NotApplicableOn(said) {
 			asWanted = asWanted && (!mine || said.State == v1alpha1.ResourceOffline)
 			continue
 		}

@@ -25,6 +25,8 @@ type ResourceFacts struct {
 	Refused *validation.Refusal
 	// Owner is the node that says the status; nil when there is none.
 	Owner *v1alpha1.Node
+	// RecordsProvisioned is set from functional level 3 on.
+	RecordsProvisioned bool
 	// Conflict says why the Service of a name is not as it should be; empty when it is.
 	Conflict string
 	Now      time.Time

@@ -36,6 +36,7 @@ func SumUp(f *ResourceFacts) *v1alpha1.ResourceStatus {
 		st.Members = nil
 	}
 	state, reason, message := sumOf(f)
+	st.Provisioned = st.Provisioned || f.RecordsProvisioned && state == v1alpha1.ResourceOnline
 	if st.State != state {
 		st.LastTransitionTime = &metav1.MicroTime{Time: f.Now.Truncate(time.Microsecond)}
 	}
@@ -109,6 +110,9 @@ func everywhere(f *ResourceFacts, wanted v1alpha1.ResourceState) bool {
 			continue
 		}
 		count++
+		if snapshot.NotApplicableOn(snapshot.OnNode(f.Resource, m.Node)) {
+			continue
+		}
 		if stateAt(f, m) != wanted {
 			return false
 		}

@@ -96,6 +96,9 @@ func (s *share) drive(ctx context.Context, st *state, c configuration, f func(co
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errExited) {
 		return cause
 	}
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fmt.Errorf("no answer within %s (raise pendingTimeout if it needs longer): %w", s.timeout, err)
+	}
 	return err
 }
 

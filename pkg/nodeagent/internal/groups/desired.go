@@ -141,7 +141,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources),
 		Checkpoints: s.checkpoints[r.Identity()], Provisioned: r.Status.Provisioned,
 	}
-	out.Unsupported = unsupportedOn(r, s.node)
+	out.Unsupported = snapshot.Unsupported(r, s.node)
 	out.Created = max(0, r.CreationTimestamp.Unix())
 	if r.Spec.NetworkName != nil || r.Spec.FileShare != nil {
 		out.Addresses = snapshot.AddressesOf(r, s.resources)
@@ -167,15 +167,6 @@ func mayRunOn(r *v1alpha1.Resource, node string) bool {
 	}
 	started := func(m v1alpha1.ResourceMember) bool { return m.Node == node && m.State != v1alpha1.ResourceOffline }
 	return started(v1alpha1.ResourceMember{Node: r.Status.Node, State: r.Status.State}) || slices.ContainsFunc(r.Status.Members, started)
-}
-
-// unsupportedOn reports whether the node is known to lack what the resource needs.
-func unsupportedOn(r *v1alpha1.Resource, node *v1alpha1.Node) bool {
-	if snapshot.CannotRun(node.Status.Agent, r) != nil {
-		return true
-	}
-	address := r.Spec.IPAddress
-	return address != nil && !slices.ContainsFunc(node.Spec.Addresses, func(a v1alpha1.NodeAddress) bool { return a.Network == address.Network })
 }
 
 // failTokenOf is the simulated failure that the annotation asks of this node; a token longer than a name is nobody's.

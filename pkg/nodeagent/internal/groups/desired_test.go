@@ -187,17 +187,17 @@ func TestResourceStartsOnlyOnPossibleOwners(t *testing.T) {
 func TestUnsupportedOn(t *testing.T) {
 	address := func(network string) *v1alpha1.Resource {
 		r := &v1alpha1.Resource{}
-		r.Spec.IPAddress = &v1alpha1.IPAddress{Network: network}
+		r.Spec.IPAddress = &v1alpha1.IPAddress{Network: network, Address: "192.0.2.7/24"}
 		return r
 	}
 	service := &v1alpha1.Resource{}
 	service.Spec.GenericService = &v1alpha1.GenericService{Unit: "web.service"}
 	node := &v1alpha1.Node{Spec: v1alpha1.NodeSpec{Addresses: []v1alpha1.NodeAddress{{Network: "east"}}}}
-	if unsupportedOn(address("east"), node) || !unsupportedOn(address("west"), node) || unsupportedOn(service, node) {
+	if snapshot.Unsupported(address("east"), node) || !snapshot.Unsupported(address("west"), node) || snapshot.Unsupported(service, node) {
 		t.Error("only the address of the other site is unsupported")
 	}
 	node.Status.Agent = &v1alpha1.AgentStatus{Problems: []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemMissingTool, Object: "web.service"}}}
-	if !unsupportedOn(service, node) || problemDigest(node.Status.Agent) == problemDigest(nil) {
+	if !snapshot.Unsupported(service, node) || problemDigest(node.Status.Agent) == problemDigest(nil) {
 		t.Error("the missing unit was not noticed")
 	}
 }

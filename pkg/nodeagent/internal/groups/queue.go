@@ -55,8 +55,13 @@ func problemDigest(agent *v1alpha1.AgentStatus) (digest int64) {
 		return 0
 	}
 	for _, p := range agent.Problems {
-		if slices.Contains(typespec.CannotRunReasons, p.Reason) {
+		if p.Reason == v1alpha1.ProblemMissingImage || slices.Contains(typespec.CannotRunReasons, p.Reason) {
 			digest += int64(crc32.ChecksumIEEE([]byte(p.Reason + p.Object)))
+		}
+	}
+	for _, i := range agent.Interfaces {
+		if i.Reach == v1alpha1.NetworkIsolated {
+			digest += int64(crc32.ChecksumIEEE([]byte(i.Network)))
 		}
 	}
 	return digest

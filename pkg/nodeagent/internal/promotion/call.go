@@ -93,7 +93,8 @@ func (w *worker) startCall(ctx context.Context) time.Duration {
 	ended := make(chan struct{})
 	w.cancelCall, w.callEnded = func() { cancel(nil) }, ended
 	// Like any start, a call may take as long as it reports progress.
-	timeout := time.AfterFunc(t.inst.PendingTimeout, func() { cancel(fmt.Errorf("no progress for %s", t.inst.PendingTimeout)) })
+	expired := fmt.Errorf("no progress for %s (raise pendingTimeout if it needs longer)", t.inst.PendingTimeout)
+	timeout := time.AfterFunc(t.inst.PendingTimeout, func() { cancel(expired) })
 	forward := w.useRequest(call.Method, t)
 	t.inst.Progress = func(message string) {
 		timeout.Reset(t.inst.PendingTimeout)

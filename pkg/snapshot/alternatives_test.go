@@ -1,0 +1,40 @@
+package snapshot
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/model"
+)
+
+func TestNodeThatLostANetworkIsCutOffUnlessTheOwnerHasToo(t *testing.T) {
+	isolated := func(name string) *v1alpha1.Node {
+		n := &v1alpha1.Node{}
+		n.Name = name
+		n.Status.Agent = &v1alpha1.AgentStatus{Interfaces: []v1alpha1.AgentInterface{{Network: "public", Reach: v1alpha1.NetworkIsolated}}}
+		return n
+	}
+	address := &v1alpha1.Resource{Status: v1alpha1.ResourceStatus{State: v1alpha1.ResourceOnline}}
+	address.Spec.IPAddress = &v1alpha1.IPAddress{Network: "public"}
+	for want, nodes := range map[string][]*v1alpha1.Node{"public": {isolated("b")}, "": {isolated("a"), isolated("b")}} {
+		group := &model.Group{Assignment: model.Assignment{Node: "a"}}
+		addHostProblems(group, []*v1alpha1.Resource{address}, &facts{troubled: troubledNodes(nodes)})
+		if group.CutOff["b"] != want || len(group.Unrunnable) > 0 {
+			t.Errorf("cut off %v and unrunnable %v, want only %q", group.CutOff, group.Unrunnable, want)
+		}
+	}
+}
+
+func TestImageOfAnAlternativeIsNotRequired(t *testing.T) {
+	container := func(name, image string) *v1alpha1.Resource {
+		r := &v1alpha1.Resource{}
+		r.Name, r.Spec.Container = name, &v1alpha1.Container{Image: image}
+		return r
+	}
+	user := &v1alpha1.Resource{Spec: v1alpha1.ResourceSpec{DependsOn: []v1alpha1.Dependency{{AnyOf: []string{"one", "two"}}}}}
+	for second, want := range map[string]int{"web": 1, "other": 0} {
+		if got := imagesOf([]*v1alpha1.Resource{container("one", "web"), container("two", second), user}); len(got) != want {
+			t.Errorf("with %s: %v", second, got)
+		}
+	}
+}
