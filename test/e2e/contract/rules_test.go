@@ -32,7 +32,7 @@ var rules = []rule{
 		func(f *fixture) []check { return only(f.server, "probes", checkProbes) },
 	}},
 	// The operator's timeout is honoured. No default caps it.
-	{name: timeouts, unaudited: "the operations take longer than the 3m30s that the audit allows a start or stop", phases: []phase{
+	{name: timeouts, phases: []phase{
 		eachOperation(checkLongTimeout),
 		func(f *fixture) []check { return only(f.slowStart() != nil, "short", checkShortTimeout) },
 	}},
