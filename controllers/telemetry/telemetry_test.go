@@ -26,7 +26,9 @@ func collector(t *testing.T, leads *bool) *Collector {
 			Networks: []v1alpha1.ClusterNetworkStatus{{Name: "hb", State: v1alpha1.NetworkUp}},
 		}},
 		&v1alpha1.QuorumConfig{ObjectMeta: metav1.ObjectMeta{Name: "c"}},
-		&v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: v1alpha1.NodeSpec{ClusterName: "c"}},
+		&v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: v1alpha1.NodeSpec{ClusterName: "c"}, Status: v1alpha1.NodeStatus{
+			Agent: &v1alpha1.AgentStatus{Host: &v1alpha1.AgentHost{CertificateExpiry: new(metav1.Now())}},
+		}},
 		&v1alpha1.ResourceGroup{ObjectMeta: meta, Spec: v1alpha1.ResourceGroupSpec{ClusterName: "c"}},
 		&v1alpha1.Resource{ObjectMeta: meta, Spec: v1alpha1.ResourceSpec{
 			GroupName: "stopped", ResourceParameters: v1alpha1.ResourceParameters{NetworkLoadBalancer: &v1alpha1.NetworkLoadBalancer{}},

@@ -160,7 +160,7 @@ type Group struct {
 	ApplicationOnline bool `json:",omitempty"`
 	// Unrunnable has, by node, why the node cannot run one of the resources. Such a node keeps the group, but does not take it.
 	Unrunnable map[string]string `json:",omitempty"`
-	// Unprepared is Unrunnable for resources that have never been online. Such a node takes the group only if no other can.
+	// Unprepared is Unrunnable for resources that have never been online, and for lost networks. Such a node takes the group only if no other can.
 	Unprepared map[string]string `json:",omitempty"`
 	// StrayCopies has, by node, a resource of the group that runs there outside the cluster's control.
 	StrayCopies map[string]string `json:",omitempty"`

@@ -291,7 +291,7 @@ func TestKillAgentInFormatting(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	// The first one writes something, and then hangs until it dies with the agent.
+	// The first one writes something, and then hangs until it is killed together with the agent.
 	script := fmt.Sprintf("#!/bin/sh\nif mkdir %[1]s/first; then\n  for device; do :; done\n  dd if=/dev/urandom of=$device bs=4096 seek=100 count=50 "+
 		"conv=notrunc,fsync\n  touch %[1]s/half\n  exec sleep 600\nfi\nexec %[2]s \"$@\"\n", dir, mkfs)
 	if err := os.WriteFile(filepath.Join(dir, "mkfs.ext4"), []byte(script), 0o700); err != nil {
@@ -308,6 +308,12 @@ func TestKillAgentInFormatting(t *testing.T) {
 		}
 	}
 	h.kill()
+	if len(h.processes()) == 0 {
+		t.Fatal("the formatting has died with the agent")
+	}
+	if err := cgroup.At(h.c.CgroupRoot).Signal(unix.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
 	h.start()
 	h.untilOnline()
 	if len(h.shells()) != 1 || !h.mounted() {

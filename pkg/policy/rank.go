@@ -59,7 +59,7 @@ const numRanks = 20
 // ranks is the ranking of docs/design/placement.md, in its order. A list of preferred owners gives every node a place of its own, so that what
 // comes after it in the ranking is not asked.
 var ranks = [numRanks]ranking{
-	{unprepared, hasUnprepared, "can run the group's new resources", true},
+	{unprepared, hasUnprepared, "can run all resources of the group", true},
 	{imagesAwaited, needImages, "has the images of the group's containers", false},
 	{failuresHere, afterResourceWithRules, "has seen fewer failures of the group", true},
 	{strandedFollowers, hasFollowers, "can take more of the groups that must follow this one", true},

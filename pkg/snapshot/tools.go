@@ -45,6 +45,7 @@ func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *fact
 			}
 			if cutOff(n, r, group, f) && !hasAlternative(n.Status.Agent, r, resources) {
 				note(&group.CutOff, n.Name, r.Spec.IPAddress.Network)
+				note(&group.Unprepared, n.Name, "Resource "+r.Name+": the node does not reach network "+r.Spec.IPAddress.Network)
 			}
 			p := CannotRun(n.Status.Agent, r)
 			if p == nil || r.Spec.DesiredState == v1alpha1.DesiredOffline || hasAlternative(n.Status.Agent, r, resources) {
@@ -63,10 +64,11 @@ func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *fact
 	}
 }
 
-// cutOff reports whether a virtual IP would lose its clients by moving from the group's owner to the node.
+// cutOff reports whether a virtual IP would lose its clients on the node. That never rules the node out: a survivor whose
+// peers are down also hears nobody.
 func cutOff(n *v1alpha1.Node, r *v1alpha1.Resource, group *model.Group, f *facts) bool {
 	address := r.Spec.IPAddress
-	if address == nil || address.WhenIsolated == v1alpha1.IsolationIgnore || r.Status.State != v1alpha1.ResourceOnline {
+	if address == nil || address.WhenIsolated == v1alpha1.IsolationIgnore || r.Spec.DesiredState == v1alpha1.DesiredOffline {
 		return false
 	}
 	isolated := func(n *v1alpha1.Node) bool { return slices.Contains(isolatedNetworks(n.Status.Agent), address.Network) }
