@@ -24,12 +24,12 @@ const Name = string(v1alpha1.TypeLoopbackDisk)
 // Type is the resource type LoopbackDisk.
 type Type struct {
 	disks *holding.Set
-	loops loopList
+	loops *loopList
 }
 
 // New returns the type.
 func New() *Type {
-	return &Type{disks: holding.New(func(file string, node model.NodeID) (reservation.Device, error) {
+	return &Type{loops: &loopList{}, disks: holding.New(func(file string, node model.NodeID) (reservation.Device, error) {
 		return reservation.OpenFile(file, nexus(node))
 	})}
 }

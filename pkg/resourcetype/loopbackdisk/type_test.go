@@ -60,7 +60,7 @@ func newDisk(t *testing.T) *disk {
 
 // host is a Type on one of the nodes that share the disk.
 func (d *disk) host() *Type {
-	return &Type{disks: holding.New(func(_ string, node model.NodeID) (reservation.Device, error) { return d.fake.Host(nexus(node)), nil })}
+	return &Type{loops: &loopList{}, disks: holding.New(func(_ string, node model.NodeID) (reservation.Device, error) { return d.fake.Host(nexus(node)), nil })}
 }
 
 func (d *disk) instance(node model.NodeID, epoch model.Epoch, more ...string) *resourcetype.Instance {
