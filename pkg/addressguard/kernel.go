@@ -12,7 +12,7 @@ import (
 	"github.com/google/nftables"
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/google/nftables"
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 )
 
 // attempts bounds how often a transaction is repeated when a firewall reload or a stall interferes with it.

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/netrepair"
-	"github.com/quorate/quorate/internal/netrepair/repairtest"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair/repairtest"
 )
 
 func repairing(t *testing.T, pin bool) (*addressguard.Kernel, *netrepair.Tables) {

@@ -9,7 +9,7 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 )
 
 // Table is the name of the guard's nftables tables.

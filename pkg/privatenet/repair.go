@@ -9,7 +9,7 @@ import (
 	"github.com/google/nftables"
 	"github.com/vishvananda/netlink"
 
-	"github.com/quorate/quorate/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 )
 
 // Table is the name of the nftables tables of the private networks.

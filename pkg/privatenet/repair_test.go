@@ -3,9 +3,9 @@ package privatenet
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/netrepair"
-	"github.com/quorate/quorate/internal/netrepair/repairtest"
 	"github.com/quorate/quorate/internal/testsupport/need"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair/repairtest"
 )
 
 func TestRepair(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/netrepair"
 	"github.com/quorate/quorate/pkg/balance"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 )
 
 const (

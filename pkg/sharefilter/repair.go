@@ -9,7 +9,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 )
 
 // NewRepairing is New for the agent. The filter writes through tables, and Set recreates rules that another program has removed.

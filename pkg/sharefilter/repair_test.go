@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/netrepair"
-	"github.com/quorate/quorate/internal/netrepair/repairtest"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/balance"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair/repairtest"
 	"github.com/quorate/quorate/pkg/sharefilter"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/quorate/quorate/internal/netrepair"
 	"github.com/quorate/quorate/pkg/addressguard"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 

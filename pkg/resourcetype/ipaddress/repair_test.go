@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/netrepair/repairtest"
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
+	"github.com/quorate/quorate/pkg/internal/netrepair/repairtest"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )

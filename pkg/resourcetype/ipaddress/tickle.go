@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/tickle"
 	"github.com/quorate/quorate/pkg/addressguard"
+	"github.com/quorate/quorate/pkg/internal/tickle"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 

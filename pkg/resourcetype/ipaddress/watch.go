@@ -12,8 +12,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/quorate/quorate/internal/netrepair"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/quorate/quorate/internal/netrepair"
 	"github.com/quorate/quorate/pkg/addressguard"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/sharefilter"

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/netrepair"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/balancing"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"

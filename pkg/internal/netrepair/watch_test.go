@@ -9,10 +9,10 @@ import (
 	"github.com/google/nftables"
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/netrepair"
-	"github.com/quorate/quorate/internal/netrepair/repairtest"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/addressguard/netpair"
+	"github.com/quorate/quorate/pkg/internal/netrepair"
+	"github.com/quorate/quorate/pkg/internal/netrepair/repairtest"
 )
 
 func TestMain(m *testing.M) { netpair.Main(m) }
