@@ -61,13 +61,17 @@ func (i *instance) reconcile(ctx context.Context) (resourcetype.InstanceState, e
 	}
 	kind, err := i.inspect()
 	if err != nil || observeOnly {
-		if i.goal.Frozen && kind == dataUsable && !i.running() && i.checkUnused() != nil {
-			i.note(v1alpha1.ProblemStrayCopy, "a server was started outside Quorate's control, and is left running during maintenance")
-		}
+		i.noteServerInMaintenance(kind)
 		state, _ := i.observe(ctx, kind)
 		return state, err
 	}
 	return i.reconcileData(ctx, kind)
+}
+
+func (i *instance) noteServerInMaintenance(kind dataKind) {
+	if i.goal.Frozen && kind == dataUsable && !i.running() && i.checkUnused() != nil {
+		i.note(v1alpha1.ProblemStrayCopy, "a server was started outside Quorate's control, and is left running during maintenance")
+	}
 }
 
 func (i *instance) reconcileData(ctx context.Context, kind dataKind) (resourcetype.InstanceState, error) {
