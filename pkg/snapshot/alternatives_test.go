@@ -16,7 +16,17 @@ func TestNodeThatLostANetworkIsCutOffUnlessTheOwnerHasToo(t *testing.T) {
 	}
 	address := &v1alpha1.Resource{Status: v1alpha1.ResourceStatus{State: v1alpha1.ResourceOnline}}
 	address.Spec.IPAddress = &v1alpha1.IPAddress{Network: "public"}
-	for want, nodes := range map[string][]*v1alpha1.Node{"public": {isolated("b")}, "": {isolated("a"), isolated("b")}} {
+	alone := isolated("a") // it hears nobody, because b has lost its address
+	alone.Status.Agent.Interfaces[0].MTU = 1500
+	for _, c := range []struct {
+		want  string
+		nodes []*v1alpha1.Node
+	}{
+		{"public", []*v1alpha1.Node{isolated("b")}},
+		{"public", []*v1alpha1.Node{alone, isolated("b")}},
+		{"", []*v1alpha1.Node{isolated("a"), isolated("b")}},
+	} {
+		want, nodes := c.want, c.nodes
 		group := &model.Group{Assignment: model.Assignment{Node: "a"}}
 		addHostProblems(group, []*v1alpha1.Resource{address}, &facts{troubled: troubledNodes(nodes)})
 		if group.CutOff["b"] != want || len(group.Unrunnable) > 0 {

@@ -71,9 +71,24 @@ func cutOff(n *v1alpha1.Node, r *v1alpha1.Resource, group *model.Group, f *facts
 	if address == nil || address.WhenIsolated == v1alpha1.IsolationIgnore || r.Spec.DesiredState == v1alpha1.DesiredOffline {
 		return false
 	}
-	isolated := func(n *v1alpha1.Node) bool { return slices.Contains(isolatedNetworks(n.Status.Agent), address.Network) }
-	isolatedOwner := func(n *v1alpha1.Node) bool { return n.Name == group.Assignment.Node && isolated(n) }
-	return isolated(n) && !slices.ContainsFunc(f.troubled, isolatedOwner)
+	ownerLoss := 0
+	if i := slices.IndexFunc(f.troubled, func(n *v1alpha1.Node) bool { return n.Name == group.Assignment.Node }); i >= 0 {
+		ownerLoss = networkLoss(f.troubled[i].Status.Agent, address.Network)
+	}
+	return networkLoss(n.Status.Agent, address.Network) > ownerLoss
+}
+
+// networkLoss is 1 for a host that hears nobody on the network, and 2 if it has no address there either. When one of two hosts
+// loses its address, the other also hears nobody.
+func networkLoss(agent *v1alpha1.AgentStatus, network string) int {
+	i := slices.IndexFunc(agent.Interfaces, func(i v1alpha1.AgentInterface) bool { return i.Network == network })
+	switch {
+	case i < 0 || agent.Interfaces[i].Reach != v1alpha1.NetworkIsolated:
+		return 0
+	case agent.Interfaces[i].MTU == 0:
+		return 2
+	}
+	return 1
 }
 
 // note keeps the first text for each node.

@@ -19,7 +19,8 @@ const defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
 var errExited = errors.New("has exited")
 
 // holdCommand only keeps its descriptors open.
-var holdCommand = []string{"/bin/sleep", "infinity"}
+// The second operand keeps the audit from taking it for a stray copy of an application that only sleeps.
+var holdCommand = []string{"/bin/sleep", "infinity", "0"}
 
 // process is a main process of a server. The start time tells it from a later one with the same id.
 type process struct {
