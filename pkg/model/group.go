@@ -115,7 +115,7 @@ type Group struct {
 	NeedsFencing bool
 	// RetryPeriod is the shortest retryPeriodOnFailure of its resources; 0 means never.
 	RetryPeriod time.Duration
-	// BacksOff says that no resource has a retry period of its own, so the owner retries failed resources in place.
+	// BacksOff says that the failed resource has no retry period, so the owner retries it in place. Without a failure, any resource counts.
 	BacksOff bool `json:",omitempty"`
 	// State is the aggregate of the resources as reported for the assignment's epoch.
 	State GroupState

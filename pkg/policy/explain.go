@@ -30,7 +30,7 @@ func Explain(s *model.Snapshot, key model.GroupKey, now time.Time) []Candidate {
 		p.whyNotFirst(candidates)
 		for i := range candidates {
 			c := &candidates[i]
-			if why := blockedByHolder(g, &p.nodes[p.byName[c.Node]]); why != "" && len(c.Reasons) == 0 {
+			if _, why := blockedByHolder(g, &p.nodes[p.byName[c.Node]]); why != "" && len(c.Reasons) == 0 {
 				c.Message = why + "; until then, only a failover tries it"
 			}
 		}

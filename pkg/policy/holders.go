@@ -8,25 +8,26 @@ import (
 
 // blockedByHolder says why a start of the group on another node would fail on a busy mount or a stray copy, or "". Only planned moves ask.
 // A failover does not: the report may be out of date, and a group that is down loses nothing by trying.
-func blockedByHolder(g *groupState, n *nodeState) string {
+func blockedByHolder(g *groupState, n *nodeState) (reason model.Reason, why string) {
+	const mountBusy = model.Reason(model.PreconditionMountBusy)
 	if n.index == g.owner {
-		return ""
+		return "", ""
 	}
 	if resource := g.StrayCopies[n.Name]; resource != "" {
-		return n.Name + " runs a stray copy of " + resource + " (StrayCopy): stop it there"
+		return "StrayCopy", n.Name + " runs a stray copy of " + resource + " (StrayCopy): stop it there"
 	}
 	if network := g.CutOff[n.Name]; network != "" {
-		return n.Name + " does not reach network " + network + " (NetworkLost): check its address and link there"
+		return model.Reason(model.PreconditionNetwork), n.Name + " does not reach network " + network + " (NetworkLost): check its address and link there"
 	}
 	if disk := occupiedDisk(g, n); disk != "" {
-		return n.Name + " cannot mount " + disk + " (MountBusy): remove the files that the node's status names from the mount point"
+		return mountBusy, n.Name + " cannot mount " + disk + " (MountBusy): remove the files that the node's status names from the mount point"
 	}
 	for _, disk := range g.ReportOnlyDisks {
 		if slices.Contains(n.BusyDisks, disk) {
-			return n.Name + " cannot mount " + disk + " (MountBusy, and mountHolders is Report): stop the process that the node's status names"
+			return mountBusy, n.Name + " cannot mount " + disk + " (MountBusy, and mountHolders is Report): stop the process that the node's status names"
 		}
 	}
-	return ""
+	return "", ""
 }
 
 // occupiedDisk returns a disk of the group whose mount point has files on the node, or "".
@@ -42,20 +43,17 @@ func occupiedDisk(g *groupState, n *nodeState) string {
 // findPlanned is find for a planned move. It excludes the nodes where a holder blocks the start.
 func (p *planner) findPlanned(g *groupState, s search) (*nodeState, Candidates) {
 	first, found := p.find(g, s)
-	if first == nil || blockedByHolder(g, first) == "" {
+	if first == nil {
+		return nil, found
+	}
+	if _, why := blockedByHolder(g, first); why == "" {
 		return first, found
 	}
 	var free []uint16
 	for _, i := range found.eligible {
 		n := &p.nodes[i]
-		if why := blockedByHolder(g, n); why != "" {
-			reasons := []model.Reason{model.Reason(model.PreconditionMountBusy)}
-			if g.StrayCopies[n.Name] != "" {
-				reasons[0] = "StrayCopy"
-			} else if g.CutOff[n.Name] != "" {
-				reasons[0] = model.Reason(model.PreconditionNetwork)
-			}
-			found.others = append(found.others, Candidate{Node: n.Name, ID: n.ID, Reasons: reasons, Message: why})
+		if reason, why := blockedByHolder(g, n); why != "" {
+			found.others = append(found.others, Candidate{Node: n.Name, ID: n.ID, Reasons: []model.Reason{reason}, Message: why})
 			continue
 		}
 		free = append(free, i)

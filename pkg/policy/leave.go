@@ -315,7 +315,7 @@ func (p *planner) moveTarget(g *groupState, first *nodeState) (*nodeState, strin
 	if reasons, message := p.refusals(g, &p.nodes[i]); len(reasons) > 0 {
 		return nil, message
 	}
-	if why := blockedByHolder(g, &p.nodes[i]); why != "" {
+	if _, why := blockedByHolder(g, &p.nodes[i]); why != "" {
 		return nil, why
 	}
 	return &p.nodes[i], ""

@@ -6,7 +6,6 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/lifecycle"
-	"github.com/quorate/quorate/pkg/model"
 )
 
 // NotApplicable reports whether the owner leaves the resource offline because it is an anyOf alternative that does not apply on
@@ -22,18 +21,21 @@ func NotApplicableOn(m *v1alpha1.ResourceMember) bool {
 
 // Unsupported reports whether the node is known to lack the resource's software, image or network.
 func Unsupported(r *v1alpha1.Resource, node *v1alpha1.Node) bool {
-	agent, d := node.Status.Agent, typespec.Describe(&r.Spec)
-	switch {
-	case CannotRun(agent, r) != nil:
+	agent := node.Status.Agent
+	if agent != nil && hostLacks(agent, r) != "" {
 		return true
-	case d.VirtualIP != "":
-		listed := slices.ContainsFunc(node.Spec.Addresses, func(a v1alpha1.NodeAddress) bool { return a.Network == d.Network })
-		return !listed || agent != nil && slices.Contains(isolatedNetworks(agent), d.Network)
 	}
-	return agent != nil && imageOf(r) != "" && lackedImages(agent.Images)[imageOf(r)] == model.ImageMissing
+	if !typespec.TypeOf(&r.Spec).UsesAddresses {
+		return false
+	}
+	d := typespec.Describe(&r.Spec)
+	listed := slices.ContainsFunc(node.Spec.Addresses, func(a v1alpha1.NodeAddress) bool { return a.Network == d.Network })
+	isolated := agent != nil && networkLoss(agent, d.Network) != connected
+	return d.VirtualIP != "" && (!listed || isolated)
 }
 
-// imageIsOptional reports whether the container has an alternative that does not need its image.
+// imageIsOptional reports whether the container has an alternative that does not need its image. addLack then
+// decides for each node.
 func imageIsOptional(r *v1alpha1.Resource, resources []*v1alpha1.Resource) bool {
 	return isAlternative(r, resources, func(other *v1alpha1.Resource) bool { return imageOf(other) != imageOf(r) })
 }

@@ -21,6 +21,7 @@ const (
 // groupOf translates one group. resources are the group's own; reports are what agents say of it.
 func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports []model.OwnerReport, facts *facts) model.Group {
 	spec, status := &g.Spec, &g.Status
+	retried := failedOrAll(resources, reports)
 	group := model.Group{
 		Key:                 Key(g),
 		UID:                 g.Identity(),
@@ -42,8 +43,8 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		Images:              imagesOf(resources),
 		ResourceCount:       len(resources),
 		NeedsFencing:        needsFencing(resources, facts.advisory),
-		RetryPeriod:         retryPeriod(resources),
-		BacksOff:            !slices.ContainsFunc(resources, func(r *v1alpha1.Resource) bool { return r.Spec.RetryPeriodOnFailure != nil }),
+		RetryPeriod:         retryPeriod(retried),
+		BacksOff:            slices.ContainsFunc(retried, func(r *v1alpha1.Resource) bool { return r.Spec.RetryPeriodOnFailure == nil }),
 		State:               GroupState(g, resources, reports, facts.view),
 		Assignment:          Assignment(status.Assignment),
 		Members:             MembersNow(g, resources, reports, facts.view),

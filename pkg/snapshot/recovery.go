@@ -30,6 +30,22 @@ func addRecoveryFacts(group *model.Group, g *v1alpha1.ResourceGroup, resources [
 	})
 }
 
+// failedOrAll returns the resources whose retry settings apply to the group: those that ask for a failover, or all if none does.
+func failedOrAll(resources []*v1alpha1.Resource, reports []model.OwnerReport) []*v1alpha1.Resource {
+	var failed []*v1alpha1.Resource
+	for i := range reports {
+		for _, r := range resources {
+			if r.Name == reports[i].FailoverWanted {
+				failed = append(failed, r)
+			}
+		}
+	}
+	if len(failed) == 0 {
+		return resources
+	}
+	return failed
+}
+
 // SpecHash covers the parameters and dependencies of the resources, in any order.
 func SpecHash(resources []*v1alpha1.Resource) string {
 	specs := make(map[string]v1alpha1.ResourceSpec, len(resources))

@@ -28,8 +28,13 @@ func CannotRun(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource) *v1alpha1.Agen
 func troubledNodes(nodes []*v1alpha1.Node) []*v1alpha1.Node {
 	var troubled []*v1alpha1.Node
 	for _, n := range nodes {
-		isolated := n.Status.Agent != nil && len(isolatedNetworks(n.Status.Agent)) > 0
-		if isolated || HasProblem(n.Status.Agent, typespec.CannotRunReasons...) || HasProblem(n.Status.Agent, v1alpha1.ProblemStrayCopy) {
+		agent := n.Status.Agent
+		if agent == nil {
+			continue
+		}
+		isolated := len(isolatedNetworks(agent)) > 0
+		lacksImage := slices.ContainsFunc(agent.Images, func(i v1alpha1.AgentImage) bool { return i.State == v1alpha1.ImageMissing })
+		if isolated || lacksImage || HasProblem(agent, typespec.CannotRunReasons...) || HasProblem(agent, v1alpha1.ProblemStrayCopy) {
 			troubled = append(troubled, n)
 		}
 	}
@@ -47,21 +52,41 @@ func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *fact
 				note(&group.CutOff, n.Name, r.Spec.IPAddress.Network)
 				note(&group.Unprepared, n.Name, "Resource "+r.Name+": the node does not reach network "+r.Spec.IPAddress.Network)
 			}
-			p := CannotRun(n.Status.Agent, r)
-			if p == nil || r.Spec.DesiredState == v1alpha1.DesiredOffline || hasAlternative(n.Status.Agent, r, resources) {
-				continue
-			}
-			// A resource that never ran, or can run nowhere, is no reason to keep the rest of its group down.
-			why := "Resource " + r.Name + ": " + cmp.Or(p.Message, p.Reason+" "+p.Object)
-			switch {
-			case !runsSomewhere(r, group.PossibleOwners, f.nodes):
-			case group.Mode != model.ModeLoadBalanced && neverOnline(r, f.level):
-				note(&group.Unprepared, n.Name, why)
-			default:
-				note(&group.Unrunnable, n.Name, why)
-			}
+			addLack(group, n, r, resources, f)
 		}
 	}
+}
+
+// addLack keeps the group from a node that cannot run the resource.
+func addLack(group *model.Group, n *v1alpha1.Node, r *v1alpha1.Resource, resources []*v1alpha1.Resource, f *facts) {
+	lack := hostLacks(n.Status.Agent, r)
+	covered := slices.Contains(group.Images, imageOf(r)) && CannotRun(n.Status.Agent, r) == nil // by the filter for images
+	if lack == "" || covered || r.Spec.DesiredState == v1alpha1.DesiredOffline || hasAlternative(n.Status.Agent, r, resources) {
+		return
+	}
+	// A resource that never ran, or can run nowhere, is no reason to keep the rest of its group down.
+	why := "Resource " + r.Name + ": " + lack
+	switch {
+	case !runsSomewhere(r, group.PossibleOwners, f.nodes):
+	case group.Mode != model.ModeLoadBalanced && neverOnline(r, f.level):
+		note(&group.Unprepared, n.Name, why)
+	default:
+		note(&group.Unrunnable, n.Name, why)
+	}
+}
+
+// hostLacks says why the host cannot run the resource, according to its agent, or returns "".
+func hostLacks(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource) string {
+	if p := CannotRun(agent, r); p != nil {
+		return cmp.Or(p.Message, p.Reason+" "+p.Object)
+	}
+	if b := r.Spec.NetworkLoadBalancer; b != nil && networkLoss(agent, b.Network) == noAddress {
+		return "the node has no address on network " + b.Network
+	}
+	if image := imageOf(r); image != "" && lackedImages(agent.Images)[image] == model.ImageMissing {
+		return "the node cannot pull image " + image
+	}
+	return ""
 }
 
 // cutOff reports whether a virtual IP would lose its clients on the node. That never rules the node out: a survivor whose
@@ -71,24 +96,29 @@ func cutOff(n *v1alpha1.Node, r *v1alpha1.Resource, group *model.Group, f *facts
 	if address == nil || address.WhenIsolated == v1alpha1.IsolationIgnore || r.Spec.DesiredState == v1alpha1.DesiredOffline {
 		return false
 	}
-	ownerLoss := 0
+	ownerLoss := connected
 	if i := slices.IndexFunc(f.troubled, func(n *v1alpha1.Node) bool { return n.Name == group.Assignment.Node }); i >= 0 {
 		ownerLoss = networkLoss(f.troubled[i].Status.Agent, address.Network)
 	}
 	return networkLoss(n.Status.Agent, address.Network) > ownerLoss
 }
 
-// networkLoss is 1 for a host that hears nobody on the network, and 2 if it has no address there either. When one of two hosts
-// loses its address, the other also hears nobody.
+// The degrees of networkLoss. When one of two hosts loses its address, the other hears nobody.
+const (
+	connected = iota
+	hearsNobody
+	noAddress
+)
+
 func networkLoss(agent *v1alpha1.AgentStatus, network string) int {
 	i := slices.IndexFunc(agent.Interfaces, func(i v1alpha1.AgentInterface) bool { return i.Network == network })
 	switch {
 	case i < 0 || agent.Interfaces[i].Reach != v1alpha1.NetworkIsolated:
-		return 0
+		return connected
 	case agent.Interfaces[i].MTU == 0:
-		return 2
+		return noAddress
 	}
-	return 1
+	return hearsNobody
 }
 
 // note keeps the first text for each node.
@@ -108,7 +138,7 @@ func hasStrayCopy(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource) bool {
 // runsSomewhere counts nodes that are down, too: the group waits for one of those, or for a repair, rather than start incomplete.
 func runsSomewhere(r *v1alpha1.Resource, owners []string, nodes []*v1alpha1.Node) bool {
 	return slices.ContainsFunc(nodes, func(n *v1alpha1.Node) bool {
-		return (owners == nil || slices.Contains(owners, n.Name)) && n.Status.Agent != nil && CannotRun(n.Status.Agent, r) == nil
+		return (owners == nil || slices.Contains(owners, n.Name)) && n.Status.Agent != nil && hostLacks(n.Status.Agent, r) == ""
 	})
 }
 
@@ -120,7 +150,7 @@ func neverOnline(r *v1alpha1.Resource, level int32) bool {
 
 // hasAlternative reports whether r is named only in anyOf lists, each of which has another resource that the host can run.
 func hasAlternative(agent *v1alpha1.AgentStatus, r *v1alpha1.Resource, resources []*v1alpha1.Resource) bool {
-	return isAlternative(r, resources, func(other *v1alpha1.Resource) bool { return other != r && CannotRun(agent, other) == nil })
+	return isAlternative(r, resources, func(other *v1alpha1.Resource) bool { return other != r && hostLacks(agent, other) == "" })
 }
 
 // isAlternative reports whether r is named only in anyOf lists, each of which has a wanted resource that is usable.

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/decision/decisiontest"
 	"github.com/quorate/quorate/pkg/policy"
@@ -58,6 +60,37 @@ func TestNodesThatCannotRunAResource(t *testing.T) {
 		}
 		if best != tc.want {
 			t.Errorf("%s: the group would go to %q, want %q", name, best, tc.want)
+		}
+	}
+}
+
+func TestAlternativeImages(t *testing.T) {
+	o := decisiontest.Large(3, 1)
+	for i, image := range []string{"one", "two"} {
+		o.Resources[i].Spec.ResourceParameters = v1alpha1.ResourceParameters{Container: &v1alpha1.Container{Image: image}}
+		o.Resources[i].Spec.DependsOn = nil
+	}
+	o.Resources[2].Spec.DependsOn = []v1alpha1.Dependency{{AnyOf: []string{o.Resources[0].Name, o.Resources[1].Name}}}
+	missing := []v1alpha1.AgentImage{{Name: "one", State: v1alpha1.ImageMissing}, {Name: "two", State: v1alpha1.ImageMissing}}
+	o.Nodes[1].Status.Agent.Images = missing
+	o.Nodes[2].Status.Agent.Images = missing[:1]
+	s := snapshot.Build(o, snapshot.Options{})
+	for _, c := range policy.Explain(s, s.Groups[0].Key, decisiontest.Now) {
+		if lacksBoth := c.Node == "node-02"; c.Eligible == lacksBoth {
+			t.Errorf("%s: eligible is %t: %s", c.Node, c.Eligible, c.Message)
+		}
+	}
+}
+
+func TestRetrySettingsOfTheFailedResourceApply(t *testing.T) {
+	for failed, backsOff := range []bool{false, true} {
+		o := decisiontest.Large(3, 1)
+		o.Resources[0].Spec.RetryPeriodOnFailure = &metav1.Duration{}
+		report := &o.Nodes[0].Status.Agent.Groups[0]
+		report.FailoverWanted = &v1alpha1.FailoverRequest{Resource: o.Resources[failed].Name, Epoch: report.Epoch}
+		g := snapshot.Build(o, snapshot.Options{}).Groups[0]
+		if retried := g.RetryPeriod > 0; g.BacksOff != backsOff || retried != backsOff {
+			t.Errorf("resource %d has failed: backs off %t, retry period %s", failed, g.BacksOff, g.RetryPeriod)
 		}
 	}
 }
