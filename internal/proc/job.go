@@ -235,7 +235,7 @@ func (j Job) result(pid, status int) error {
 		_, status, _ = j.read()
 	}
 	if status >= 0 {
-		return supervisedExit(status)
+		return ShellExit(status)
 	}
 	if pid > 0 { // the supervisor was killed, and the tool must not go on alone
 		_ = syscall.Kill(-pid, syscall.SIGKILL)

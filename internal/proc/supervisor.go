@@ -66,8 +66,8 @@ func hideFromShell(env []string) (hidden, restore []string) {
 	return hidden, []string{"/usr/bin/env", "-S", unset + set}
 }
 
-// supervisedExit translates an exit status that a shell has reported. It reports a signal as 128 plus its number.
-func supervisedExit(code int) error {
+// ShellExit translates an exit status that a shell has reported. It reports a signal as 128 plus its number.
+func ShellExit(code int) error {
 	const signalled = 128
 	switch {
 	case code == 0:

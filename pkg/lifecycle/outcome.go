@@ -269,6 +269,7 @@ func (m *Machine) failOrdinarily(r *resource, f failure) {
 		var again bool
 		if r.Restarts, again = policy.InPlace(r.Restarts, m.now); again {
 			r.RestartAt = max(m.now, r.LastStart+policy.Delay)
+			r.RestartCause = f.message
 			return
 		}
 	}

@@ -207,6 +207,10 @@ func TestWellAgain(t *testing.T) {
 	w.run(10 * time.Second)
 	w.want(map[string]string{"app": "Online"})
 	_, resources := w.m.Saved()
+	cause := resources["app"].RestartCause
+	if !slices.ContainsFunc(w.m.Report().Resources, func(r ResourceReport) bool { return r.Message == "restarted after a failure: "+cause }) {
+		t.Errorf("the report does not show the cause of the restart: %+v", w.m.Report())
+	}
 	if s := resources["app"]; s.FailReason != ReasonNone || s.FailMessage != "" || s.RestartAt != 0 || len(s.Restarts) != 2 {
 		w.failf("%+v", s)
 	}

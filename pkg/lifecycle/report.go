@@ -46,6 +46,14 @@ func (r *resource) progressMessage() string {
 	return r.op.message
 }
 
+// onlineMessage is the latest warning of the health checks, or else the cause of the last restart.
+func (r *resource) onlineMessage() string {
+	if r.note != "" || r.RestartCause == "" {
+		return r.note
+	}
+	return "restarted after a failure: " + r.RestartCause
+}
+
 func (m *Machine) shownQuiet(r *resource) (model.ResourceState, Reason, string) {
 	switch r.Phase {
 	case PhaseAdopting:
@@ -70,7 +78,7 @@ func (m *Machine) shownQuiet(r *resource) (model.ResourceState, Reason, string) 
 		case !r.verdict.keep && !m.frozen():
 			return model.ResourceOfflinePending, ReasonStopping, ""
 		default:
-			return model.ResourceOnline, ReasonNone, r.note
+			return model.ResourceOnline, ReasonNone, r.onlineMessage()
 		}
 	case PhaseIdle:
 	}

@@ -53,6 +53,7 @@ func (r *resource) resetFailures() {
 	r.Failed, r.Retrying = false, false
 	r.FailedAt, r.RestartAt = 0, 0
 	r.Restarts, r.Retries = nil, 0
+	r.RestartCause = ""
 	r.Unmet, r.UnmetCount = "", 0
 }
 

@@ -60,6 +60,8 @@ type SavedResource struct {
 	// Unsupported resource has failed as expected.
 	WasOnline   bool `json:"wasOnline,omitempty"`
 	Unavailable bool `json:"unavailable,omitempty"`
+	// RestartCause is the failure behind the latest of Restarts.
+	RestartCause string `json:"restartCause,omitempty"`
 	// PausedSince is when the disk stopped responding, 0 while it responds. PauseMessage is the first symptom.
 	PausedSince  time.Duration `json:"pausedSince,omitempty"`
 	PauseMessage string        `json:"pauseMessage,omitempty"`

@@ -2,12 +2,16 @@ package genericapplication
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/pidfd"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
@@ -38,21 +42,30 @@ func (t *Type) finish(ctx context.Context, inst *resourcetype.Instance, process 
 	if !known {
 		return recordedResult(inst, process.PID)
 	}
-	if !status.Exited() || status.ExitStatus() != 0 {
+	if !status.Exited() {
 		return fmt.Errorf("process %d %s", process.PID, describe(status, known))
 	}
-	return nil
+	return shellResult(process.PID, status.ExitStatus())
+}
+
+// shellResult translates the exit status of recordStatus.
+func shellResult(pid, status int) error {
+	var exit *proc.ExitError
+	switch {
+	case !errors.As(proc.ShellExit(status), &exit):
+		return nil
+	case exit.Signal != 0:
+		return fmt.Errorf("process %d was killed by %s", pid, unix.SignalName(exit.Signal))
+	}
+	return fmt.Errorf("process %d exited with status %d", pid, status)
 }
 
 // recordedResult returns nil if a OneShot that the previous agent started has exited with 0.
 func recordedResult(inst *resourcetype.Instance, pid int) error {
 	raw, _ := os.ReadFile(statusPath(inst)) // a missing file has no status
 	status, err := strconv.Atoi(strings.TrimSpace(string(raw)))
-	switch {
-	case err != nil:
+	if err != nil {
 		return fmt.Errorf("process %d ended without an exit status", pid)
-	case status != 0:
-		return fmt.Errorf("process %d exited with status %d", pid, status)
 	}
-	return nil
+	return shellResult(pid, status)
 }
