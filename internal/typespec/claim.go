@@ -23,16 +23,21 @@ const (
 	NodePort
 	// VirtualIPPort is a TCP port on the group's virtual IPs.
 	VirtualIPPort
+	// Unit is a systemd unit. Claim.Path is its name.
+	Unit
 )
 
 // Sharable reports whether any number of resources may have the same claim with this use.
 func (u Use) Sharable() bool { return u == HostPath || u == VirtualIPPort }
 
+// OwnerOnly reports whether the claim holds only while the resource runs on a host.
+func (u Use) OwnerOnly() bool { return u == MountPoint || u == Unit }
+
 func (u Use) String() string {
-	return [...]string{"device", "mount path", "data directory", "checkpoint", "agent state", "hostPath", "port", "port", "port"}[u]
+	return [...]string{"device", "mount path", "data directory", "checkpoint", "agent state", "hostPath", "port", "port", "port", "unit"}[u]
 }
 
-// Claim is a path or port of the hosts that a resource uses.
+// Claim is a path, port or unit of the hosts that a resource uses.
 type Claim struct {
 	Use Use
 	// Field is the path of the field in the Resource.

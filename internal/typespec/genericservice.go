@@ -10,6 +10,8 @@ var genericService = Type{
 	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.GenericService != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.Summary = s.GenericService.Unit
+		d.claimPath(Unit, "spec.genericService.unit", s.GenericService.Unit)
+		d.TimedByHost = s.PendingTimeout == nil
 		d.UsesNetworkName = s.GenericService.UseNetworkName
 		d.gate(version.Level2, "spec.genericService.useNetworkName", d.UsesNetworkName)
 	},

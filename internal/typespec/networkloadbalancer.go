@@ -8,6 +8,9 @@ var networkLoadBalancer = Type{
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.Summary = s.NetworkLoadBalancer.ClusterIP
 		d.Network = s.NetworkLoadBalancer.Network
+		if drain := s.NetworkLoadBalancer.DrainTimeout; drain != nil {
+			d.DrainTimeout = drain.Duration
+		}
 		d.VirtualIP, d.AddressField = s.NetworkLoadBalancer.ClusterIP, "spec.networkLoadBalancer.clusterIP"
 	},
 }

@@ -1,6 +1,7 @@
 package typespec
 
 import (
+	"path"
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -41,4 +42,9 @@ func Prevents(p *v1alpha1.AgentProblem, r *v1alpha1.Resource) bool {
 		return p.Object == ProblemObject(r)
 	}
 	return slices.Contains(CannotRunReasons, p.Reason) && Concerns(p, r)
+}
+
+// IsSystemProgram reports whether the path is in a directory of installed programs. No resource mounts anything there.
+func IsSystemProgram(program string) bool {
+	return slices.Contains([]string{"/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"}, path.Dir(program))
 }

@@ -5,6 +5,7 @@ package typespec
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/version"
@@ -70,6 +71,10 @@ type Description struct {
 	Parameters []v1alpha1.NameValue
 	Limits     *v1alpha1.Limits
 	Stop       *v1alpha1.Stop
+	// DrainTimeout is how long a stop waits for clients.
+	DrainTimeout time.Duration
+	// TimedByHost is set if the host's own configuration limits a start or stop, so that the API does not show the limit.
+	TimedByHost bool
 }
 
 // Gate is a field that needs a functional level.

@@ -261,6 +261,15 @@ func TestViolations(t *testing.T) {
 			plant:     func(w *world) { w.hosts["a"].Mounts = nil },
 			invariant: "L1", object: "Resource demo/shop-disk", message: "it is not present on that host", after: 19 * time.Second,
 		},
+		"a start that never ends": {
+			plant:     func(w *world) { starting(w) },
+			invariant: "L1", object: "ResourceGroup demo/shop", message: "is Pending", after: 200 * time.Second,
+		},
+		"a start within the unit's own timeout": {
+			plant: func(w *world) {
+				starting(w).Spec.ResourceParameters = v1alpha1.ResourceParameters{GenericService: &v1alpha1.GenericService{Unit: "db.service"}}
+			}, invariant: "L1", object: "ResourceGroup demo/shop", message: "is Pending", after: 200 * time.Second, notice: true,
+		},
 		"given up": {
 			plant: func(w *world) {
 				for _, r := range w.of("shop") {

@@ -118,8 +118,12 @@ func (s *scene) left(g *groupScene, r *v1alpha1.Resource, h *Host, facts []strin
 			}
 		}
 	}
-	return s.suspect(invariant, resourceObject(r), discriminator, message,
+	found := s.suspect(invariant, resourceObject(r), discriminator, message,
 		fmt.Sprintf("Remove it on %s by hand, once `quorate-agent audit --local` there shows that it is unused", h.Node), evidence...).within(grace)
+	if invariant == "S9" && g.releasing(h.Node) {
+		return found.excusedBy(g, h.Node)
+	}
+	return found
 }
 
 // quorate reports whether the host has a current lease in a quorate view. A host rejoins only after it has stopped everything.

@@ -79,15 +79,15 @@ func strayMembers(s *scene) []suspicion {
 			if report == nil || report.Epoch == 0 || report.Generation != 0 && report.Generation != n.Status.Agent.Generation || g.epochAt(n.Name) > 0 {
 				continue
 			}
-			grace := s.stopGrace()
-			if g.releasing(n.Name) {
-				grace = s.pendingGrace(g)
-			}
-			all = append(all, s.suspect("S9", g.object(), fmt.Sprint("stray ", n.Name, report.Epoch),
+			found := s.suspect("S9", g.object(), fmt.Sprint("stray ", n.Name, report.Epoch),
 				fmt.Sprintf("it is on %s, which is not one of its members", n.Name),
 				"Check the agent of "+n.Name+": it should stop groups that are not assigned to it; after an API server restore the node becomes a member again",
 				s.fromAPI("the agent of %s reports resources of the group at epoch %d", n.Name, report.Epoch), s.fromAPI("the group is %s", g.owner())).
-				within(grace))
+				within(s.stopGrace())
+			if g.releasing(n.Name) {
+				found = found.within(s.pendingGrace(g)).excusedBy(g, n.Name)
+			}
+			all = append(all, found)
 		}
 	}
 	return all

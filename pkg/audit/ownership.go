@@ -261,6 +261,9 @@ func (s *scene) waits(g *groupScene, node string) suspicion {
 	}
 	if g.state == model.GroupPending {
 		found = found.within(s.pendingGrace(g))
+		for _, n := range s.members() {
+			found = found.excusedBy(g, n.Name)
+		}
 	}
 	if g.state == model.GroupFailed || g.anyFailed() || g.Status.FailedSince != nil || g.state != model.GroupOnline && g.idleByChoice() {
 		found = found.notice()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -101,12 +102,32 @@ func (s *scene) stopGrace() time.Duration { return s.selfFence + s.options.Stop 
 func (s *scene) pendingGrace(g *groupScene) time.Duration {
 	longest := v1alpha1.DefaultPendingTimeout
 	for _, r := range g.resources {
-		longest = max(longest, snapshot.Timing(r, s.Objects.Cluster).Pending)
-		if stop := typespec.Describe(&r.Spec).Stop; stop != nil && stop.Timeout != nil {
+		d := typespec.Describe(&r.Spec)
+		longest = max(longest, snapshot.Timing(r, s.Objects.Cluster).Pending, d.DrainTimeout)
+		if stop := d.Stop; stop != nil && stop.Timeout != nil {
 			longest = max(longest, stop.Timeout.Duration)
 		}
 	}
 	return s.options.Pending + longest - v1alpha1.DefaultPendingTimeout
+}
+
+// excusedBy turns the suspicion into a notice while systemd starts or stops a unit of the group on the node. The unit's own timeout
+// applies then, which may be unlimited. The notice has its own key, so that it cannot hide a later violation.
+func (s suspicion) excusedBy(g *groupScene, node string) suspicion {
+	for _, r := range g.resources {
+		reason := ""
+		if m := snapshot.OnNode(r, node); m != nil {
+			reason = m.Reason
+		} else if r.Status.Node == node {
+			reason = r.Status.Reason
+		}
+		underWay := reason == string(lifecycle.ReasonStarting) || reason == string(lifecycle.ReasonStopping)
+		if underWay && typespec.Describe(&r.Spec).TimedByHost {
+			s.key += " timed by the host"
+			return s.notice()
+		}
+	}
+	return s
 }
 
 func (s *scene) fromAPI(format string, args ...any) Evidence {

@@ -228,3 +228,11 @@ func (w *world) pass(d time.Duration) {
 		w.look()
 	}
 }
+
+// starting leaves the last resource of the group shop in its start, and returns it.
+func starting(w *world) *v1alpha1.Resource {
+	r := w.of("shop")[len(w.of("shop"))-1]
+	r.Status.State = v1alpha1.ResourceOnlinePending
+	r.Status.Reason = "Starting"
+	return r
+}

@@ -45,6 +45,8 @@ type Unit struct {
 	// SyslogIdentifier and ProtectHostname are the settings of the same names.
 	SyslogIdentifier string
 	ProtectHostname  bool
+	// OwnFiles says that the service sees files that the host does not, as with RootDirectory= or BindPaths=.
+	OwnFiles bool
 }
 
 // State is the part of a unit that changes as it runs.
@@ -76,6 +78,10 @@ func unitOf(p map[string]any) *Unit {
 	}
 	for _, from := range []string{"WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "TriggeredBy"} {
 		u.StartedBy = append(u.StartedBy, read[[]string](p, from)...)
+	}
+	u.OwnFiles = read[string](p, "RootDirectory") != "" || read[string](p, "RootImage") != "" || len(read[[]string](p, "ExtensionDirectories")) > 0
+	for _, mounts := range []string{"BindPaths", "BindReadOnlyPaths", "MountImages", "ExtensionImages"} {
+		u.OwnFiles = u.OwnFiles || len(read[[][]any](p, mounts)) > 0
 	}
 	u.RevivedBy = slices.Concat(read[[]string](p, "UpheldBy"), read[[]string](p, "TriggeredBy"))
 	u.ActiveSince = timeout(p, "ActiveEnterTimestampMonotonic")

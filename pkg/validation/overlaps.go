@@ -23,7 +23,7 @@ var agentDirectories = []string{typespec.AgentStateDir, "/run/quorate", "/etc/qu
 type hostClaim struct {
 	typespec.Claim
 	by *v1alpha1.Resource
-	// key is the clean path, or the port number.
+	// key is the clean path, the port number or the unit.
 	key string
 	// finding is an error, or else the first warning.
 	finding *Finding
@@ -133,6 +133,8 @@ func (s *scope) lose(c *hostClaim, message string, strict, unsafe bool) {
 	reason := v1alpha1.ResourceReasonPathInUse
 	if c.Port != 0 {
 		reason = v1alpha1.ResourceReasonAddressInUse
+	} else if c.Use == typespec.Unit {
+		reason = v1alpha1.ResourceReasonNameInUse
 	}
 	f := aboutResource(c.by, c.Field, reason, message)
 	f.Warning = !strict && s.isAccepted(c)
@@ -169,8 +171,8 @@ func collide(a, b *hostClaim) bool {
 		return a.Use != typespec.NodeState && !sameGroup // a container may see the files of its group
 	case b.Use == typespec.NodeState:
 		return a.Use == typespec.NodeState // the HostPath or MountPoint that contains it is compared with the rest
-	case sameGroup && b.Use == typespec.MountPoint:
-		// A group may nest its disks, and keep a disk offline that replaces another.
+	case sameGroup && b.Use.OwnerOnly():
+		// A group may nest its disks, and keep a resource offline that replaces another.
 		return a.key == b.key && a.by.Spec.DesiredState != v1alpha1.DesiredOffline && b.by.Spec.DesiredState != v1alpha1.DesiredOffline
 	}
 	return true
@@ -217,6 +219,9 @@ func collision(keeper, loser *hostClaim) string {
 	if loser.Port != 0 {
 		return fmt.Sprintf("%s uses port %d on the same hosts: choose another port", other, loser.Port)
 	}
+	if loser.Use == typespec.Unit {
+		return fmt.Sprintf("%s runs %s on the same hosts: use another unit, or another instance of a template", other, loser.key)
+	}
 	advice := "choose another path"
 	if keeper.Use == typespec.Checkpoint && loser.Use == typespec.Checkpoint {
 		advice = "name each path in only one resource"
@@ -231,7 +236,7 @@ func (s *scope) mayMeet(a, b *hostClaim) bool {
 		return true
 	}
 	// Anti-affinity separates only the owners. Other claims outlast the group's stay on a host, or exist on all its possible owners.
-	if a.Use == typespec.MountPoint && b.Use == typespec.MountPoint && s.keptApart(s.groups[first], s.groups[second]) {
+	if a.Use.OwnerOnly() && b.Use.OwnerOnly() && s.keptApart(s.groups[first], s.groups[second]) {
 		return false
 	}
 	owners := func(r *v1alpha1.Resource) []string {

@@ -49,6 +49,7 @@ func TestOverlappingClaims(t *testing.T) {
 		database = "postgreSQL: {dataDirectory: /srv/x/db, port: 7789}"
 		drbd     = "possibleOwners: [a, b], replicatedDisk: {device: /array/3, minor: 1, port: 7789}"
 		viewer   = "container: {mounts: [{hostPath: /srv/x}]}"
+		unit     = "genericService: {unit: a.service}"
 		saved    = "genericService: {unit: a.service}, checkpoints: [{path: /srv/x/conf}]"
 	)
 	node := func(address, subPath string) string {
@@ -56,6 +57,9 @@ func TestOverlappingClaims(t *testing.T) {
 			"mounts: [{hostPath: /srv/x, subPath: " + subPath + ", path: /var/lib/quorate}]}"
 	}
 	for name, tc := range map[string]struct{ first, second, reason string }{
+		"one unit":                        {unit, other + unit, "NameInUse"},
+		"one unit in a group":             {unit, unit, "NameInUse"},
+		"one unit on different nodes":     {"possibleOwners: [a], " + unit, other + "possibleOwners: [b], " + unit, ""},
 		"one mount path":                  {mount, other + mount2, "PathInUse"},
 		"one mount path in a group":       {mount, mount2, "PathInUse"},
 		"nested mounts":                   {mount, other + nested, "PathInUse"},

@@ -2,9 +2,13 @@ package genericservice
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
 )
@@ -48,6 +52,21 @@ func (s *subject) fit(ctx context.Context) (*systemd.Unit, error) {
 		return nil, unfit(ReasonUnitUnfit, "%s starts %s, outside the cluster's control: run systemctl disable --now %s", reviver.Name, u.Name, reviver.Name)
 	}
 	return u, nil
+}
+
+// programsInstalled fails if the unit starts a system program that the host lacks. A program elsewhere may be on a disk that is
+// mounted later, and a wrong report would keep the group from failing over.
+func programsInstalled(u *systemd.Unit) error {
+	for _, c := range u.Commands {
+		required := strings.HasPrefix(c.Setting, "ExecStart") && !slices.Contains(c.Flags, "ignore-failure")
+		if !required || u.OwnFiles || u.Stale || !typespec.IsSystemProgram(c.Path) {
+			continue
+		}
+		if _, err := os.Stat(c.Path); errors.Is(err, os.ErrNotExist) {
+			return unfit(resourcetype.ReasonToolMissing, "this host has no program %s, which %s runs: install it", c.Path, u.Name)
+		}
+	}
+	return nil
 }
 
 // firstInUse returns the first of the units that runs or is enabled, or nil. The others start nothing.

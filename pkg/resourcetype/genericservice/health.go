@@ -155,6 +155,9 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 	warning := ""
 	u, err := s.fit(ctx)
 	if err == nil {
+		err = programsInstalled(u)
+	}
+	if err == nil {
 		warning, err = s.autostartWarning(ctx, u)
 	}
 	var unfit *unfitError

@@ -126,6 +126,11 @@ func TestOutOfCharge(t *testing.T) {
 
 // TestCheck: what a host says of units that the cluster cannot run, each with what to do.
 func TestCheck(t *testing.T) {
+	starts := func(path string, flags ...string) func(*systemd.Unit) {
+		return func(u *systemd.Unit) {
+			u.Commands = []systemd.Command{{Setting: "ExecStart", Path: path, Flags: flags}}
+		}
+	}
 	running := systemd.State{Active: "active"}
 	for name, tc := range map[string]struct {
 		unit         string
@@ -147,6 +152,9 @@ func TestCheck(t *testing.T) {
 		"the agent":      {unit: agentUnit, reason: resourcetype.ReasonInvalidSpec, want: "part of Quorate"},
 		"no type":        {unit: "web", reason: resourcetype.ReasonInvalidSpec, want: "web.service"},
 		"a timer":        {unit: "web.timer", reason: resourcetype.ReasonInvalidSpec, want: "not a service"},
+		"no program":     {change: starts("/usr/sbin/absent"), reason: resourcetype.ReasonToolMissing, want: "no program /usr/sbin/absent"},
+		"optional step":  {change: starts("/usr/sbin/absent", "ignore-failure")},
+		"on a disk":      {change: starts("/srv/absent")},
 		"guarded socket": {
 			change: func(u *systemd.Unit) { u.RevivedBy, u.DropIns = []string{"web.socket"}, []string{guardName} },
 			other:  &systemd.Unit{Name: "web.socket", File: "enabled", State: running},

@@ -320,10 +320,7 @@ until grep -q begin $STATE/$NAME.stop.log; do sleep 0.2; done`,
 		stray:   strayIP,
 		missing: offNetwork("10.77.5.", "balancers"),
 		broken:  offNetwork("10.77.5.", ""),
-		exempt: map[string]string{
-			output:    noProgram,
-			placement: "it runs on every node, and a member without the network takes no traffic from the others",
-		},
+		exempt:  map[string]string{output: noProgram},
 	},
 	{
 		kind:    v1alpha1.TypeNetworkName,

@@ -32,7 +32,7 @@ var rules = []rule{
 		func(f *fixture) []check { return only(f.server, "probes", checkProbes) },
 	}},
 	// The operator's timeout is honoured. No default caps it.
-	{name: timeouts, unaudited: "the audit reports a group that is Pending for minutes under a timeout that only the workload knows", phases: []phase{
+	{name: timeouts, phases: []phase{
 		eachOperation(checkLongTimeout),
 		func(f *fixture) []check { return only(f.slowStart() != nil, "short", checkShortTimeout) },
 	}},
@@ -44,9 +44,7 @@ var rules = []rule{
 	}},
 	// A node that has reported that it cannot run a resource is not chosen, and previews say why.
 	{name: placement, phases: []phase{
-		func(f *fixture) []check {
-			return only(f.missing.cause != "" && f.exempt[placement] == "", "missing", checkPlacement)
-		},
+		func(f *fixture) []check { return only(f.missing.cause != "", "missing", checkPlacement) },
 	}},
 	// A resource that has never been online fails in place, and does not move a group that serves.
 	{name: neverOnline, phases: []phase{
@@ -278,13 +276,20 @@ func checkPlacement(c *cell) {
 	c.await("the stop", c.groupOffline)
 	repair := c.inject(c.missing, standby)
 	c.await("explain says why", c.prints([]string{"explain", "rg/" + c.name}, standby, c.missing.symptom))
-	c.patchGroup(`{"preferredOwners": ["node-b", "node-a"]}`)
+	if !c.balanced {
+		c.patchGroup(`{"preferredOwners": ["node-b", "node-a"]}`)
+	}
 	c.setGroup(v1alpha1.DesiredOnline)
 	c.await("the start on the other node", c.groupOnline(home))
 	c.throughout(c.bed.settle, "the node is avoided", func() error {
 		g := c.Group(c.name)
-		return cmp.Or(c.groupOnline(home)(), unless(len(g.Status.Failures) == 0, g.Status))
+		return cmp.Or(c.groupOnline(home)(), unless(len(g.Status.Failures) == 0 && len(g.Status.Members) <= 1, g.Status))
 	})
+	if c.balanced { // it cannot be moved
+		repair()
+		c.await("the repaired node joins", c.groupOnline(standby))
+		return
+	}
 	preview := []string{"move", c.name, standby, "--dry-run"}
 	if out, code := c.quorate(preview...); code == 0 || !strings.Contains(out, c.missing.symptom) {
 		c.Errorf("the preview of a move does not refuse it because of %s: exit code %d\n%s", c.missing.symptom, code, out)

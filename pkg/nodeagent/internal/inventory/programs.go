@@ -16,9 +16,6 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// systemDirectories hold installed programs. No resource mounts anything there.
-var systemDirectories = []string{"/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"}
-
 // attribute makes sure that placement can tell which resource a problem of its host check keeps from running.
 func attribute(p v1alpha1.AgentProblem, r *v1alpha1.Resource) v1alpha1.AgentProblem {
 	if slices.Contains(typespec.CannotRunReasons, p.Reason) && !typespec.Prevents(&p, r) {
@@ -82,7 +79,7 @@ func (c *programCheck) staysMissing(r *v1alpha1.Resource, program string) bool {
 	}
 	for provider := range snapshot.Providers(r, group) {
 		if typespec.TypeOf(&provider.Spec).RunsAsRoot { // it may mount or create anything
-			return slices.Contains(systemDirectories, filepath.Dir(program))
+			return typespec.IsSystemProgram(program)
 		}
 	}
 	return true
