@@ -96,7 +96,7 @@ func Run(ctx context.Context, opts Options) error {
 	leading, deposed := context.WithCancel(ctx)
 	defer deposed()
 	var anew atomic.Bool
-	mgr, err := newManager(cfg, opts, serving, func() {
+	mgr, err := newManager(cfg, servers, opts, serving, func() {
 		anew.Store(true)
 		deposed()
 	})
@@ -157,13 +157,13 @@ func restConfig(opts Options, precedence *inventory.Precedence) (*rest.Config, *
 // waitForAPI waits until the API server answers: a manager that is started before it is no failure.
 func waitForAPI(ctx context.Context, cfg *rest.Config) error {
 	short := rest.CopyConfig(cfg)
-	short.Timeout = 2 * time.Second
+	short.Timeout = 2 * apiservers.MaxTimeout
 	server, err := discovery.NewDiscoveryClientForConfig(short)
 	if err != nil {
 		return fmt.Errorf("creating the API client: %w", err)
 	}
 	for told := false; ; told = true {
-		_, err := server.ServerVersion()
+		err := server.RESTClient().Get().AbsPath("/version").Do(ctx).Error()
 		if err == nil {
 			return nil
 		}
@@ -192,13 +192,13 @@ func newScheme() (*runtime.Scheme, error) {
 }
 
 // newManager makes the manager. deposed is called when another manager has taken the lead.
-func newManager(cfg *rest.Config, opts Options, serving metricsserver.Options, deposed func()) (ctrl.Manager, error) {
+func newManager(cfg *rest.Config, servers *apiservers.Servers, opts Options, serving metricsserver.Options, deposed func()) (ctrl.Manager, error) {
 	scheme, err := newScheme()
 	if err != nil {
 		return nil, err
 	}
 	hosts := &leadership.Hosts{}
-	lock, err := newLock(cfg, opts, hosts, deposed)
+	lock, err := newLock(cfg, servers, opts, hosts, deposed)
 	if err != nil {
 		return nil, err
 	}
@@ -255,7 +255,7 @@ func cacheOptions(opts Options) (cache.Options, error) {
 }
 
 // newLock makes the lock by which managers agree on a leader.
-func newLock(cfg *rest.Config, opts Options, hosts *leadership.Hosts, deposed func()) (resourcelock.Interface, error) {
+func newLock(cfg *rest.Config, servers *apiservers.Servers, opts Options, hosts *leadership.Hosts, deposed func()) (resourcelock.Interface, error) {
 	host := opts.Node
 	if host == "" {
 		name, err := os.Hostname()
@@ -264,9 +264,7 @@ func newLock(cfg *rest.Config, opts Options, hosts *leadership.Hosts, deposed fu
 		}
 		host = name
 	}
-	short := rest.CopyConfig(cfg)
-	short.Timeout = leadership.RenewDeadline / 2
-	leases, err := coordinationclient.NewForConfig(short)
+	leases, err := coordinationclient.NewForConfig(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("creating the Lease client: %w", err)
 	}
@@ -275,7 +273,7 @@ func newLock(cfg *rest.Config, opts Options, hosts *leadership.Hosts, deposed fu
 		Client:     leases,
 		LockConfig: resourcelock.ResourceLockConfig{Identity: identityOf(host)},
 	}
-	return leadership.NewLock(inner, hosts.Lost, deposed), nil
+	return leadership.NewLock(pacedLock{inner, servers.Timeout}, hosts.Lost, deposed), nil
 }
 
 // watchHosts lets the lock see the cached Nodes as soon as they are complete.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"sync/atomic"
+	"time"
 )
 
 // body is that of a response. When it breaks off, its server is given up: whoever watched would else begin again with the same one, and
@@ -14,6 +15,8 @@ type body struct {
 	servers *Servers
 	from    *server
 	request *http.Request
+	// succeeded says that the status is not an error.
+	succeeded bool
 	// closed says that the reader itself has ended it.
 	closed atomic.Bool
 }
@@ -21,13 +24,17 @@ type body struct {
 // watchBody looks at how a response ends. One that changes the protocol has no body to read.
 func (s *Servers) watchBody(response *http.Response, from *server) {
 	if response.StatusCode != http.StatusSwitchingProtocols {
-		response.Body = &body{ReadCloser: response.Body, servers: s, from: from, request: response.Request}
+		succeeded := response.StatusCode < http.StatusMultipleChoices
+		response.Body = &body{ReadCloser: response.Body, servers: s, from: from, request: response.Request, succeeded: succeeded}
 	}
 }
 
 // Read implements io.Reader.
 func (b *body) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
+	if n > 0 && b.succeeded {
+		b.servers.pace.delivered(time.Now())
+	}
 	if err == nil || errors.Is(err, io.EOF) || b.closed.Load() || b.request.Context().Err() != nil {
 		return n, err
 	}

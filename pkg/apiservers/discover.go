@@ -109,7 +109,7 @@ func (s *Servers) bypassService(ctx context.Context, endpoints []*server) {
 	defer cancel()
 	answers := make(chan answer, len(endpoints))
 	for _, one := range endpoints {
-		go func() { answers <- answer{one, one.probe(ctx)} }()
+		go one.ask(ctx, answers)
 	}
 	for range endpoints {
 		if a := <-answers; a.err == nil {

@@ -7,6 +7,8 @@
 // included. A request that was not sent, or that only reads, is sent to the next server; one that may have changed something is not:
 // its caller knows what to do with an error. There is no way back to the first server but the failure of the one in use.
 //
+// These limits only choose among servers. If no server meets them, or the API has been answering slowly, they grow to MaxTimeout.
+//
 // The servers' certificates are of one authority, and each is checked for the name by which it is dialed. A pod that is given
 // no servers finds them behind the Service default/kubernetes (Servers.Discover), and checks them for the Service's address.
 package apiservers

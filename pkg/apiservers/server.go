@@ -19,9 +19,10 @@ import (
 
 // server is one API server.
 type server struct {
-	url       *url.URL
-	dialer    *connrotation.Dialer
-	transport *http.Transport
+	url         *url.URL
+	connections *connrotation.ConnectionTracker
+	// transport has the short limits, and patient those of kubectl.
+	transport, patient *http.Transport
 	// prober has connections of its own, so that nothing that is under way delays it.
 	prober  http.RoundTripper
 	probing *http.Transport
@@ -34,15 +35,24 @@ func newServer(config *rest.Config, u *url.URL, ping time.Duration) (*server, er
 	if err != nil {
 		return nil, fmt.Errorf("loading the credentials for API server %s: %w", u.Host, err)
 	}
-	dial := c.Dial
-	if dial == nil {
-		dial = (&net.Dialer{Timeout: dialTimeout, KeepAlive: 5 * time.Second}).DialContext
+	dial := func(timeout time.Duration) connrotation.DialFunc {
+		if c.Dial != nil {
+			return c.Dial
+		}
+		return (&net.Dialer{Timeout: timeout, KeepAlive: 5 * time.Second}).DialContext
 	}
-	s := &server{url: u, dialer: connrotation.NewDialer(dial)}
-	s.transport = transport(c, s.dialer.DialContext, tlsConfig)
-	s.transport.ForceAttemptHTTP2 = true
-	s.transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: ping}
-	s.probing = transport(c, dial, tlsConfig)
+	s := &server{url: u, connections: connrotation.NewConnectionTracker()}
+	multiplexed := func(connect, ping time.Duration) *http.Transport {
+		t := transport(c, connrotation.NewDialerWithTracker(dial(connect), s.connections).DialContext, tlsConfig)
+		t.TLSHandshakeTimeout = connect
+		t.ForceAttemptHTTP2 = true
+		t.HTTP2 = &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: ping}
+		return t
+	}
+	s.transport = multiplexed(dialTimeout, ping)
+	s.patient = multiplexed(MaxTimeout, MaxTimeout)
+	// The kernel accepts connections even for a starved server. A longer dial would only notice the return of a host later.
+	s.probing = transport(c, dial(2*dialTimeout), tlsConfig)
 	if s.prober, err = rest.HTTPWrappersForConfig(c, s.probing); err != nil {
 		return nil, fmt.Errorf("loading the credentials for API server %s: %w", u.Host, err)
 	}
@@ -58,14 +68,14 @@ func transport(c *rest.Config, dial func(context.Context, string, string) (net.C
 		tlsConfig = tlsConfig.Clone()
 	}
 	return &http.Transport{
-		Proxy: proxy, DialContext: dial, TLSClientConfig: tlsConfig, TLSHandshakeTimeout: dialTimeout,
+		Proxy: proxy, DialContext: dial, TLSClientConfig: tlsConfig, TLSHandshakeTimeout: MaxTimeout,
 		MaxIdleConnsPerHost: 25, IdleConnTimeout: 90 * time.Second, DisableCompression: c.DisableCompression,
 	}
 }
 
 // roundTrip sends a request to this server. repeatable says that after an error it may be sent to another: it was not sent, or changes
 // nothing, and its body can be had again.
-func (s *server) roundTrip(request *http.Request) (response *http.Response, repeatable bool, err error) {
+func (s *server) roundTrip(request *http.Request, patient bool) (response *http.Response, repeatable bool, err error) {
 	var sent atomic.Bool
 	ctx := httptrace.WithClientTrace(request.Context(), &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { sent.Store(true) }})
 	out := request.Clone(ctx)
@@ -77,7 +87,11 @@ func (s *server) roundTrip(request *http.Request) (response *http.Response, repe
 		}
 		repeatable = true
 	}
-	response, err = s.transport.RoundTrip(out)
+	over := s.transport
+	if patient {
+		over = s.patient
+	}
+	response, err = over.RoundTrip(out)
 	if err != nil {
 		reads := request.Method == http.MethodGet || request.Method == http.MethodHead
 		return nil, repeatable && (!sent.Load() || reads), fmt.Errorf("API server %s: %w", s.url.Host, err)
@@ -115,6 +129,7 @@ func (s *server) probe(ctx context.Context) error {
 
 // closeAll closes all connections, but for those of the probes.
 func (s *server) closeAll() {
-	s.dialer.CloseAll()
+	s.connections.CloseAll()
+	s.patient.CloseIdleConnections()
 	s.transport.CloseIdleConnections()
 }

@@ -42,6 +42,7 @@ type Servers struct {
 	current atomic.Pointer[server]
 	// behindService says that first is the Service default/kubernetes, and that no other server was named.
 	behindService bool
+	pace          pace
 	// switched is told, in its own time, of each change.
 	mu       sync.Mutex
 	switched func(from, to string, why error)
@@ -169,53 +170,6 @@ func (s *Servers) after(one *server) []*server {
 	return others
 }
 
-// Probe asks the server in use for /readyz, and the others too when it has not answered after a short while. If it is not ready the
-// first of them that is, is used from then on. The error says why none is. It takes a ProbeTimeout at most.
-func (s *Servers) Probe(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, ProbeTimeout)
-	defer cancel()
-	one := s.using()
-	others := s.after(one)
-	mine := make(chan error, 1)
-	go func() { mine <- one.probe(ctx) }()
-	timer := time.NewTimer(hedge)
-	defer timer.Stop()
-	var err error
-	answered := true
-	select {
-	case err = <-mine:
-		if err == nil {
-			return nil
-		}
-	case <-timer.C:
-		answered = false
-	}
-	answers := make(chan answer, len(others))
-	for _, o := range others {
-		go func() { answers <- answer{o, o.probe(ctx)} }()
-	}
-	if !answered {
-		if err = <-mine; err == nil {
-			return nil
-		}
-	}
-	failures := []error{err}
-	for range others {
-		a := <-answers
-		if a.err == nil {
-			s.abandon(one, a.from, err)
-			return nil
-		}
-		failures = append(failures, a.err)
-	}
-	return errors.Join(failures...)
-}
-
-type answer struct {
-	from *server
-	err  error
-}
-
 // LogSwitches tells the log when another server is taken into use.
 func (s *Servers) LogSwitches(log logr.Logger) {
 	s.OnSwitch(func(from, to string, why error) {
@@ -235,7 +189,7 @@ func (s *Servers) Run(ctx context.Context, log logr.Logger) {
 			return
 		case <-ticker.C:
 			// That none is ready is no news here: every request says so.
-			_ = s.Probe(ctx)
+			_ = s.Check(ctx, ProbeTimeout)
 		}
 	}
 }
@@ -246,24 +200,41 @@ func (s *Servers) RoundTrip(request *http.Request) (*http.Response, error) {
 		defer request.Body.Close() // what is sent is a copy of it
 	}
 	one := s.using()
+	var attempts []attempt
+	for _, to := range append([]*server{one}, s.after(one)...) {
+		attempts = append(attempts, attempt{to, s.pace.slow()})
+	}
 	var failures []error
-	for _, next := range append(s.after(one), nil) {
-		response, repeatable, err := one.roundTrip(request)
+	for i := 0; ; i++ {
+		try, began := attempts[i], time.Now()
+		response, repeatable, err := try.to.roundTrip(request, try.patient)
 		if err == nil {
-			s.watchBody(response, one)
+			if try.patient && !s.pace.slow() {
+				s.pace.answeredAfter(time.Since(began))
+			}
+			s.watchBody(response, try.to)
 			return response, nil
 		}
 		failures = append(failures, err)
 		if request.Context().Err() != nil {
 			break // it says nothing of the server
 		}
-		if next != nil {
-			s.abandon(one, next, err)
+		if !try.patient && time.Since(began) >= pingTimeout { // a short limit has expired, so the server may only be slow
+			attempts = append(attempts, attempt{try.to, true})
 		}
-		if next == nil || !repeatable {
+		if i == len(attempts)-1 {
 			break
 		}
-		one = next
+		s.abandon(try.to, attempts[i+1].to, err)
+		if !repeatable {
+			break
+		}
 	}
 	return nil, errors.Join(failures...)
+}
+
+// attempt is one try of a request. Short limits only choose among servers: if none meets them, the slow ones get kubectl's.
+type attempt struct {
+	to      *server
+	patient bool
 }

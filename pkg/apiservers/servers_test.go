@@ -45,6 +45,8 @@ type fakeServer struct {
 	abort    atomic.Bool
 	posts    atomic.Int64
 	watches  atomic.Int64
+	// delay is how long each new connection waits for its handshake.
+	delay atomic.Int64
 
 	l      net.Listener
 	mu     sync.Mutex
@@ -119,6 +121,7 @@ func (f *fakeServer) forward() {
 		for _, way := range [][2]net.Conn{{conn, other}, {other, conn}} {
 			go func() {
 				defer way[1].Close()
+				time.Sleep(time.Duration(f.delay.Load()))
 				b := make([]byte, 32<<10)
 				for {
 					n, err := way[0].Read(b)

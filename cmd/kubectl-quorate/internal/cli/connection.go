@@ -53,7 +53,9 @@ func (env *Env) RESTConfig() (*rest.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	config = servers.Config()
+	if len(servers.Hosts()) > 1 { // a single server gets the transport and the time limits of kubectl
+		config = servers.Config()
+	}
 	if env.waiting != nil {
 		config.Wrap(env.waiting.wrap)
 	}

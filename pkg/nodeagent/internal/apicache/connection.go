@@ -22,8 +22,7 @@ const (
 	probeInterval = time.Second
 	// fastProbeInterval is both where the nodes decide themselves when it is gone: then it is found out within 1.5 s (J1).
 	fastProbeInterval = 500 * time.Millisecond
-	// probeFailures in a row make the API server unreachable. Connections are dropped, and everything is listed anew afterwards, only when
-	// as many at probeInterval would have failed: a server that is slow for a moment is not given more to do.
+	// probeFailures in a row make the API server unreachable.
 	probeFailures = 2
 )
 
@@ -121,12 +120,14 @@ func (c *Connection) Run(ctx context.Context) {
 	stop := func() {}
 	defer func() { stop() }()
 	failures, connected := 0, false
+	lastReady := time.Now()
 	for {
 		if now := c.interval(); now != interval {
 			interval = now
 			ticker.Reset(now)
 		}
 		if err := c.probe(ctx, interval); err == nil {
+			lastReady = time.Now()
 			if failures = 0; !c.reached.Load() {
 				c.cfg.Log.Info("The API server is reachable")
 				if !connected {
@@ -147,8 +148,8 @@ func (c *Connection) Run(ctx context.Context) {
 				c.reached.Store(false)
 				c.cfg.Observer.ReachabilityChanged(ctx, false)
 			}
-			mayHang := !errors.Is(err, errEtcdFull) && time.Duration(failures)*interval >= probeFailures*probeInterval
-			if connected && mayHang {
+			silence := min(time.Since(lastReady), time.Since(c.servers.LastData()))
+			if connected && failures >= probeFailures && connectionsLost(err, silence) {
 				connected = false
 				// A connection that hangs would keep a write or a watch for minutes.
 				c.servers.CloseAll()
@@ -169,13 +170,31 @@ func (c *Connection) interval() time.Duration {
 	return probeInterval
 }
 
-// probe probes the servers once, for no longer than limit.
-func (c *Connection) probe(ctx context.Context, limit time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	if err := c.servers.Probe(ctx); err != nil || !c.etcdFull.Load() {
+// connectionsLost reports whether to drop all connections after a failed probe, and to list everything again afterwards. That adds
+// load, so a server that may only be slow gets much longer.
+func connectionsLost(err error, silence time.Duration) bool {
+	switch {
+	case errors.Is(err, errEtcdFull):
+		return false
+	case errors.Is(err, apiservers.ErrNoAnswer):
+		return silence >= apiservers.MaxTimeout
+	}
+	return silence >= probeFailures*probeInterval
+}
+
+// probe probes the servers once. usual is the time limit unless they are slow.
+func (c *Connection) probe(ctx context.Context, usual time.Duration) error {
+	began := time.Now()
+	err := c.servers.Check(ctx, usual)
+	onlySlow := c.reached.Load() && errors.Is(err, apiservers.ErrNoAnswer) && c.servers.LastData().After(began)
+	if err != nil && !onlySlow {
 		return err
 	}
+	if !c.etcdFull.Load() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.servers.Timeout(usual))
+	defer cancel()
 	return c.probeWrite(ctx)
 }
 
@@ -240,5 +259,9 @@ func (c *Connection) UncheckedReader() *Reader {
 	if c.objects == nil {
 		return nil
 	}
-	return &Reader{Cache: c.objects, Server: c.client}
+	w := &Reader{Cache: c.objects, Server: c.client}
+	if c.Reachable() {
+		w.minTimeout = c.servers.Timeout(0)
+	}
+	return w
 }

@@ -31,8 +31,7 @@ var ResourceIndexes = map[string]func(*v1alpha1.Resource) string{
 	},
 }
 
-// DirectTimeout bounds a direct read. The caller is the reconciler's goroutine, which must notice a loss of quorum without
-// delay.
+// DirectTimeout is the usual limit of a direct read. It is short because the reconciler applies no assignment meanwhile.
 const DirectTimeout = 400 * time.Millisecond
 
 // Reader reads the cluster's objects, from the API cache or from a journal's copy. Cached objects are shared and must not be
@@ -43,6 +42,16 @@ type Reader struct {
 	Server Server
 	// FromJournal is true if Cache is a journal's copy instead of the API cache.
 	FromJournal bool
+	// minTimeout is the time that the API server currently needs.
+	minTimeout time.Duration
+}
+
+// Timeout returns the limit for a request: usual, or more while the API server is reachable but slow. w may be nil.
+func (w *Reader) Timeout(usual time.Duration) time.Duration {
+	if w == nil {
+		return usual
+	}
+	return max(usual, w.minTimeout)
 }
 
 // Cache holds objects in memory: a kube.Cache, or a journal's copy. The argument of selects the kind and may be a nil
@@ -87,10 +96,10 @@ func typed[T kube.Object](found []kube.Object, err error) ([]T, error) {
 }
 
 // fresh asks the server, and returns nil for an object that is not there.
-func fresh[T kube.Object](ctx context.Context, s Server, key kube.Key, into T) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, DirectTimeout)
+func fresh[T kube.Object](ctx context.Context, w *Reader, key kube.Key, into T) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, w.Timeout(DirectTimeout))
 	defer cancel()
-	err := s.Get(ctx, key, into)
+	err := w.Server.Get(ctx, key, into)
 	if err == nil {
 		return into, nil
 	}
@@ -128,17 +137,17 @@ func (w *Reader) Resource(key kube.Key) (*v1alpha1.Resource, error) {
 
 // FreshCluster reads a Cluster from the API server, because the first formation must not rely on the cache (R11).
 func (w *Reader) FreshCluster(ctx context.Context, name string) (*v1alpha1.Cluster, error) {
-	return fresh(ctx, w.Server, kube.Key{Name: name}, &v1alpha1.Cluster{})
+	return fresh(ctx, w, kube.Key{Name: name}, &v1alpha1.Cluster{})
 }
 
 // FreshQuorumConfig reads a QuorumConfig from the API server, because forcing quorum must not rely on the cache.
 func (w *Reader) FreshQuorumConfig(ctx context.Context, name string) (*v1alpha1.QuorumConfig, error) {
-	return fresh(ctx, w.Server, kube.Key{Name: name}, &v1alpha1.QuorumConfig{})
+	return fresh(ctx, w, kube.Key{Name: name}, &v1alpha1.QuorumConfig{})
 }
 
 // FreshResource reads a Resource from the API server.
 func (w *Reader) FreshResource(ctx context.Context, key kube.Key) (*v1alpha1.Resource, error) {
-	return fresh(ctx, w.Server, key, &v1alpha1.Resource{})
+	return fresh(ctx, w, key, &v1alpha1.Resource{})
 }
 
 // Describes reports whether the Cluster is the one that a host with these settings belongs to. Any Cluster will do for a host that has
@@ -153,7 +162,7 @@ func (w *Reader) Describes(s *state.Settings) bool {
 
 // GroupDeleted asks the API server whether the group with this UID is really gone (O11).
 func (w *Reader) GroupDeleted(ctx context.Context, key kube.Key, uid string) (bool, error) {
-	g, err := fresh(ctx, w.Server, key, &v1alpha1.ResourceGroup{})
+	g, err := fresh(ctx, w, key, &v1alpha1.ResourceGroup{})
 	if err != nil {
 		return false, err
 	}

@@ -79,7 +79,7 @@ const (
 
 // readKeys reads the heartbeat keys, the one that signs first. No error tells anything of their content.
 func readKeys(ctx context.Context, w *apicache.Reader, ref v1alpha1.SecretReference) ([][]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, apicache.DirectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, w.Timeout(apicache.DirectTimeout))
 	defer cancel()
 	var secret kube.Secret
 	if err := w.Server.Get(ctx, kube.Key{Namespace: ref.Namespace, Name: ref.Name}, &secret); err != nil {

@@ -50,7 +50,7 @@ func (e *Enroller) refreshKubeconfig(ctx context.Context, w *apicache.Reader, q 
 
 // readKubeconfig reads the credential of a Lease witness from its Secret.
 func readKubeconfig(ctx context.Context, w *apicache.Reader, ref v1alpha1.SecretReference) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, apicache.DirectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, w.Timeout(apicache.DirectTimeout))
 	defer cancel()
 	var secret kube.Secret
 	if err := w.Server.Get(ctx, kube.Key{Namespace: ref.Namespace, Name: ref.Name}, &secret); err != nil {

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/go-logr/logr"
 	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/client-go/util/workqueue"
@@ -181,10 +180,10 @@ func (p *Publisher) GroupReports() []monitor.GroupReport {
 func (p *Publisher) Run(ctx context.Context) {
 	var workers sync.WaitGroup
 	workers.Go(func() {
-		work(ctx, p.cfg.Log, p.nodes, func(ctx context.Context, _ string) error { return p.writeNode(ctx) })
+		work(ctx, p, p.nodes, func(ctx context.Context, _ string) error { return p.writeNode(ctx) })
 	})
 	for range resourceWriters {
-		workers.Go(func() { work(ctx, p.cfg.Log, p.resources, p.writeResource) })
+		workers.Go(func() { work(ctx, p, p.resources, p.writeResource) })
 	}
 	<-ctx.Done()
 	p.nodes.ShutDown()
@@ -192,18 +191,18 @@ func (p *Publisher) Run(ctx context.Context) {
 	workers.Wait()
 }
 
-func work[T comparable](ctx context.Context, log logr.Logger, queue workqueue.TypedRateLimitingInterface[T], write func(context.Context, T) error) {
+func work[T comparable](ctx context.Context, p *Publisher, queue workqueue.TypedRateLimitingInterface[T], write func(context.Context, T) error) {
 	for {
 		item, closed := queue.Get()
 		if closed {
 			return
 		}
-		bounded, cancel := context.WithTimeout(ctx, writeTimeout)
+		bounded, cancel := context.WithTimeout(ctx, p.cfg.API.Reader().Timeout(writeTimeout))
 		err := write(bounded, item)
 		cancel()
 		if err != nil {
 			if ctx.Err() == nil {
-				log.V(1).Info("Failed to write a status; retrying", "object", item, "reason", err.Error())
+				p.cfg.Log.V(1).Info("Failed to write a status; retrying", "object", item, "reason", err.Error())
 			}
 			queue.AddRateLimited(item)
 		} else {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/apiservers"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -40,6 +41,8 @@ type Reporter struct {
 	cfg ReporterConfig
 	// last is when the Lease was last renewed; zero while this node is not the reporter.
 	last time.Time
+	// failed says that the last renewal did not succeed. The next one allows for a slow API server.
+	failed bool
 }
 
 // NewReporter returns a reporter.
@@ -72,7 +75,9 @@ func (r *Reporter) Step(ctx context.Context, now time.Time) {
 	if now.Sub(r.last) < leaseRenewal {
 		return
 	}
-	if err := r.renew(ctx, now); err != nil {
+	err := r.renew(ctx, now)
+	r.failed = err != nil
+	if r.failed {
 		r.cfg.Log.Info("Failed to renew the reporter's Lease", "reason", err.Error())
 		return
 	}
@@ -80,7 +85,11 @@ func (r *Reporter) Step(ctx context.Context, now time.Time) {
 }
 
 func (r *Reporter) renew(ctx context.Context, now time.Time) error {
-	ctx, cancel := context.WithTimeout(ctx, leaseRenewal)
+	limit := leaseRenewal
+	if r.failed {
+		limit = apiservers.MaxTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	_, err := r.cfg.Writer.Apply(ctx, kube.Applied{
 		Kind: "Lease", Key: kube.Key{Namespace: v1alpha1.SystemNamespace, Name: v1alpha1.ReporterLeaseName(r.cfg.Cluster)},

@@ -124,7 +124,7 @@ func (c *Cache) lookUpCurrent(key kube.Key) (data map[string][]byte, found bool)
 
 // readSecret reads a Secret. No error tells anything of its content.
 func readSecret(ctx context.Context, w *apicache.Reader, key kube.Key) (map[string][]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, w.Timeout(readTimeout))
 	defer cancel()
 	var secret kube.Secret
 	if err := w.Server.Get(ctx, key, &secret); apierrors.IsNotFound(err) {
