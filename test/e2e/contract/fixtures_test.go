@@ -308,8 +308,9 @@ networkLoadBalancer:
   drainTimeout: 30m
   portRules: [{name: echo, startPort: $PORT, protocol: TCP, affinity: None}]`,
 		// Twelve connections reach both members.
-		use:     "for i in $(seq 12); do echo hello | timeout 5 busybox nc $ADDRESS $PORT | grep -q hello; done",
-		outages: []string{dropAddress},
+		use: "for i in $(seq 12); do echo hello | timeout 5 busybox nc $ADDRESS $PORT | grep -q hello; done",
+		// A running balancer repairs its address and route, so only a restart needs the host's own address.
+		outages: []string{crash, dropAddress},
 		operations: []operation{{
 			name: stop, host: lab.Client, ownTimeout: true,
 			// The log is what comes back through a connection that is open during the drain.

@@ -360,7 +360,11 @@ func checkAlternative(c *cell) {
 func (c *cell) breakEverywhere(settings ...string) (repair func()) {
 	c.Helper()
 	c.startSubject(append(settings, restartOnce)...)
-	c.patchGroup(`{"failover": {"threshold": 1}, "failback": {"policy": "Never"}}`)
+	threshold := 1
+	if c.replicated {
+		threshold = 0 // a broken replica is not eligible, so a failover would stay unused until the repair
+	}
+	c.patchGroup(fmt.Sprintf(`{"failover": {"threshold": %d}, "failback": {"policy": "Never"}}`, threshold))
 	repair = c.inject(c.broken, nodes...)
 	for _, node := range []string{standby, home} {
 		_, _ = c.try(node, c.outages[0]) // it fails where nothing runs
