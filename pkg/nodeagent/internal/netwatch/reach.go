@@ -26,6 +26,9 @@ const (
 
 // probeResult is the result of one check of a network.
 type probeResult struct {
+	// noAddress says that no interface has the node's address on the network.
+	noAddress bool
+
 	// carrier says that the interface is up and has a link.
 	carrier bool
 	// asked are those who could be heard: other nodes, and gateways. heard says that one of them was.
@@ -37,6 +40,9 @@ type probeResult struct {
 
 // reach is this host's reachability on one network. The zero value means unknown.
 type reach struct {
+	// noAddress says that no interface has the node's address on the network.
+	noAddress bool
+
 	state v1alpha1.NetworkReach
 	// since is when the state began, in time since boot.
 	since time.Duration

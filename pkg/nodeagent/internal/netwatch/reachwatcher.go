@@ -122,7 +122,7 @@ func addressesOn(s *state.Settings, network string) (own netip.Addr, peers []net
 
 func (w *ReachWatcher) look(ctx context.Context, n *state.NetworkSettings, own netip.Addr, peers []netip.Addr, host *hostNetwork) probeResult {
 	i, found := host.interfaces[own]
-	l := probeResult{carrier: found && i.Flags&net.FlagUp != 0 && i.Flags&net.FlagRunning != 0}
+	l := probeResult{noAddress: !found, carrier: found && i.Flags&net.FlagUp != 0 && i.Flags&net.FlagRunning != 0}
 	if !l.carrier {
 		return l
 	}
@@ -207,7 +207,8 @@ func (w *ReachWatcher) take(network string, l probeResult) {
 		r = &reach{}
 		w.networks[network] = r
 	}
-	changed := r.look(w.cfg.Now(), l)
+	changed := r.look(w.cfg.Now(), l) || r.noAddress != l.noAddress
+	r.noAddress = l.noAddress
 	state := r.state
 	w.mu.Unlock()
 	if changed {
@@ -224,6 +225,10 @@ func (w *ReachWatcher) Annotate(interfaces []v1alpha1.AgentInterface) []v1alpha1
 	for i := range out {
 		if r := w.networks[out[i].Network]; r != nil {
 			out[i].Reach, out[i].ReachSince = r.state, &metav1.Time{Time: w.cfg.Boot.Add(r.since).Truncate(time.Second)}
+			// The list may be seconds old. With a stale interface, the host would look no worse than a peer that only hears nobody.
+			if r.noAddress {
+				out[i].Name, out[i].MTU = "", 0
+			}
 		}
 	}
 	return out
