@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/quorate/quorate/internal/appliers"
 )
 
 // Cache has copies of all objects of some kinds, and follows what changes. What it returns is shared: nothing may change it.
@@ -78,10 +80,10 @@ func (c *Cache) Transform(change func(Object) Object) error {
 
 func indexed(namespace, value string) string { return namespace + "/" + value }
 
-// withoutManagers drops who manages which field: it can be more than all the rest, and nobody here asks.
+// withoutManagers drops who manages which field: it can be more than all the rest. It keeps what a recovery needs.
 func withoutManagers(o any) (any, error) {
 	if object, err := meta.Accessor(o); err == nil {
-		object.SetManagedFields(nil)
+		object.SetManagedFields(appliers.Of(object))
 	}
 	return o, nil
 }

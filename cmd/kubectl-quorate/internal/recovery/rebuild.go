@@ -107,7 +107,7 @@ func (r *rebuilder) refill(ctx context.Context, all contents, wanted bool) error
 
 // createAsNew creates objects without their saved identities.
 func (r *rebuilder) createAsNew(ctx context.Context, missing []client.Object) error {
-	if err := errors.Join(r.createAll(ctx, missing), r.markRecovering(ctx, false)); err != nil {
+	if err := errors.Join(r.createAll(ctx, missing), inParallel(ctx, saved(r.file), r.returnFields), r.markRecovering(ctx, false)); err != nil {
 		return err
 	}
 	r.say("Created %d objects.%s", len(missing), list(labels(missing)))

@@ -36,6 +36,9 @@ func (r *rebuilder) takeOver(ctx context.Context) error {
 	if err := r.createAll(ctx, missing); err != nil {
 		return err
 	}
+	if err := inParallel(ctx, saved(r.file), r.returnFields); err != nil {
+		return err
+	}
 	r.say("The objects exist. Waiting for the manager to validate them.")
 	if all, err = r.awaitVerdicts(ctx); err != nil {
 		return err

@@ -70,7 +70,7 @@ func (r *rebuilder) create(ctx context.Context, o client.Object) error {
 	if cluster, ok := object.(*v1alpha1.Cluster); ok {
 		metav1.SetMetaDataAnnotation(&cluster.ObjectMeta, v1alpha1.RecoveringAnnotation, "true")
 	}
-	if err := r.api.Create(ctx, object); client.IgnoreAlreadyExists(err) != nil {
+	if err := r.api.Create(ctx, object, client.FieldOwner(creator)); client.IgnoreAlreadyExists(err) != nil {
 		return fmt.Errorf("creating %s: %w", label(o), err)
 	}
 	return nil
