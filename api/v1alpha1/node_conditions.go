@@ -110,6 +110,8 @@ const (
 	ProblemNoWatchdog = "NoWatchdog"
 	// ProblemMeshBlocked: the agent hears another member's heartbeats but has no TCP connection with it. Autonomy does not work.
 	ProblemMeshBlocked = "MeshBlocked"
+	// ProblemExcluded: the node held up the other members, and stays out of the cluster until the cause is gone.
+	ProblemExcluded = "Excluded"
 	// ProblemJournalPending: the API server is reachable, but the decisions that the agents made are not being written to it.
 	ProblemJournalPending = "JournalPending"
 	// ProblemCertificateExpiring: a client certificate of the agent expires soon, or has expired. The node stays Ready.

@@ -46,6 +46,8 @@ const (
 const (
 	heardAlive = 1 << iota
 	heardGrant
+	heardAwaited
+	heardUnlinked
 	heardEnd
 
 	recordWitness     = 1

@@ -80,6 +80,9 @@ func large() membership.Message {
 
 // in is what a version can say of a message.
 func in(version uint8, m membership.Message) membership.Message {
+	if version >= 4 && len(m.Heard) > 1 {
+		m.Heard[1].Awaited, m.Heard[1].Unlinked = true, true
+	}
 	if version < 3 {
 		m.Pending = false
 	}
@@ -159,7 +162,7 @@ func TestCodecGolden(t *testing.T) {
 			"0c", "01", "00", "02", "0102", // tentative
 		}, ""),
 		2: strings.Join([]string{
-			"51524842", "02", "01", "03", "1122334455667788", // magic, version, lowest, highest, cluster
+			"51524842", "02", "01", "04", "1122334455667788", // magic, version, lowest, highest, cluster
 			"0002", "0000000000000007", "000000000000012c", // sender, incarnation, sequence
 			"01", fmt.Sprintf("%08x", uint32(c.ids[0])), // keys
 			"0fff", "03", "8094ebdc03", "0c", // flags, generation, hold, highest view
@@ -174,12 +177,27 @@ func TestCodecGolden(t *testing.T) {
 			"63", "80cee4cd02", "0c01", "0901", // claim: witness, remaining, view, record
 		}, ""),
 		3: strings.Join([]string{
-			"51524842", "03", "01", "03", "1122334455667788", // magic, version, lowest, highest, cluster
+			"51524842", "03", "01", "04", "1122334455667788", // magic, version, lowest, highest, cluster
 			"0002", "0000000000000007", "000000000000012c", // sender, incarnation, sequence
 			"01", fmt.Sprintf("%08x", uint32(c.ids[0])), // keys
 			"1fff", "03", "8094ebdc03", "0c", // flags, generation, hold, highest view
 			"03", "010101", // nodes: 1, 2, 3
 			"05", "03" + "04" + "04" + "f0a204", "00" + "01" + "01" + "09", // heard
+			"07", "00", "00", "00", // proposal
+			"0c", "01", "03", "00", "00", // view
+			"09", "01", "00", "07", // committed
+			"0c", "01", "07", "63", "03", // tentative
+			"04", "04", "c0a907", // echo of node 3: two sequences behind, 120 ms ago
+			"0b", "01", // suspended from
+			"63", "80cee4cd02", "0c01", "0901", // claim: witness, remaining, view, record
+		}, ""),
+		4: strings.Join([]string{
+			"51524842", "04", "01", "04", "1122334455667788", // magic, version, lowest, highest, cluster
+			"0002", "0000000000000007", "000000000000012c", // sender, incarnation, sequence
+			"01", fmt.Sprintf("%08x", uint32(c.ids[0])), // keys
+			"1fff", "03", "8094ebdc03", "0c", // flags, generation, hold, highest view
+			"03", "010101", // nodes: 1, 2, 3
+			"05", "03" + "04" + "04" + "f0a204", "0c" + "01" + "01" + "09", // heard
 			"07", "00", "00", "00", // proposal
 			"0c", "01", "03", "00", "00", // view
 			"09", "01", "00", "07", // committed
@@ -265,11 +283,11 @@ func TestCodecRefuses(t *testing.T) {
 
 // TestCodecOtherVersion: of a datagram whose version is not understood, the sender and its versions are known, and nothing else.
 func TestCodecOtherVersion(t *testing.T) {
-	newer, err := NewCodec(1, Versions{Lowest: 3, Highest: 4}, [][]byte{keyA})
+	newer, err := NewCodec(1, Versions{Lowest: 3, Highest: 5}, [][]byte{keyA})
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := datagram(newer, 4, full())
+	d := datagram(newer, 5, full())
 	signed := sign(append(appendEnvelope(nil, 1, &d.Envelope), "a body of the future"...), keyA)
 	var got Datagram
 	err = codec(t, 1, keyA).Decode(signed, &got)
@@ -277,7 +295,7 @@ func TestCodecOtherVersion(t *testing.T) {
 	if !errors.As(err, &refused) || !errors.Is(err, ErrVersion) {
 		t.Fatalf("got %v, want a VersionError", err)
 	}
-	if refused.Envelope.From != 2 || refused.Envelope.Understood != (Versions{3, 4}) || refused.Own != Supported {
+	if refused.Envelope.From != 2 || refused.Envelope.Understood != (Versions{3, 5}) || refused.Own != Supported {
 		t.Errorf("%v does not tell who speaks what", refused)
 	}
 	if diff := cmp.Diff(membership.Message{}, got.Message, cmpopts.EquateEmpty()); diff != "" {
@@ -289,6 +307,13 @@ func TestCodecOtherVersion(t *testing.T) {
 }
 
 // TestVersion1Refuses: what version 1 cannot say and a peer has to know is refused, not left out.
+func TestOlderVersionsOmitComplaints(t *testing.T) {
+	c := codec(t, 1, keyA)
+	if !bytes.Equal(encode(t, c, 3, in(4, full())), encode(t, c, 3, full())) {
+		t.Error("version 3 carries flags that its readers refuse")
+	}
+}
+
 // TestPendingNeedsVersion3: a peer that would not learn of the journal hears nothing.
 func TestPendingNeedsVersion3(t *testing.T) {
 	c := codec(t, 1, keyA)

@@ -43,7 +43,7 @@ func (r *reader) messageFlags(m *membership.Message, end uint16) uint16 {
 	return flags
 }
 
-func heardFlags(h *membership.Heard) byte {
+func heardFlags(h *membership.Heard, version uint8) byte {
 	var flags byte
 	if h.Alive {
 		flags |= heardAlive
@@ -51,11 +51,18 @@ func heardFlags(h *membership.Heard) byte {
 	if h.Grant {
 		flags |= heardGrant
 	}
-	return flags
+	if h.Awaited {
+		flags |= heardAwaited
+	}
+	if h.Unlinked {
+		flags |= heardUnlinked
+	}
+	return flags % heardFlagsOfVersion(version)
 }
 
-func (r *reader) heardFlags(h *membership.Heard) {
-	flags := r.flags(heardEnd)
+func (r *reader) heardFlags(h *membership.Heard, version uint8) {
+	flags := r.flags(heardFlagsOfVersion(version))
+	h.Awaited, h.Unlinked = flags&heardAwaited != 0, flags&heardUnlinked != 0
 	h.Alive, h.Grant = flags&heardAlive != 0, flags&heardGrant != 0
 }
 

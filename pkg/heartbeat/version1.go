@@ -56,7 +56,7 @@ func appendVersion1(b []byte, m *membership.Message) []byte {
 
 func appendHeard(b []byte, h *membership.Heard) []byte {
 	b = binary.AppendUvarint(b, uint64(h.ID))
-	b = append(b, heardFlags(h))
+	b = append(b, heardFlags(h, legacyVersion))
 	b = binary.AppendUvarint(b, h.Incarnation)
 	b = binary.AppendUvarint(b, uint64(h.Generation))
 	return binary.AppendUvarint(b, h.Sequence)
@@ -111,7 +111,7 @@ func (r *reader) version1(d *Datagram) {
 
 func (r *reader) heard() membership.Heard {
 	h := membership.Heard{ID: model.NodeID(r.number(uint64(model.MaxNodeID)))}
-	r.heardFlags(&h)
+	r.heardFlags(&h, legacyVersion)
 	h.Incarnation = r.number(anyNumber)
 	h.Generation = model.Generation(r.number(anyNumber))
 	h.Sequence = r.number(anyNumber)

@@ -35,7 +35,7 @@ func (c *Codec) appendVersion2(b []byte, d *Datagram) ([]byte, error) {
 	}
 	for i := range m.Heard {
 		h := &m.Heard[i]
-		b = append(b, heardFlags(h))
+		b = append(b, heardFlags(h, d.Version))
 		b = binary.AppendUvarint(b, h.Incarnation)
 		b = binary.AppendUvarint(b, uint64(h.Generation))
 		b = binary.AppendUvarint(b, h.Sequence)
@@ -99,7 +99,7 @@ func (c *Codec) readVersion2(r *reader, d *Datagram) {
 	t.read(r, m)
 	for s := t.set(r); s.next(); {
 		h := membership.Heard{ID: t.ids[s.at]}
-		r.heardFlags(&h)
+		r.heardFlags(&h, d.Version)
 		h.Incarnation = r.number(anyNumber)
 		h.Generation = model.Generation(r.number(anyNumber))
 		h.Sequence = r.number(anyNumber)

@@ -25,6 +25,8 @@ type Config struct {
 	Witness WitnessConfig
 	// Blackout is how long a node whose keeping has ended waits for quorum to return in the same view (R13); 0 for not at all.
 	Blackout time.Duration
+	// ExcludeBlockers enables R17. All nodes must support it.
+	ExcludeBlockers bool
 }
 
 // NodeConfig is one node of the cluster.

@@ -62,10 +62,11 @@ func (m *Machine) PersistDone(now time.Duration, err error) {
 	m.settle(now)
 }
 
-// Muted reports whether the node sends nothing because its incarnation or generation is not durable yet.
+// Muted reports whether the node sends nothing because its incarnation or generation is not durable yet, or because it has
+// excluded itself (R17).
 func (m *Machine) Muted() bool {
 	d := m.durable()
-	return d.Incarnation != m.p.Incarnation || d.Generation != m.p.Generation
+	return d.Incarnation != m.p.Incarnation || d.Generation != m.p.Generation || m.exclusion.active
 }
 
 // durable is the state that may be announced. The caller of New writes before it sends, so all of its state may be.

@@ -25,6 +25,7 @@ type Machine struct {
 	// departure is the progress of Leave.
 	departure departure
 	first     firstAction
+	exclusion exclusion
 
 	// What has gathered since the last Ready.
 	persist  bool

@@ -113,6 +113,9 @@ type Heard struct {
 	Alive bool `json:"alive"`
 	// Grant promises to install no view without that peer until 1.03 x Hold after that datagram was received (R1).
 	Grant bool `json:"grant"`
+	// Awaited says that the peer has held up the sender for too long, and Unlinked that the two have no TCP connection (R17).
+	Awaited  bool `json:"awaited,omitempty"`
+	Unlinked bool `json:"unlinked,omitempty"`
 }
 
 // heard returns the entry for a node.

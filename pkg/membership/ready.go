@@ -132,6 +132,8 @@ type Status struct {
 	// the caller freezes or stops what it runs.
 	Blackout      bool
 	BlackoutUntil time.Duration
+	// Excluded says that this node stays out of the cluster because it blocked the others (R17).
+	Excluded bool
 	// Prevented says that this node forms no quorum, and waits for others that act (A41).
 	Prevented bool
 	Witness   WitnessStatus

@@ -24,4 +24,5 @@ const (
 	R13a Rule = "R13a" // only a view in which the node has acted is kept
 	R14a Rule = "R14a" // in a kept view, only a connected node that carries it is the taker of the witness
 	R15  Rule = "R15"  // after a blackout the view waits for its other members
+	R17  Rule = "R17"  // a member that blocks the others excludes itself
 )

@@ -34,6 +34,8 @@ func (m *Machine) send(now time.Duration) {
 			continue
 		}
 		h := Heard{ID: p.ID, Incarnation: p.Incarnation, Generation: p.Generation, Sequence: p.Sequence, Alive: !p.Silent}
+		h.Awaited = m.exclusion.own.awaited.has(int(p.ID))
+		h.Unlinked = m.exclusion.own.unlinked.has(int(p.ID))
 		if m.grants(p, now) {
 			h.Grant = true
 			p.PromisedUntil = max(p.PromisedUntil, p.LastHeard+m.promiseFor())

@@ -23,6 +23,7 @@ func (m *Machine) Status(now time.Duration) Status {
 		s.Blackout, s.StopAt, s.BlackoutUntil = true, m.v.Blackout.StopAt, m.v.Blackout.Until
 	}
 	s.Prevented, s.Witness = m.p.Prevent, m.witnessStatus(now)
+	s.Excluded = m.exclusion.active
 	if s.Acting {
 		s.Reporter = m.reporter()
 	}

@@ -24,6 +24,7 @@ func (m *Machine) Tick(now time.Duration) {
 	if m.v.Suspended.Number != 0 && m.v.SuspendedUntil <= now {
 		m.loseQuorum(now)
 	}
+	m.reviewExclusion(now)
 	m.proceed(now) // whatever had lapsed is over
 }
 

@@ -104,6 +104,7 @@ type Peer struct {
 	HighestView    uint64         `json:"highestView,omitempty"`
 	Committed      *quorum.Record `json:"-"`
 	Tentative      *quorum.Record `json:"-"`
+	complaints     complaints
 
 	// Places are those of View, Proposal, Committed and Tentative in Volatile.Said, from 1; 0 for none.
 	Places [4]int `json:"said,omitzero"`

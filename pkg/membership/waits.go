@@ -1,0 +1,144 @@
+package membership
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/pkg/model"
+)
+
+const (
+	// minPatience is how long a node waits for a member before its heartbeats say so.
+	minPatience = 2 * time.Second
+	// WaitExpiry is how long a Wait counts unless it is set again. A caller that hangs must not go on blaming others.
+	WaitExpiry = 1500 * time.Millisecond
+	// viewChange is the source of this package's own Wait.
+	viewChange = "view change"
+)
+
+// Wait says which members keep some work of this node from going on (R17).
+type Wait struct {
+	// For are the members. The node's own id means that it could not do its own part, so that it must not return from an exclusion.
+	For []model.NodeID
+	// Progress is any value that changes when the work advances. A change starts the wait again.
+	Progress uint64
+	// Patience is how long the work may normally stand still. Less than two seconds count as two.
+	Patience time.Duration
+}
+
+// timedWait is a Wait with the time at which it becomes overdue for each member.
+type timedWait struct {
+	progress uint64
+	expires  time.Duration
+	due      map[model.NodeID]time.Duration
+}
+
+// SetWait replaces the Wait of a source, which names the work. It takes effect with the next heartbeat.
+func (m *Machine) SetWait(source string, w Wait, now time.Duration) {
+	x := &m.exclusion
+	if len(w.For) == 0 || !m.cfg.ExcludeBlockers {
+		delete(x.waits, source)
+		return
+	}
+	before := x.waits[source]
+	continues := before.progress == w.Progress && now < before.expires
+	next := timedWait{progress: w.Progress, expires: now + WaitExpiry, due: map[model.NodeID]time.Duration{}}
+	for _, id := range w.For {
+		due, known := before.due[id]
+		if !known || !continues {
+			due = now + max(w.Patience, minPatience)
+		}
+		next.due[id] = due
+	}
+	if x.waits == nil {
+		x.waits = map[string]timedWait{}
+	}
+	x.waits[source] = next
+}
+
+// NeedsLinks reports whether the caller must keep SetLinks up to date.
+func (m *Machine) NeedsLinks() bool {
+	return m.exclusion.active || len(m.exclusion.waits) > 0 || m.peerWaits()
+}
+
+// SetLinks says for each peer whether the connection works that the sources of waits use. A peer that is not listed counts as linked.
+func (m *Machine) SetLinks(linked map[model.NodeID]bool) {
+	m.exclusion.unlinked = nil
+	for id, works := range linked {
+		if !works {
+			m.exclusion.unlinked.add(int(id))
+		}
+	}
+}
+
+func (m *Machine) peerWaits() bool {
+	for i := range m.v.Peers {
+		if p := &m.v.Peers[i]; !p.Silent && len(p.complaints.awaited) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// complaints is what one node's heartbeats say about the others.
+type complaints struct{ awaited, unlinked idSet }
+
+func complaintsIn(msg *Message) (c complaints) {
+	for i := range msg.Heard {
+		h := &msg.Heard[i]
+		if h.Awaited {
+			c.awaited.add(int(h.ID))
+		}
+		if h.Unlinked {
+			c.unlinked.add(int(h.ID))
+		}
+	}
+	return c
+}
+
+// updateComplaints sets what this node's heartbeats say. They list broken connections only while some node waits.
+func (m *Machine) updateComplaints(now time.Duration) {
+	x := &m.exclusion
+	m.SetWait(viewChange, Wait{For: m.lateForView(now), Patience: 2 * m.p.LongestHold}, now)
+	maps.DeleteFunc(x.waits, func(_ string, w timedWait) bool { return w.expires <= now })
+	x.own = complaints{}
+	x.unfit = false
+	for _, w := range x.waits {
+		for id, due := range w.due {
+			if id == m.cfg.Self {
+				x.unfit = true
+			} else if due <= now {
+				x.own.awaited.add(int(id))
+			}
+		}
+	}
+	if len(x.own.awaited) > 0 || m.peerWaits() {
+		x.own.unlinked = x.unlinked
+	}
+}
+
+// lateForView returns the members that keep this node from acting in the view that all have proposed, because they do not enter it.
+// That happens when a state disk cannot reserve the view's number (R12).
+func (m *Machine) lateForView(now time.Duration) []model.NodeID {
+	want := m.v.Proposal
+	installed := m.v.View != nil && slices.Equal(m.v.View.Members, want)
+	if len(want) == 0 || m.holdsView() || installed && (m.everyoneCarriesView() || m.actingUntil(now) > now) {
+		return nil
+	}
+	var late []model.NodeID
+	for i, o := range want {
+		p := m.peer(o.ID)
+		if p == nil {
+			continue
+		}
+		if !slices.Equal(p.Proposal, want) {
+			return nil
+		}
+		behind := p.View == nil || !slices.Equal(p.View.Members, want) || installed && p.View.ID.Number < m.v.View.ID.Number
+		if isCoordinator := i == 0; behind && (isCoordinator || installed) {
+			late = append(late, p.ID)
+		}
+	}
+	return late
+}
