@@ -12,11 +12,10 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// writeFinalizer holds a Node while it owns something, and lets it go when it does not: a Node that owns nothing can always be
-// deleted, with or without a manager.
+// writeFinalizer holds a Node while it owns a group or a vote, or is a member (R18).
 func (r *Reconciler) writeFinalizer(ctx context.Context, o *snapshot.Objects, n *v1alpha1.Node, owns int, view *model.View) error {
 	held := controllerutil.ContainsFinalizer(n, v1alpha1.DepartureFinalizer)
-	hold := mustStay(o, n, owns, view)
+	hold := mustStay(o, n, owns, view) || o.NodeInUse(n, view) != ""
 	if held == hold || hold && n.DeletionTimestamp != nil {
 		return nil
 	}

@@ -97,7 +97,9 @@ func (r *Reconciler) decide(ctx context.Context, o *snapshot.Objects, now time.T
 	if err := r.removeBegunMoves(ctx, o); err != nil {
 		return outcomeOf(err)
 	}
-	if o.JournalPending() {
+	// A Cluster without its identity has no view, so the round below only validates. The recovery waits for that, and the agents
+	// accept no replay before the recovery has finished (O31).
+	if o.JournalPending() && !o.AwaitsIdentity() {
 		// What was decided without the API server comes first. Its end is a change of a Node, which brings the next round.
 		r.memory(o.Name).Forget()
 		r.unheard.Delete(o.Name)

@@ -15,6 +15,7 @@ func (m *Machine) Receive(now time.Duration, from model.NodeID, msg *Message) {
 	}
 	switch {
 	case msg.Lead != nil && from == m.st.View.ID.Coordinator && from != m.cfg.Self:
+		m.leadsHeard++
 		m.takeLead(now, msg.Session, msg.Lead)
 	case msg.Follow != nil && msg.Follow.Overdue:
 		m.takeRequest(now)

@@ -103,6 +103,8 @@ type Machine struct {
 	report *Report
 	lead   *lead
 	follow *follow
+	// leadsHeard counts the messages of coordinators.
+	leadsHeard uint64
 	// unmerged says that the present view has a member with a journal that this node has not taken over.
 	unmerged bool
 	// cleanView says that at some time no member of the present view had a journal.

@@ -158,6 +158,8 @@ type Group struct {
 	SpecHash string `json:",omitempty"`
 	// ApplicationOnline says that a resource other than a disk, an address or a name is online, so a move would interrupt it.
 	ApplicationOnline bool `json:",omitempty"`
+	// NewlyDeparted names a resource that has moved to another group since the last assignment (O47).
+	NewlyDeparted string `json:",omitempty"`
 	// Unrunnable has, by node, why the node cannot run one of the resources. Such a node keeps the group, but does not take it.
 	Unrunnable map[string]string `json:",omitempty"`
 	// Unprepared is Unrunnable for resources that have never been online, and for lost networks. Such a node takes the group only if no other can.

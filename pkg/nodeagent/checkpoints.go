@@ -17,7 +17,7 @@ func (a *agent) initCheckpoints(now func() time.Duration) {
 	})
 	a.checkpoints = checkpoint.New(checkpoint.Config{
 		Log: a.log.WithName("checkpoints"), StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, Now: now, Snapshot: a.member.Snapshot,
-		Send: channel.Send, Wanted: a.checkpointedResources, OnStatusChange: a.publisher.ResourceChanged,
+		Send: channel.Send, Wanted: a.checkpointedResources, OnStatusChange: a.publisher.ResourceChanged, OnWait: a.member.SetWait,
 	})
 }
 

@@ -44,6 +44,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 	a.problems, a.guards, a.metrics = state.NewProblems(a.nodeChanged), process.NewGuards(a.nodeChanged), publish.NewMetrics()
 	a.member = member.New(member.Config{
 		Log: a.log, Now: now, Files: a.files, BootID: a.bootID, Lease: a.lease, Invalidated: guardian.Invalidated, OnChange: a.membershipChanged,
+		Linked: func() map[model.NodeID]bool { return a.links.Linked() },
 	})
 	a.publisher = publish.New(publish.Config{
 		Log: a.log.WithName("publisher"), NodeName: node, Boot: a.boot, API: &a.api, Writer: &a.client, Source: statusSource{a},
@@ -60,7 +61,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 	journalFile := state.ProbedFile{DiskFile: state.DiskFile(a.files.StatePath(journal.FileName)), Probed: a.stateProbed}
 	a.journal = journal.New(journal.Config{
 		Log: a.log.WithName("journal"), NodeName: node, Cluster: cluster, Boot: a.boot, Problems: a.problems, Gate: &a.gate,
-		Clock: systemClock{}, Disk: journalFile, Network: a.links,
+		Clock: systemClock{}, Disk: journalFile, Network: a.links, OnWait: a.member.SetWait,
 		Membership: a.member, Lease: a.lease, Node: journalNode{a}, Epochs: &a.store, Witness: &a.witness, Server: &a.client,
 	})
 	a.balancers = nlb.New(nlb.Config{

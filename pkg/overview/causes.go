@@ -42,7 +42,8 @@ func nodeFindings(o *snapshot.Objects, n *v1alpha1.Node) []Finding {
 			Next:    "set spec.maintenance to false when the work is done",
 		})
 	}
-	if agent := n.Status.Agent; agent != nil && ready != nil && ready.Reason != v1alpha1.NodeReasonDown {
+	excluded := snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemExcluded) // it is Down, but its agent runs and reports
+	if agent := n.Status.Agent; agent != nil && ready != nil && (ready.Reason != v1alpha1.NodeReasonDown || excluded) {
 		for _, p := range agent.Problems {
 			list = append(list, Finding{
 				Severity: Warning, Kind: "Node", Name: n.Name, Reason: p.Reason, Message: strings.TrimPrefix(p.Object+": "+p.Message, ": "),
@@ -72,6 +73,9 @@ func nodeReadiness(o *snapshot.Objects, n *v1alpha1.Node, ready *metav1.Conditio
 		return nil // the cluster's finding, or one of its own with all there is to say
 	case v1alpha1.NodeReasonDown:
 		next = "check the host's power and network, then " + checkAgent
+		if snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemExcluded) {
+			next = "repair the problems that the node reports; it then rejoins by itself"
+		}
 		if snapshot.ShutDownAsPlanned(n, o.Nodes) {
 			next = "the node shut down as planned: wait for its reboot, power it on, or on the host: systemctl start quorate-agent"
 		}

@@ -64,6 +64,7 @@ func findings(o *snapshot.Objects, now time.Time) []Finding {
 	list := slices.Concat(clusterFindings(o), quorumFindings(o), duplicateFindings(o, now))
 	for _, n := range o.Nodes {
 		list = append(list, nodeFindings(o, n)...)
+		list = append(list, deletionFindings(o, n)...)
 	}
 	if recoveryNeeded(o) == nil { // until the recovery, the groups' statuses say nothing about the hosts
 		byGroup := o.ResourcesByGroup()

@@ -36,6 +36,7 @@ var problemRemedies = map[string]string{
 	v1alpha1.ProblemStateDiskSlow:       "check the health and load of the disk that holds the agent's state directory",
 	v1alpha1.ProblemRunDirectoryFull:    "free space or inodes in the agent's run directory",
 	v1alpha1.ProblemRunStateDeleted:     "find the program that deleted the files, then restart the agent",
+	v1alpha1.ProblemExcluded:            "check the host's state directory, TCP to the other hosts on spec.heartbeat.port, and its access to the API server",
 	v1alpha1.ProblemMeshBlocked:         "allow TCP between the hosts on spec.heartbeat.port of the Cluster, in both directions",
 	v1alpha1.ProblemJournalPending:      "start a manager if none leads, and fix the other problems that the nodes report",
 	v1alpha1.ProblemCertificateExpiring: "issue a new certificate; put it into the agent's kubeconfig and restart the agent, or for the witness into its Secret",

@@ -37,6 +37,9 @@ func (p *planner) staleOwner(g *groupState) bool {
 	if g.EpochElsewhere >= g.Assignment.Epoch {
 		return true // an equal epoch is not above the other group's
 	}
+	if g.NewlyDeparted != "" {
+		return true // so that the owner refuses a restored backup that gives the resource back (O47)
+	}
 	if outranked(g, g.Assignment.Node) && p.ownerRuns(g) {
 		return true
 	}
@@ -91,6 +94,8 @@ func whyStale(g *groupState) string {
 	switch {
 	case g.EpochElsewhere >= a.Epoch:
 		return fmt.Sprintf("a resource that was moved here had epoch %d in its old group", g.EpochElsewhere)
+	case g.NewlyDeparted != "":
+		return "resource " + g.NewlyDeparted + " has moved to another group"
 	case outranked(g, a.Node):
 		return fmt.Sprintf("%s cannot replace a resource's status at epoch %d", a.Node, a.Epoch)
 	}

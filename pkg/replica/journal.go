@@ -187,14 +187,13 @@ func EpochOf(g *v1alpha1.ResourceGroup) int64 {
 	return g.Status.Assignment.Epoch
 }
 
-// Newest merges copies: the objects are those of the copy that has seen most of the API server, by resource version, the first of
+// Newest merges copies: the objects are those of the copy that has seen most of the API server (see compare), the first of
 // equals; each group has the status of the latest assignment that any copy knows, and what was asked for last on a host.
 func Newest(copies ...*Copy) *Copy {
 	var best *Copy
-	var seen uint64
 	for _, c := range copies {
-		if c != nil && (best == nil || c.seen() > seen) {
-			best, seen = c, c.seen()
+		if c != nil && (best == nil || c.compare(best) > 0) {
+			best = c
 		}
 	}
 	if best == nil {
@@ -226,6 +225,24 @@ func Newest(copies ...*Copy) *Copy {
 		out.KeepEpochs(c)
 	}
 	return &out
+}
+
+// compare orders copies by age. Resource versions start again in a new etcd and fall in a restored one, so they decide last. The
+// hosts' view numbers never fall (R3), and a recovery creates a new Cluster.
+func (c *Copy) compare(o *Copy) int {
+	history := 0
+	if c.Cluster != nil && o.Cluster != nil {
+		history = cmp.Or(cmp.Compare(c.lastView(), o.lastView()), c.Cluster.CreationTimestamp.Compare(o.Cluster.CreationTimestamp.Time))
+	}
+	return cmp.Or(history, cmp.Compare(c.seen(), o.seen()))
+}
+
+// lastView is the number of the view that the copy's Cluster shows.
+func (c *Copy) lastView() int64 {
+	if m := c.Cluster.Status.Membership; m != nil {
+		return m.ViewID.Number
+	}
+	return 0
 }
 
 // seen is the highest resource version of an object in the copy.

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/appliers"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -85,7 +86,7 @@ func metaOf(o metav1.ObjectMetaAccessor) *metav1.ObjectMeta {
 
 func strip(meta *metav1.ObjectMeta) {
 	if meta != nil {
-		meta.ManagedFields = nil
+		meta.ManagedFields = appliers.Of(meta)
 		delete(meta.Annotations, "kubectl.kubernetes.io/last-applied-configuration")
 	}
 }

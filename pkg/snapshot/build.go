@@ -25,12 +25,13 @@ type facts struct {
 	nodes    []*v1alpha1.Node
 	troubled []*v1alpha1.Node
 	level    int32
+	leaving  map[model.GroupKey][]*v1alpha1.Resource
 }
 
 func factsOf(o *Objects, view *model.View, opts Options) *facts {
 	return &facts{
 		view: view, invalid: opts.Invalid, advisory: advisoryDisks(o.Nodes), doubts: o.Doubts, nodes: o.Nodes,
-		troubled: troubledNodes(o.Nodes), level: o.FunctionalLevel(),
+		troubled: troubledNodes(o.Nodes), level: o.FunctionalLevel(), leaving: o.Leaving(),
 	}
 }
 

@@ -58,3 +58,16 @@ func (o *Objects) Leaving() map[model.GroupKey][]*v1alpha1.Resource {
 	}
 	return leaving
 }
+
+// newlyDeparted names a resource that has left an assigned failover group whose status does not list it yet, or returns "".
+func newlyDeparted(g *v1alpha1.ResourceGroup, leaving []*v1alpha1.Resource) string {
+	if a := g.Status.Assignment; a == nil || a.Node == "" {
+		return ""
+	}
+	for _, r := range leaving[:min(len(leaving), v1alpha1.MaxDeparted)] {
+		if !slices.ContainsFunc(g.Status.Departed, func(d v1alpha1.DepartedResource) bool { return d.UID == r.Identity() }) {
+			return r.Name
+		}
+	}
+	return ""
+}

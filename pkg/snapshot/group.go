@@ -50,6 +50,7 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		Members:             MembersNow(g, resources, reports, facts.view),
 		EpochFloor:          epochFloor(status, resources),
 		EpochElsewhere:      epochElsewhere(resources),
+		NewlyDeparted:       newlyDeparted(g, facts.leaving[Key(g)]),
 		Outranked:           outranked(g, resources),
 		DrainedFrom:         drainedFrom(status),
 		Doubt:               facts.doubts[g.Identity()],

@@ -30,7 +30,8 @@ func (o *Objects) journalAhead() bool {
 // 0 if there are none. The two statuses are separate writes and arrive in any order, so a journal may be pending (J14).
 func (o *Objects) UnreportedEpochs() (sum int64) {
 	published, _ := o.Published()
-	if published == nil || o.Cluster == nil || o.Cluster.Spec.Autonomy != v1alpha1.AutonomyEnabled {
+	// spec.autonomy does not matter: hosts that were cut off when it was disabled have gone on deciding.
+	if published == nil || o.Cluster == nil || !slices.ContainsFunc(o.Resources, showsHighEpoch) {
 		return 0
 	}
 	groups := make(map[model.GroupKey]*v1alpha1.ResourceGroup, len(o.Groups))
@@ -58,6 +59,10 @@ func (o *Objects) UnreportedEpochs() (sum int64) {
 		}
 	}
 	return sum
+}
+
+func showsHighEpoch(r *v1alpha1.Resource) bool {
+	return r.Status.Epoch > sessionGap || slices.ContainsFunc(r.Status.Members, func(m v1alpha1.ResourceMember) bool { return m.Epoch > sessionGap })
 }
 
 // unreported reports whether an epoch is high enough to be a session's, and the node does not report it for the group.

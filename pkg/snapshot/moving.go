@@ -40,3 +40,9 @@ func LetGo(r *v1alpha1.Resource, old *v1alpha1.ResourceGroup) bool {
 func Farewell(r *v1alpha1.Resource) string {
 	return fmt.Sprintf("group %s has released the resource to group %s", r.Status.GroupName, r.Spec.GroupName)
 }
+
+// mayEndRefusal reports whether an owner has newly reported a resource with a refused edit. A change of group may be waiting for that.
+func mayEndRefusal(before, after *v1alpha1.Resource) bool {
+	reported := before.Status.GroupName != after.Status.GroupName || before.Status.Epoch != after.Status.Epoch
+	return reported && (!Examined(after) || fallbackReason(after) != "" || Moving(before))
+}

@@ -32,7 +32,7 @@ func Touched(before, after *Objects) ([]int, bool) {
 		if sameVersion(before.Resources[i], r) {
 			continue
 		}
-		if !sameWish(before.Resources[i], r) || !sameAccepted(before.Resources[i], r) {
+		if !sameWish(before.Resources[i], r) || !sameAccepted(before.Resources[i], r) || mayEndRefusal(before.Resources[i], r) {
 			return nil, false
 		}
 		if at := after.place(GroupKeyOf(r)); at >= 0 {

@@ -52,7 +52,10 @@ func Group(f *GroupFacts) *v1alpha1.ResourceGroupStatus {
 		applyDecision(st, f)
 	}
 	raiseFloor(st, f.Model.Reports)
-	st.Departed = snapshot.NoteDeparted(st.Departed, f.Leaving, f.Resources)
+	newEpoch := f.Decision != nil && (f.Decision.Kind == policy.Assign || f.Decision.Kind == policy.Withdraw)
+	if f.Model.NewlyDeparted == "" || newEpoch { // a departure is written together with the epoch that it causes (O47)
+		st.Departed = snapshot.NoteDeparted(st.Departed, f.Leaving, f.Resources)
+	}
 	st.ObservedGeneration = f.Group.Generation
 	setState(st, f)
 	foldReport(st, f)
@@ -180,6 +183,7 @@ func served(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) (online, reached bo
 	reached = st.FailedSince == nil // a group that was given up is Failed until policy says otherwise
 	for _, r := range f.Resources {
 		mine := st.Assignment != nil && st.Owner != "" && r.Status.Epoch == st.Assignment.Epoch && r.Status.Node == st.Owner
+		mine = mine && st.State != v1alpha1.GroupOffline // a lost owner leaves its last statuses behind
 		if mine && snapshot.NotApplicable(r) {
 			continue
 		}

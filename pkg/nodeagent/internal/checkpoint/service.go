@@ -41,6 +41,7 @@ type Config struct {
 	Wanted func() map[string]bool
 	// OnStatusChange is called when Status has a new result for the resource.
 	OnStatusChange func(kube.Key)
+	OnWait         state.WaitFunc
 }
 
 // Service handles the checkpoints on one host. It implements monitor.Checkpointer.

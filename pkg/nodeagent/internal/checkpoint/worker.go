@@ -141,6 +141,7 @@ func (w *worker) step() bool {
 		s.send(w.uid, e)
 	}
 	w.publish()
+	w.reportWait()
 	if w.stopping != nil && (w.machine.Safe() || !w.machine.Owner()) {
 		close(w.stopping.done)
 		w.stopping = nil
@@ -149,6 +150,14 @@ func (w *worker) step() bool {
 	defer s.mu.Unlock()
 	w.busy = false
 	return true
+}
+
+// reportWait names the members that delay a start (R17). No client waits for a save. The former owner may be reading a slow file
+// system, so it gets the time to answer that it is stalled.
+func (w *worker) reportWait() {
+	wait := w.machine.Wait(false)
+	wait.Patience = stalledAfter
+	w.service.cfg.OnWait.Report("checkpoint "+w.uid, wait)
 }
 
 func (w *worker) saving() bool { return w.want.running && len(w.want.roots) > 0 }

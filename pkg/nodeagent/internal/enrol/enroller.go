@@ -25,6 +25,7 @@ type Membership interface {
 	Reconfigure(ctx context.Context, s *state.Settings) error
 	Form(ctx context.Context, members []model.NodeID) error
 	Reset(ctx context.Context, seed membership.Persistent) error
+	Leave(ctx context.Context) error
 }
 
 // Workloads is the group reconciler. Its methods are called from within Sync, on the reconciler's own goroutine.
@@ -33,6 +34,8 @@ type Workloads interface {
 	Invalidate(cause error)
 	// Fence stops all groups, and reports whether nothing is left.
 	Fence(ctx context.Context, selfFence time.Duration) bool
+	// Idle reports whether nothing runs on this node, and nothing may start.
+	Idle() bool
 	// Reset forgets the current generation.
 	Reset()
 }
@@ -71,6 +74,8 @@ type Enroller struct {
 	// keysAt is when they were last read, keysTried when that was last attempted.
 	keysAt, keysTried time.Duration
 	kubeconfig        kubeconfig
+	// left says that the node has begun to leave because its Node is being deleted. It then applies no assignment.
+	left bool
 	// said is the last reason logged by logWaiting.
 	said string
 	// again is the delay that the current Sync will return.
@@ -154,13 +159,13 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 		return false
 	}
 	e.refreshKeys(ctx, w, cluster)
-	if before != nil && node.Status.ID != 0 && before.Self != model.NodeID(node.Status.ID) {
+	if e.mustEnrolAgain(node) {
 		if e.cfg.Membership.Snapshot().Keeping {
 			// A Node that was deleted and made again is renumbered once the host has left; an API server that was restored without
 			// its statuses must not stop a cluster that works (S8).
 			e.cfg.Problems.SetOne(state.ProblemNodeID, "", fmt.Sprintf("the API assigns this node id %d; it keeps id %d while it has quorum", node.Status.ID, before.Self))
 			e.syncAgainIn(time.Second)
-			return true
+			return !e.left
 		}
 		return e.renumber(ctx, node)
 	}
@@ -181,6 +186,7 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 	}
 	s.Balancers = e.cfg.HasBalancers != nil && e.cfg.HasBalancers()
 	state.KeepVoters(s, before, e.cfg.Membership.Snapshot())
+	state.KeepFencing(s, known, e.cfg.Membership.Snapshot())
 	state.AgreeSelfFence(s, known, nodes)
 	state.KeepWitnesses(s, before, e.cfg.Membership.Snapshot())
 	if err := e.adopt(ctx, before, s, func() membership.Persistent { return e.seed(node, nodes, cluster) }); err != nil {
@@ -191,7 +197,8 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 	}
 	e.cfg.Problems.SetOne(state.ProblemSettings, "", "")
 	e.form(ctx, w, cluster)
-	return e.Settings() != nil
+	e.leaveIfDeleted(ctx, w, node)
+	return e.Settings() != nil && !e.left
 }
 
 // objects returns the node and its cluster, or why there are none.
@@ -387,6 +394,7 @@ func (e *Enroller) renumber(ctx context.Context, node *v1alpha1.Node) bool {
 	}
 	e.cfg.Workloads.Reset()
 	e.set(nil)
+	e.left = false
 	e.syncAgainIn(time.Millisecond)
 	return false
 }

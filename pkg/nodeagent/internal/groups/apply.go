@@ -79,6 +79,7 @@ func (rec *Reconciler) runGroup(w *apicache.Reader, g *v1alpha1.ResourceGroup, a
 		d.Epoch, d.View = epoch, withdrawnOf(g, a).View
 		return rec.apply(d, key, before.Generations)
 	}
+	rec.withholdReturning(w, g, around)
 	if around.checkpoints, err = checkpointsOf(w, g, around); err != nil {
 		return err
 	}

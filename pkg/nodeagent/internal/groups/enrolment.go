@@ -29,5 +29,8 @@ func (rec *Reconciler) Fence(ctx context.Context, selfFence time.Duration) bool 
 	return len(left) == 0
 }
 
+// Idle reports whether nothing runs on this node, and nothing may start.
+func (rec *Reconciler) Idle() bool { return rec.loop.begun != 0 && !rec.loop.leftover && !rec.active() }
+
 // Reset forgets the current generation, so that the next one begins as after a start of the agent.
 func (rec *Reconciler) Reset() { rec.loop.begun = 0 }

@@ -33,6 +33,7 @@ type Config struct {
 	Node       Node
 	Epochs     Epochs
 	Witness    Witness
+	OnWait     state.WaitFunc
 	// Server serves the direct reads of those who read the journal's copy of the objects.
 	Server apicache.Server
 

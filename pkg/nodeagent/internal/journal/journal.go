@@ -95,6 +95,8 @@ type loopState struct {
 	// reportAt is when this node's changes are next passed to the machine outside a session; 0 if there are none.
 	reportAt time.Duration
 	replay   replayWatch
+	// managerCheckAt is when watchManager may read the groups again.
+	managerCheckAt time.Duration
 	// complained is the last logged reason why the heartbeats could not be changed.
 	complained string
 }
@@ -216,7 +218,9 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 	j.stepIn(ctx, s)
 	j.submitRequests()
 	j.checkReplay()
-	return j.settle(ctx)
+	again := j.settle(ctx)
+	j.reportWait(s)
+	return min(again, j.watchManager(ctx, s))
 }
 
 // take takes what has arrived since the last step. Messages wait until a life has begun: before, it is not known what is on this node.

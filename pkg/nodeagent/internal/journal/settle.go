@@ -114,7 +114,7 @@ func (j *Journal) deliver(ctx context.Context) error {
 // sleep is how long nothing is to be done unless something happens.
 func (j *Journal) sleep() time.Duration {
 	s := j.loop.last
-	busy := j.loop.machine.ViewPending() || j.loop.machine.Hasty() || j.loop.config.Decides && s.Acting && !s.AnyReachesAPI() || j.waits()
+	busy := j.loop.machine.ViewPending() || j.loop.machine.Hasty() || j.loop.config.Decides && s.Acting && !s.AnyReachesAPI() || j.waits() || s.Excluded
 	j.inbox.mu.Lock()
 	defer j.inbox.mu.Unlock()
 	j.inbox.wantsShown = busy || j.loop.config.Decides || !j.inbox.shown

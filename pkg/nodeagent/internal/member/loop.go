@@ -29,6 +29,8 @@ type Config struct {
 	Invalidated func(model.Generation) bool
 	// OnChange is called on the loop when the snapshot has changed in a way that matters to other components. It must not block.
 	OnChange func()
+	// Linked reports for each peer whether the TCP connections work. It may be nil, and must not block.
+	Linked func() map[model.NodeID]bool
 }
 
 // Loop owns the membership machine and the heartbeats. Its work between two datagrams is bounded: it writes to the run directory
@@ -42,6 +44,7 @@ type Loop struct {
 	ended chan struct{}
 	// writeErr is the outcome of the last durable write.
 	writeErr atomic.Pointer[error]
+	waits    newWaits
 
 	// The rest belongs to the loop.
 	// hear is receive, as a value that is made once.
@@ -175,6 +178,7 @@ func (l *Loop) Step() time.Duration {
 	}
 	l.transport.Drain(l.hear)
 	l.transport.Maintain()
+	l.passWaits()
 	l.machine.Tick(l.cfg.Now())
 	l.flush()
 	now := l.cfg.Now()
@@ -361,7 +365,9 @@ func (l *Loop) publish() {
 		}
 	}
 	l.shown, l.news = l.cfg.Now(), false
-	l.current.Store(s)
+	if before := l.current.Swap(s); s.Excluded && !before.Excluded {
+		l.cfg.Log.Info("This node blocked the other members and has left the cluster; check its state disk, TCP connections and API access")
+	}
 	if k := keyOf(s); !k.equal(l.lastKey) {
 		l.lastKey = k
 		l.cfg.OnChange()

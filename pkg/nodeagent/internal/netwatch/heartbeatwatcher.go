@@ -54,6 +54,12 @@ func heartbeatProblems(s *state.Snapshot, now time.Duration) []v1alpha1.AgentPro
 			Reason: state.ProblemStateFiles, Message: "the agent cannot send heartbeats: " + s.Trouble,
 		})
 	}
+	if s.Excluded {
+		list = append(list, v1alpha1.AgentProblem{
+			Reason:  v1alpha1.ProblemExcluded,
+			Message: "this node blocked a failover or replication on the other nodes, so it has left the cluster; it rejoins by itself",
+		})
+	}
 	for _, network := range slices.Sorted(maps.Keys(s.Listening)) {
 		if !s.Listening[network] {
 			list = append(list, v1alpha1.AgentProblem{

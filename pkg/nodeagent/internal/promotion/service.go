@@ -53,6 +53,7 @@ type Config struct {
 	Holds func(groupUID, uid string) bool
 	// OnChange is called when Report has a new result.
 	OnChange func()
+	OnWait   state.WaitFunc
 }
 
 // Service handles the promotable resources on one host. It implements monitor.Promoter.

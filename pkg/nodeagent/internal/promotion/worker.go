@@ -180,6 +180,7 @@ func (w *worker) step(ctx context.Context) time.Duration {
 	w.recordAttempt()
 	w.publish()
 	w.answer()
+	s.cfg.OnWait.Report("record "+w.uid, m.Wait())
 	if (m.Busy() || waits && w.desired != nil) && (wait == 0 || wait > tickInterval) {
 		return tickInterval
 	}

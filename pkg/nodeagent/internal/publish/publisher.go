@@ -239,7 +239,7 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 	if err := p.remember(w, o, status); err != nil {
 		return err
 	}
-	if status.RollCall, err = p.rollCall.update(w, o.Snapshot, begun); err != nil {
+	if status.RollCall, err = p.rollCall.update(w, o.Snapshot, begun, func() bool { return p.holdersShown(w, o) }); err != nil {
 		return err
 	}
 	if p.isWritten(node, status) {

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -25,7 +26,7 @@ func (r *rollCall) isNew(c *v1alpha1.Cluster) bool {
 
 // update returns the value for status.agent.rollCall. The manager takes an answer as proof of two things. The report is complete,
 // so begun must have been true before the groups' reports were collected. And no view has excluded this node, so it must be acting.
-func (r *rollCall) update(w *apicache.Reader, s *state.Snapshot, begun bool) (string, error) {
+func (r *rollCall) update(w *apicache.Reader, s *state.Snapshot, begun bool, complete func() bool) (string, error) {
 	if !begun || !s.Acting || s.View == nil || s.Settings == nil {
 		return r.answer, nil
 	}
@@ -33,8 +34,32 @@ func (r *rollCall) update(w *apicache.Reader, s *state.Snapshot, begun bool) (st
 	if err != nil {
 		return "", err
 	}
-	if cluster != nil && cluster.Status.RollCall != "" && cluster.Status.RollCall != r.token {
+	if cluster != nil && cluster.Status.RollCall != "" && cluster.Status.RollCall != r.token && complete() {
 		r.token, r.answer = cluster.Status.RollCall, snapshot.AnswerRollCall(cluster.Status.RollCall, s.View.ID.Number)
 	}
 	return r.answer, nil
+}
+
+// holdersShown reports whether a new roll call may be answered. After a restore, the API may show a resource of this node in its
+// former group. That group's owner starts it after the roll call, unless its status has named this holder by then (O47).
+func (p *Publisher) holdersShown(w *apicache.Reader, o *Observation) bool {
+	for i := range o.Reports {
+		report := &o.Reports[i]
+		g, err := w.Group(kube.Key{Namespace: report.Group.Namespace, Name: report.Group.Name})
+		if report.Running == 0 || err == nil && g != nil && snapshot.Balanced(g) {
+			continue
+		}
+		for j := range report.Resources {
+			here := &report.Resources[j]
+			r, err := w.Resource(kube.Key{Namespace: report.Group.Namespace, Name: here.Name})
+			if err != nil || r == nil || r.Identity() != here.UID {
+				continue
+			}
+			if r.Spec.GroupName != report.Group.Name && r.Status.GroupName != report.Group.Name {
+				p.nodes.AddAfter(p.cfg.NodeName, passingDelay)
+				return false
+			}
+		}
+	}
+	return true
 }

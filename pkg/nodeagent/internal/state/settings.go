@@ -140,6 +140,9 @@ func SettingsFrom(
 			continue
 		}
 		node := nodeSettings(n)
+		if n.DeletionTimestamp != nil && s.FunctionalLevel >= version.Level3 {
+			node.Votes = 0
+		}
 		node.OnlyPower = cluster.Spec.RequireFencing && onlyPower(n)
 		s.Nodes = append(s.Nodes, node)
 	}
@@ -188,6 +191,21 @@ func KeepVoters(s *Settings, before *Settings, now *Snapshot) {
 	slices.SortFunc(s.Nodes, func(a, b NodeSettings) int { return cmp.Compare(a.ID, b.ID) })
 }
 
+// KeepFencing keeps OnlyPower for each node outside the view. Its groups started under that requirement, and an edit of today's
+// objects does not make a hung host any safer (O13).
+func KeepFencing(s *Settings, before *Settings, now *Snapshot) {
+	if before == nil {
+		return
+	}
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		required := slices.ContainsFunc(before.Nodes, func(o NodeSettings) bool { return o.ID == n.ID && o.OnlyPower })
+		if required && !now.View.Has(n.ID) {
+			n.OnlyPower = true
+		}
+	}
+}
+
 // SettingsEqual reports whether both settings exist and are equal.
 func SettingsEqual(s *Settings, o *Settings) bool {
 	return s != nil && o != nil && reflect.DeepEqual(s, o)
@@ -225,6 +243,7 @@ func SilenceTimeout(s *Settings) time.Duration { return MembershipConfig(s).Hold
 func MembershipConfig(s *Settings) membership.Config {
 	c := membership.Config{Self: s.Self, Interval: s.Interval, Threshold: s.Threshold, DynamicVotes: s.DynamicVotes}
 	c.Witness = s.witnessConfig()
+	c.ExcludeBlockers = s.FunctionalLevel >= version.Level3
 	if s.FunctionalLevel >= version.Level2 {
 		c.Blackout = s.FreezeTimeout
 	}

@@ -3,8 +3,10 @@ package protocol
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 )
 
@@ -19,6 +21,9 @@ var ErrVolatile = errors.New("the save is kept only in memory")
 
 // Machine is one node's part in the replication of one checkpoint.
 type Machine struct {
+	// storeFails says that the last write of the replica did not reach the disk.
+	storeFails bool
+
 	disk    Disk
 	replica Replica
 	cluster Cluster
@@ -66,6 +71,20 @@ func (m *Machine) Observe(c Cluster) {
 
 // Busy reports whether the machine waits for answers, and so needs Tick.
 func (m *Machine) Busy() bool { return m.claim != nil || len(m.Behind()) > 0 }
+
+// Wait returns the members that hold up the claim, or the newest save if saveIsUrgent (R17). A node whose own disk fails cannot count
+// the answers that it gets, so it blames no other.
+func (m *Machine) Wait(saveIsUrgent bool) membership.Wait {
+	w := membership.Wait{Progress: m.cluster.View.Number}
+	switch {
+	case m.storeFails:
+	case m.claim != nil:
+		w.For = slices.DeleteFunc(m.Silent(), func(id model.NodeID) bool { return m.claim.stalled[id] })
+	case saveIsUrgent:
+		w.For = m.Behind()
+	}
+	return w
+}
 
 // Tick sends what is due.
 func (m *Machine) Tick(now time.Duration) {
@@ -137,6 +156,7 @@ func (m *Machine) accept(msg Message) error {
 func (m *Machine) store(r Replica, data []byte) error {
 	r.Volatile = false
 	err := m.disk.Store(r, data)
+	m.storeFails = err != nil
 	if r.Volatile = errors.Is(err, ErrVolatile) && !r.Local; err != nil && !r.Volatile {
 		return fmt.Errorf("%w: %w", ErrDisk, err)
 	}

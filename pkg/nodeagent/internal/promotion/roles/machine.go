@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -152,6 +153,12 @@ func (m *Machine) Outbox() []protocol.Envelope { return m.store.Outbox() }
 // Busy reports whether the machine needs Step although it gets no input.
 func (m *Machine) Busy() bool {
 	return m.store.Busy() || m.requested() || m.phase == promoted && (!m.saved || len(m.set.lagging) > 0)
+}
+
+// Wait returns the members that hold up a promotion, or the writes of the primary (R17).
+func (m *Machine) Wait() membership.Wait {
+	writesBlocked := m.phase == promoted && len(m.own.Releasing) > 0
+	return m.store.Wait(m.requested() || writesBlocked)
 }
 
 // Step does what is due. wall is used only for the times that operators see.

@@ -1,0 +1,90 @@
+package journal
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/membership"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+	"github.com/quorate/quorate/pkg/snapshot"
+)
+
+// managerCheckInterval is how often the groups are read while a member cannot follow the manager.
+const managerCheckInterval = membership.WaitExpiry / 2
+
+// reportWait names the members that hold up the journal (R17). A node that cannot write its own would gain nothing if they left,
+// so it names itself.
+func (j *Journal) reportWait(s *state.Snapshot) {
+	w := j.loop.machine.Wait()
+	if j.loop.unsaved != nil || (len(w.For) > 0 || s.Excluded) && j.diskFails() {
+		w = membership.Wait{For: []model.NodeID{s.Self.ID}}
+	}
+	j.cfg.OnWait.Report("journal", w)
+}
+
+func (j *Journal) diskFails() bool {
+	return snapshot.HasProblem(&v1alpha1.AgentStatus{Problems: j.cfg.Problems.List()}, v1alpha1.ProblemStateNotWritable, v1alpha1.ProblemStateDiskFull)
+}
+
+// watchManager names the members that keep a group down because they cannot follow the manager (R17): they do not reach the API
+// server, or cannot enter the view. Only the reporter does this. It returns when to call it again.
+func (j *Journal) watchManager(ctx context.Context, s *state.Snapshot) time.Duration {
+	var cutOff []*membership.PeerStatus
+	for i := range s.Peers {
+		if p := &s.Peers[i]; s.Reporting() && s.View.Has(p.ID) && (p.Behind || !p.ReachesAPI) {
+			cutOff = append(cutOff, p)
+		}
+	}
+	now := j.cfg.Clock.Now()
+	switch {
+	case len(cutOff) == 0 || j.loop.machine.Pending() && len(j.loop.machine.Journal()) > 0: // the API lacks the hosts' decisions
+		j.cfg.OnWait.Report("manager", membership.Wait{})
+		return journalIdle
+	case now < j.loop.managerCheckAt:
+		return j.loop.managerCheckAt - now
+	}
+	j.loop.managerCheckAt = now + managerCheckInterval
+	o, err := j.cfg.Node.APIObjects(ctx)
+	if err != nil || o.Cluster == nil || o.Cluster.Spec.Maintenance {
+		return managerCheckInterval // the last report expires
+	}
+	var w membership.Wait
+	for _, p := range cutOff {
+		if slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return keepsDown(o, g, p, s.View) }) {
+			w.For = append(w.For, p.ID)
+		}
+	}
+	j.cfg.OnWait.Report("manager", w)
+	return managerCheckInterval
+}
+
+// keepsDown reports whether a group is down until the member answers the manager. A group that the member may still be serving, as
+// before a move, does not count.
+func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.PeerStatus, view *membership.View) bool {
+	n, a := o.NodeByID(int32(p.ID)), g.Status.Assignment
+	if n == nil || n.Spec.Maintenance || !autonomy.WantsOwner(g) {
+		return false
+	}
+	if autonomy.BetweenOwners(g, view) && awaitsRollCall(g) {
+		_, answered := snapshot.RollCallAnswer(n.Status.Agent, o.Cluster.Status.RollCall)
+		return !answered
+	}
+	report := snapshot.AgentReport(n, g.Identity())
+	serving := report != nil && report.Epoch > 0 && report.FailoverWanted == nil
+	isMember := func(id int32, generation int64) bool { return id == n.Status.ID && generation == int64(p.Generation) }
+	if a.Node != "" {
+		return isMember(a.NodeID, a.Generation) && (report == nil || report.Epoch == 0)
+	}
+	mustRelease := slices.ContainsFunc(a.Unproven, func(u v1alpha1.UnprovenOwner) bool { return isMember(u.NodeID, u.Generation) })
+	return a.Target != "" && mustRelease && !serving
+}
+
+func awaitsRollCall(g *v1alpha1.ResourceGroup) bool {
+	return slices.ContainsFunc(g.Status.Conditions, func(c metav1.Condition) bool { return c.Reason == string(model.ReasonWaitingForReports) })
+}
