@@ -143,6 +143,9 @@ test-replicated: ## All test-replicated suites.
 test-contract: ## All test-contract suites: one table of rules against every resource type.
 	@hack/test-full.sh $(filter test-contract-%,$(SUITES))
 
+.PHONY: explore
+explore: test-explore ## The same as test-explore.
+
 .PHONY: test-full
 test-full: ## Every suite, one after the other; takes hours.
 	@hack/test-full.sh $(shell hack/suites.sh target 'short|long')

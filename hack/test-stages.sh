@@ -160,7 +160,8 @@ stage_postgres_lab() { go_test ./test/e2e/replicated/postgres -skip '^TestDataSa
 stage_data_safety_directed() { go_test ./test/e2e/replicated/postgres/servers -run '^Test(Damage|Archive|Restore|Diverged|PromotionUses)'; }
 
 # contract:TEST runs the table on one kind of host. RUN selects a rule, or RULE/TYPE.
-stage_contract() { RUN="^$1\$/${RUN:-}" go_test ./test/e2e/contract; }
+# contract:TEST[:CLASS] runs the rules whose first letter is in the character class.
+stage_contract() { RUN="^$1\$/${RUN:-^${2:-}}" go_test ./test/e2e/contract; }
 
 stage_ui() { each_below ./test/e2e/ui; }
 
@@ -182,8 +183,14 @@ stage_guest() {
 
 stage_sim() { go_test ./test/sim ./pkg/nodeagent/internal/promotion/roles -sim.seeds 10000; }
 
+SWARMS='^Test(Edits|LastingFaults)$'
+
+stage_sim_edits() { go_test -run "$SWARMS" ./test/sim/cluster -sim.seeds 2500; }
+
+stage_explore() { go_test -run '^TestExplore$' ./test/sim/cluster -explore.stride 1 -explore.pairs "${PAIRS:-15m}"; }
+
 # sim-cluster:I runs the Ith block of 2,500 seeds.
-stage_sim_cluster() { go_test ./test/sim/cluster -sim.seeds 2500 -sim.first $((($1 - 1) * 2500 + 1)); }
+stage_sim_cluster() { go_test -skip "$SWARMS" ./test/sim/cluster -sim.seeds 2500 -sim.first $((($1 - 1) * 2500 + 1)); }
 
 stage_sim_mutants() { go_test -tags "$MUTANT_TAGS" -run TestMutants ./test/sim/cluster -sim.mutant-seeds 30; }
 

@@ -54,6 +54,9 @@ func (h *Host) Local() time.Duration { return h.local() }
 // Truly converts a time of the host's clock into true time.
 func (h *Host) Truly(local time.Duration) time.Duration { return h.truly(local) }
 
+// Stored returns the membership state on the host's disk.
+func (h *Host) Stored() *membership.Persistent { return h.disk }
+
 // Frozen reports whether the process is stopped.
 func (h *Host) Frozen() bool { return h.frozen }
 
@@ -81,6 +84,16 @@ func (h *Host) AnnounceReachesAPI(reaches bool) {
 // AnnouncePending says whether the process uses its journal.
 func (h *Host) AnnouncePending(pending bool) {
 	h.step(func(now time.Duration) { h.machine.SetPending(pending, now) })
+}
+
+// SetWait says which members hold up some work of the process (R17).
+func (h *Host) SetWait(source string, w membership.Wait) { h.machine.SetWait(source, w, h.local()) }
+
+// UpdateLinks passes the state of the TCP connections to the machine, if it needs that.
+func (h *Host) UpdateLinks(linked func() map[model.NodeID]bool) {
+	if h.machine != nil && h.machine.NeedsLinks() {
+		h.machine.SetLinks(linked())
+	}
 }
 
 // AnnounceState says that Keeps has a newer state.

@@ -26,6 +26,8 @@ type Options struct {
 	SlowSaves time.Duration
 	// Blackout is how long hosts without quorum wait for it to return (R13); 0 for not at all.
 	Blackout time.Duration
+	// ExcludeBlockers enables R17.
+	ExcludeBlockers bool
 	// Drift lets each clock run up to 1% fast or slow.
 	Drift bool
 	// Trace receives a line for each thing that happens; nil for none.
@@ -79,6 +81,7 @@ func (q *eventQueue) Pop() any {
 func NewWorld(opts Options) *World {
 	w := &World{opts: opts, rng: rand.New(rand.NewPCG(opts.Seed, 0x9e3779b97f4a7c15))}
 	w.cfg = membership.Config{Interval: 250 * time.Millisecond, Threshold: 4, DynamicVotes: !opts.StaticVotes, Blackout: opts.Blackout}
+	w.cfg.ExcludeBlockers = opts.ExcludeBlockers
 	w.witnesses = map[uint32]*witnessDisk{}
 	if opts.Witness || opts.WitnessOnly {
 		w.witnesses[1] = newWitnessDisk(w)

@@ -130,6 +130,13 @@ func (a *agent) serve() {
 	a.every(agentsim.ReporterTick, func() { reporter.Step(ctx, a.node.c.wall()) })
 	a.startFreezer()
 	a.api.probe()
+	a.watchLinks()
+}
+
+// watchLinks stands for the membership loop, which reads the connections at every step.
+func (a *agent) watchLinks() {
+	a.node.host.UpdateLinks(meshOf{a}.Linked)
+	a.after(250*time.Millisecond, a.watchLinks)
 }
 
 // note traces an error that the real loop only logs.

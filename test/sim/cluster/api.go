@@ -111,6 +111,9 @@ func (c *cache) take(r ref, o client.Object) {
 	delete(c.sorted, r.kind)
 	if c.seen != nil && o != nil {
 		c.seen(o)
+		if r, ok := old.(*v1alpha1.Resource); ok && r.Name == nomad { // informers also notify the group that it may have left
+			c.seen(old)
+		}
 	}
 }
 

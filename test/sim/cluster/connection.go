@@ -73,7 +73,7 @@ func (n *node) seen(o client.Object) {
 	default:
 		return
 	}
-	a.objectChanged(o)
+	a.objectChanged(agentsim.AsCached(o))
 }
 
 // Sync implements groups.Enroller for a node that has joined: it keeps the settings up to date.

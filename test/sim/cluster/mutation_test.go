@@ -100,6 +100,9 @@ var mutants = []mutant{
 	without(inPolicy(policy.RuleAdoptedStays), "O26 an adopted group fails back", restored("O26 failback does not undo the move"), "S8"),
 
 	without(off(&membership.Disabled, membership.R7), "R7 any grant counts for acting", oneLinkDown, "S3"),
+	without(off(&membership.Disabled, membership.R17), "R17 a full disk blocks the journal", blockedBy("fulldisk", 2), "L2"),
+	without(off(&membership.Disabled, membership.R17), "R17 a firewall blocks the journal", blockedBy("tcp", 1), "L2"),
+	without(off(&membership.Disabled, membership.R17), "R17 a member cannot answer the roll call", blockedBy("apicut", 2), "L2"),
 	without(inLifecycle(lifecycle.RuleViewFirst), "R10 an outdated assignment is applied", assignedBeforeActing, "S5"),
 	without(inSimulation(ruleAddresses), "S4 no address lease", ownerLost(withAddress), "S1"),
 	without(inPolicy(policy.RuleAffinity), "S7 the manager ignores affinity", placementCases["affinity"].scenario(false), "S7"),

@@ -21,7 +21,12 @@ var (
 )
 
 // TestCluster runs whole clusters through storms of faults.
-func TestCluster(t *testing.T) {
+func TestCluster(t *testing.T) { runSeeds(t, seedRun) }
+
+// runSeeds runs the seeds that the flags select.
+func runSeeds(t *testing.T, seedRun func(uint64) Run) {
+	t.Helper()
+	test := t.Name()
 	if *seedFlag != 0 {
 		r := seedRun(*seedFlag)
 		if *traceFlag {
@@ -44,7 +49,7 @@ func TestCluster(t *testing.T) {
 					if out.Err == nil {
 						continue
 					}
-					t.Errorf("seed %d: %v\n%s", seed, out.Err, explain(seed))
+					t.Errorf("seed %d: %v\n%s", seed, out.Err, explain(test, seedRun(seed)))
 					if !*keepFlag {
 						return
 					}
@@ -56,13 +61,13 @@ func TestCluster(t *testing.T) {
 }
 
 // explain says how to see a failing seed again, and what little of it is needed.
-func explain(seed uint64) string {
-	text := fmt.Sprintf("see it again: go test ./test/sim/cluster -run TestCluster -sim.seed=%d -sim.halves=%t -sim.level1=%t -sim.trace\n",
-		seed, *halvesFlag, *level1Flag)
+func explain(test string, r Run) string {
+	text := fmt.Sprintf("see it again: go test ./test/sim/cluster -run %s -sim.seed=%d -sim.halves=%t -sim.level1=%t -sim.trace\n",
+		test, r.Seed, *halvesFlag, *level1Flag)
 	if *shrinkFlag <= 0 {
 		return text
 	}
-	small, err := Shrink(seedRun(seed), *shrinkFlag)
+	small, err := Shrink(r, *shrinkFlag)
 	return text + fmt.Sprintf("with %d faults, as a file for -sim.replay:\n%s", len(small.Faults), small.Scenario(err))
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/lifecycle"
 )
 
@@ -71,5 +72,10 @@ func (a *agent) surveyDisks() {
 			a.nodeChanged()
 		}
 	}
+	unwritable := ""
+	if a.node.stateDisk.Fails { // as package hosthealth finds out
+		unwritable = errDiskFull.Error()
+	}
+	a.problems.SetOne(v1alpha1.ProblemStateNotWritable, "", unwritable)
 	a.after(surveyInterval, a.surveyDisks)
 }

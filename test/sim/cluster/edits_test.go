@@ -1,0 +1,107 @@
+package cluster
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+func playOnce(t *testing.T, name string, layout Layout, script func(*stage)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		if err := (scenario{layout: layout, script: script}).play(*firstFlag, false); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// TestRestoreUndoesRegroup restores a snapshot from before a resource changed its group.
+func TestRestoreUndoesRegroup(t *testing.T) {
+	for _, autonomy := range []bool{true, false} {
+		playOnce(t, fmt.Sprint("autonomy=", autonomy), Layout{nodes: 3, autonomy: autonomy, groups: []groupShape{{}, {}}}, func(s *stage) {
+			s.makeNomad()
+			s.moveTo(s.nodes[0])
+			s.pass(2 * time.Second)
+			s.api.takeBackup()
+			regroup(s.Cluster, Fault{Other: 1})
+			s.await("the resource on n3", func() bool { return s.nodes[2].runs(nomad) != nil })
+			s.pass(2 * time.Second)
+			apiCut(s.Cluster, Fault{Node: 3, For: 5 * time.Second})
+			restore(s.Cluster, Fault{For: 3 * time.Second})
+			s.await("the resource back on n1", func() bool { return s.nodes[0].runs(nomad) != nil })
+			s.pass(2 * time.Second)
+		})
+	}
+}
+
+// TestCopyFromTheOldAPI boots a host that was off while the objects were rebuilt in a new etcd, whose revisions are lower.
+func TestCopyFromTheOldAPI(t *testing.T) {
+	for _, rebuilt := range []bool{false, true} {
+		playOnce(t, fmt.Sprint("rebuilt=", rebuilt), autonomous(3), func(s *stage) {
+			s.api.version += 1_000_000
+			s.want(v1alpha1.DesiredOffline)
+			s.pass(3 * time.Second)
+			powerOut(s.Cluster, Fault{Node: 2, For: lasting})
+			s.pass(3 * time.Second)
+			if rebuilt {
+				managersDie(s.Cluster, Fault{For: time.Second})
+				s.api.version -= 1_000_000
+				for _, r := range s.api.refs() {
+					s.api.put(s.api.objects[r].DeepCopyObject().(client.Object))
+				}
+			}
+			s.want(v1alpha1.DesiredOnline)
+			s.awaitOnline(s.nodes[2])
+			s.pass(3 * time.Second)
+			s.opts.APIOnly = true
+			s.api.setDown(true)
+			s.pass(3 * time.Second)
+			s.powerOn(s.nodes[1])
+			s.pass(8 * time.Second)
+		})
+	}
+}
+
+// TestRequiredFencing edits objects while a group waits for the power fencing of a hung host.
+func TestRequiredFencing(t *testing.T) {
+	for name, edit := range map[string]func(*stage){
+		"no edit":      func(*stage) {},
+		"Node deleted": func(s *stage) { s.api.deleteObject(ref{"Node", "n3"}) },
+	} {
+		playOnce(t, name, autonomous(3), func(s *stage) {
+			for _, n := range s.nodes[:2] {
+				n.watchdog = true
+				n.agent.nodeChanged()
+			}
+			change(s.api, ref{"Node", "n3"}, func(n *v1alpha1.Node) { n.Spec.Fencing = []v1alpha1.FencingLevel{{Level: 1, Driver: "fence_ipmilan"}} })
+			change(s.api, ref{"Cluster", clusterName}, func(o *v1alpha1.Cluster) { o.Spec.RequireFencing = true })
+			s.nodes[2].freeze()
+			if s.pass(8 * time.Second); s.check.serving("g0") != nil {
+				s.Fail("script: the group did not wait")
+			}
+			edit(s)
+			if s.pass(20 * time.Second); s.check.serving("g0") != nil && s.nodes[2].runs("g0-app") != nil {
+				s.Fail("O13: g0 runs on %s, and n3 still has it and was neither fenced nor confirmed off", s.check.serving("g0").name)
+			}
+		})
+	}
+}
+
+// TestRegroupedTwice moves a resource on before the owner of its second group has reported it.
+func TestRegroupedTwice(t *testing.T) {
+	scenario{layout: Layout{nodes: 3, groups: []groupShape{{}, {}}}, script: func(s *stage) {
+		s.makeNomad()
+		s.moveTo(s.nodes[0])
+		s.pass(2 * time.Second)
+		regroup(s.Cluster, Fault{Other: 1})
+		s.nodes[2].writesRefused = true
+		s.nodes[2].slowStops = true
+		s.await("the resource on n3", func() bool { return s.nodes[2].runs(nomad) != nil })
+		regroup(s.Cluster, Fault{})
+		s.pass(3 * time.Second)
+	}}.test(t)
+}
