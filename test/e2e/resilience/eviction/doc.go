@@ -1,0 +1,2 @@
+// Package eviction tests the deletion of Nodes whose agents keep running.
+package eviction

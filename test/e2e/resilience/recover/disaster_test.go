@@ -1,0 +1,63 @@
+package recover
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/beside"
+)
+
+// The hosts have a journal when the new API server arrives: a failover, a command on a host and a cold start.
+func TestRecoverAfterDecisions(t *testing.T) {
+	o := newOperator(bed.BeginUnaudited(t, losesEtcd))
+	o.Forgive()
+	o.awaitCopy("ssh node-b quorate-agent backup")
+	o.Must(bed.StopAPI(o.Ctx))
+	o.PowerCut("node-a")
+	o.retry("ssh node-b ip -o addr | grep 10.77.2.101/")
+	o.PowerOn("node-a")
+	o.retry("ssh node-b quorate-agent move rg/shop node-a -n demo")
+	o.PowerCut(bed.Hosts...)
+	o.PowerOn(bed.Hosts...)
+	undisturbed := o.watch()
+	o.loseEtcd()
+	o.run(0, "kubectl quorate recover --host node-b", "has its identity back")
+	o.AwaitJournal(false, bed.Hosts...)
+	undisturbed()
+}
+
+func TestRecoverWithHostDown(t *testing.T) {
+	o := newOperator(bed.BeginUnaudited(t, losesEtcd))
+	o.Forgive()
+	o.awaitCopy("ssh node-b quorate-agent backup")
+	o.Must(bed.StopAPI(o.Ctx))
+	o.PowerCut("node-a")
+	before := o.Visited(beside.Shop)
+	o.Must(bed.StopProcess(o.Ctx, "node-b", "manager"))
+	o.Must(bed.WipeAPI(o.Ctx))
+	o.Must(bed.StartProcess(o.Ctx, "node-b", "manager"))
+	o.run(0, "kubectl quorate recover --host node-b --force --timeout 15s", "has its identity back")
+	o.AwaitJournal(false, "node-b")
+	o.AwaitOnline("shop", "node-b")
+	o.WantSameProcess(before, o.Visited(beside.Shop))
+	o.Rejoin("node-a")
+	o.retry("kubectl quorate status")
+}
+
+func TestServerSideApplyAfterRecovery(t *testing.T) {
+	o := newOperator(bed.BeginUnaudited(t, losesEtcd))
+	apply := func(fields string) {
+		o.Helper()
+		o.run(0, `printf '%s\n' --- '{apiVersion: quorate.io/v1alpha1, kind: ResourceGroup, metadata: {name: applied, namespace: demo}, spec: {clusterName: demo, `+
+			fields+`}}' | kubectl apply --server-side --field-manager gitops -f -`)
+	}
+	apply("preferredOwners: [node-a], antiAffinityClasses: [removed]")
+	o.retry("ssh node-b quorate-agent backup | grep gitops")
+	o.awaitCopy("ssh node-b quorate-agent backup")
+	o.loseEtcd()
+	o.run(0, "kubectl quorate recover --host node-b", "has its identity back")
+	apply("preferredOwners: [node-b]")
+	if classes := o.Group("applied").Spec.AntiAffinityClasses; len(classes) > 0 {
+		t.Errorf("the removed field has stayed: %v", classes)
+	}
+	o.run(0, "kubectl delete rg applied -n demo")
+}
