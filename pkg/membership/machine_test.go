@@ -219,7 +219,7 @@ func TestVolatileSurvivesItsEncoding(t *testing.T) {
 	for i := range got.Peers {
 		got.Peers[i].Places = [4]int{}
 	}
-	if diff := cmp.Diff(c.machines[1].v.clone(), got); diff != "" {
+	if diff := cmp.Diff(c.machines[1].v.clone(), got, cmp.AllowUnexported(Peer{}, complaints{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

@@ -63,3 +63,12 @@ func (p *Publisher) speaksFor(r *v1alpha1.Resource, old *state.Applied) bool {
 	}
 	return old.Run && int64(old.Epoch) > r.Status.Epoch && len(old.Desired.Unproven) == 0
 }
+
+// mayReplace reports whether this node may write a status. That a resource is offline in one group says nothing about another group
+// that holds it. Hiding that holder would let the next group start a second copy (O47).
+func mayReplace(shown, next *v1alpha1.ResourceStatus) bool {
+	otherGroup := shown.GroupName != "" && shown.GroupName != next.GroupName
+	held := shown.State != "" && shown.State != v1alpha1.ResourceOffline
+	hidesHolder := otherGroup && held && next.State == v1alpha1.ResourceOffline
+	return next.Epoch != 0 && !hidesHolder
+}

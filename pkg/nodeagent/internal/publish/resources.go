@@ -102,10 +102,10 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 		before = &last.status
 	}
 	epoch := p.StatusEpoch(&report, before)
-	if epoch == 0 {
+	status := ResourceStatus(&report.Resources[at], report.Group.Name, p.cfg.NodeName, epoch, p.specOf(&report, object, &shown), p.cfg.Boot, before)
+	if !mayReplace(&object.Status, &status) {
 		return nil
 	}
-	status := ResourceStatus(&report.Resources[at], report.Group.Name, p.cfg.NodeName, epoch, p.specOf(&report, object, &shown), p.cfg.Boot, before)
 	status.Checkpoint = p.checkpointStatus(object, before.Checkpoint)
 	status.Provisioned = provisioned(w, object, before, &status)
 	p.addBalancer(&status, object.Identity(), before, shared)
