@@ -32,7 +32,7 @@ func Touched(before, after *Objects) ([]int, bool) {
 		if sameVersion(before.Resources[i], r) {
 			continue
 		}
-		if !sameWish(before.Resources[i], r) || !sameAccepted(before.Resources[i], r) || mayEndRefusal(before.Resources[i], r) {
+		if needsValidation(before.Resources[i], r) {
 			return nil, false
 		}
 		if at := after.place(GroupKeyOf(r)); at >= 0 {
@@ -182,4 +182,8 @@ func bare(n *v1alpha1.Node) *v1alpha1.Node {
 	out.Labels, out.Annotations, out.Finalizers = n.Labels, n.Annotations, slices.Clone(n.Finalizers)
 	out.Status.Agent = &agent
 	return out
+}
+
+func needsValidation(before, after *v1alpha1.Resource) bool {
+	return !sameWish(before, after) || !sameAccepted(before, after) || mayEndRefusal(before, after)
 }

@@ -182,8 +182,7 @@ func served(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) (online, reached bo
 	wanted := 0
 	reached = st.FailedSince == nil // a group that was given up is Failed until policy says otherwise
 	for _, r := range f.Resources {
-		mine := st.Assignment != nil && st.Owner != "" && r.Status.Epoch == st.Assignment.Epoch && r.Status.Node == st.Owner
-		mine = mine && st.State != v1alpha1.GroupOffline // a lost owner leaves its last statuses behind
+		mine := fromLiveOwner(st, r)
 		if mine && snapshot.NotApplicable(r) {
 			continue
 		}
@@ -195,6 +194,12 @@ func served(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) (online, reached bo
 		reached = reached && mine && r.Status.State == v1alpha1.ResourceOnline
 	}
 	return reached && wanted > 0, reached && len(f.Resources) > 0
+}
+
+// fromLiveOwner reports whether the resource's status is current. A lost owner leaves its last statuses behind.
+func fromLiveOwner(st *v1alpha1.ResourceGroupStatus, r *v1alpha1.Resource) bool {
+	owned := st.Assignment != nil && st.Owner != "" && st.State != v1alpha1.GroupOffline
+	return owned && r.Status.Epoch == st.Assignment.Epoch && r.Status.Node == st.Owner
 }
 
 func wantedOnline(g *v1alpha1.ResourceGroup) bool {

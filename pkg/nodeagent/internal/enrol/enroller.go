@@ -185,10 +185,7 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 		s.FunctionalLevel = max(s.FunctionalLevel, known.FunctionalLevel) // a restored backup can show a lower level
 	}
 	s.Balancers = e.cfg.HasBalancers != nil && e.cfg.HasBalancers()
-	state.KeepVoters(s, before, e.cfg.Membership.Snapshot())
-	state.KeepFencing(s, known, e.cfg.Membership.Snapshot())
-	state.AgreeSelfFence(s, known, nodes)
-	state.KeepWitnesses(s, before, e.cfg.Membership.Snapshot())
+	e.carryOver(s, before, known, nodes)
 	if err := e.adopt(ctx, before, s, func() membership.Persistent { return e.seed(node, nodes, cluster) }); err != nil {
 		e.cfg.Problems.SetOne(state.ProblemSettings, "", err.Error())
 		e.logWaiting(err.Error())
@@ -199,6 +196,14 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 	e.form(ctx, w, cluster)
 	e.leaveIfDeleted(ctx, w, node)
 	return e.Settings() != nil && !e.left
+}
+
+// carryOver keeps the earlier settings that an edit cannot safely change yet.
+func (e *Enroller) carryOver(s, before, known *state.Settings, nodes []*v1alpha1.Node) {
+	state.KeepVoters(s, before, e.cfg.Membership.Snapshot())
+	state.KeepFencing(s, known, e.cfg.Membership.Snapshot())
+	state.AgreeSelfFence(s, known, nodes)
+	state.KeepWitnesses(s, before, e.cfg.Membership.Snapshot())
 }
 
 // objects returns the node and its cluster, or why there are none.
