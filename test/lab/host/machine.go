@@ -157,9 +157,19 @@ func (m *Machine) StopProcess(ctx context.Context, name string) error {
 			return nil
 		}
 		if tick.Sleep(ctx, 5*time.Millisecond) != nil {
-			return m.ask(request{Op: "stop", Name: name, Signal: int(unix.SIGKILL)})
+			return m.killProcess(name)
 		}
 	}
+}
+
+// killProcess waits briefly for the exit, because a start does nothing while the old process exists.
+func (m *Machine) killProcess(name string) error {
+	err := m.ask(request{Op: "stop", Name: name, Signal: int(unix.SIGKILL)})
+	deadline := time.Now().Add(2 * time.Second)
+	for err == nil && m.process(name).PID != 0 && time.Now().Before(deadline) {
+		time.Sleep(5 * time.Millisecond)
+	}
+	return err
 }
 
 // SignalProcess sends a daemon a signal. One that dies of it is started again if it is restarted at all.
