@@ -110,7 +110,8 @@ func TestHungServer(t *testing.T) {
 	const status = "status --token x --insecure-skip-tls-verify --server "
 	began := time.Now()
 	look(t, 2, status+"https://"+silent.Addr().String(), "TLS handshake timeout", "`quorate-agent status` on a host")
-	if took := time.Since(began); took > 10*time.Second {
+	const kubectlHandshake = 10 * time.Second // the command waits as long as kubectl, and only once
+	if took := time.Since(began); took < kubectlHandshake || took >= 2*kubectlHandshake {
 		t.Errorf("gave up on the handshake after %s", took)
 	}
 	hung := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))

@@ -132,7 +132,7 @@ var mutants = []mutant{
 	without(noStepIn, "J12 no step-in, no managers", controlPlaneScenario(withoutManagers), "L1"),
 	without(noStepIn, "J12 no step-in, read-only API", controlPlaneScenario(withReadOnlyAPI), "L1"),
 	without(noStepIn, "J12 no step-in, no replay", controlPlaneScenario(withUnreplayedJournal), "L1"),
-	without(noGiveUp, "J13 no giving up, full disk", controlPlaneScenario(withFullDisk), "L1"),
+	without(noGiveUp, "J13 no giving up, full disk", controlPlaneScenario(withFullDisk), "L1", off(&membership.Disabled, membership.R17)),
 	without(noGiveUp, "J13 no giving up, blocked mesh", controlPlaneScenario(withBlockedMesh), "L1"),
 	without(off(agentsim.JournalDisabled, agentsim.RuleLastView), "J14 the journal's view is hidden", controlPlaneScenario(withUninformedManager), "S1"),
 	without(off(&autonomy.Disabled, autonomy.RuleJump), "J15 members get no epoch jump", membersInConflict, "S5"),

@@ -19,7 +19,7 @@ func TestRecoverAfterDecisions(t *testing.T) {
 	o.PowerCut(bed.Hosts...)
 	o.PowerOn(bed.Hosts...)
 	undisturbed := o.watch()
-	o.loseEtcd()
+	o.replaceStoppedAPI(bed.Hosts...)
 	o.run(0, "kubectl quorate recover --host node-b", "has its identity back")
 	o.AwaitJournal(false, bed.Hosts...)
 	undisturbed()
@@ -32,9 +32,7 @@ func TestRecoverWithHostDown(t *testing.T) {
 	o.Must(bed.StopAPI(o.Ctx))
 	o.PowerCut("node-a")
 	before := o.Visited(beside.Shop)
-	o.Must(bed.StopProcess(o.Ctx, "node-b", "manager"))
-	o.Must(bed.WipeAPI(o.Ctx))
-	o.Must(bed.StartProcess(o.Ctx, "node-b", "manager"))
+	o.replaceStoppedAPI("node-b")
 	o.run(0, "kubectl quorate recover --host node-b --force --timeout 15s", "has its identity back")
 	o.AwaitJournal(false, "node-b")
 	o.AwaitOnline("shop", "node-b")
@@ -60,4 +58,17 @@ func TestServerSideApplyAfterRecovery(t *testing.T) {
 		t.Errorf("the removed field has stayed: %v", classes)
 	}
 	o.run(0, "kubectl delete rg applied -n demo")
+}
+
+// replaceStoppedAPI brings the API server back empty. The lab wipes only a running one, so no manager may record the journal meanwhile.
+func (o *operator) replaceStoppedAPI(hosts ...string) {
+	for _, host := range hosts {
+		o.Must(bed.StopProcess(o.Ctx, host, "manager"))
+	}
+	o.Must(bed.StartAPI(o.Ctx))
+	o.Must(bed.WipeAPI(o.Ctx))
+	for _, host := range hosts {
+		o.Must(bed.StartProcess(o.Ctx, host, "manager"))
+	}
+	o.wantEmpty()
 }

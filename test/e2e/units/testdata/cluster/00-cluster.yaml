@@ -18,7 +18,7 @@ spec:
   allowedResourceTypes:
   - name: web
     namespaces: [demo]
-    types: [LoopbackDisk, IPAddress, GenericService]
+    types: [LoopbackDisk, IPAddress, GenericService, GenericApplication]
     mountRoots: [/srv/quorate]
     devices: ["/array/disk-*.img"]
 ---
