@@ -276,20 +276,24 @@ func (b *bench) crowdedHost(ctx context.Context) error {
 
 // lastOnline is when the last resource came online, by its agent's word: that is what clients wait for. What the API shows follows.
 func (b *bench) lastOnline(ctx context.Context) (last time.Time, err error) {
-	var list v1alpha1.ResourceList
-	if err := b.watched.List(ctx, &list, client.InNamespace(scaled)); err != nil {
-		return last, err
-	}
-	for i := range list.Items {
-		since := list.Items[i].Status.OnlineSince
-		if since == nil {
-			return last, fmt.Errorf("resource %s is not online", list.Items[i].Name)
+	// The resources' statuses can arrive after their groups'.
+	err = observe.Wait(ctx, recovery, "all resources are online", func(ctx context.Context) (bool, string, error) {
+		var list v1alpha1.ResourceList
+		if err := b.watched.List(ctx, &list, client.InNamespace(scaled)); err != nil {
+			return false, "", err
 		}
-		if since.After(last) {
-			last = since.Time
+		for i := range list.Items {
+			since := list.Items[i].Status.OnlineSince
+			if since == nil {
+				return false, "resource " + list.Items[i].Name + " is not online", nil
+			}
+			if since.After(last) {
+				last = since.Time
+			}
 		}
-	}
-	return last, nil
+		return true, "", nil
+	})
+	return last, err
 }
 
 // empty deletes all groups.
