@@ -219,6 +219,7 @@ func (h *Host) writeResources(g *v1alpha1.ResourceGroup, epoch int64, state v1al
 		}
 		before := r.DeepCopy()
 		r.Status.State, r.Status.Node, r.Status.GroupName, r.Status.Epoch, r.Status.ObservedGeneration = want, h.Node, g.Name, epoch, r.Generation
+		r.Status.Reason = ""
 		if err := w.Env.Admin.Status().Patch(w.T.Context(), &r, client.MergeFrom(before)); client.IgnoreNotFound(err) != nil {
 			w.T.Fatal(err)
 		}
@@ -240,6 +241,7 @@ func (h *Host) letGo(g *v1alpha1.ResourceGroup, epoch int64) bool {
 			}
 			before := r.DeepCopy()
 			r.Status.State, r.Status.Node, r.Status.Epoch = v1alpha1.ResourceOffline, h.Node, epoch
+			r.Status.Reason = v1alpha1.ResourceReasonLeftGroup
 			if err := w.Env.Admin.Status().Patch(w.T.Context(), &r, client.MergeFrom(before)); client.IgnoreNotFound(err) != nil {
 				w.T.Fatal(err)
 			}

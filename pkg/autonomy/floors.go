@@ -8,7 +8,7 @@ import (
 
 // startAboveFloors raises the session's first epochs of the groups for which an epoch above the assignment is known. A manager
 // that has not noticed the session continues from that epoch, and its assignments must stay below the session's (J14).
-func (l *lead) startAboveFloors(c *replica.Copy) {
+func (l *lead) startAboveFloors(c *replica.Copy, view uint64) {
 	floors := map[string]int64{}
 	note := func(agent *v1alpha1.AgentStatus) {
 		if agent == nil {
@@ -30,7 +30,7 @@ func (l *lead) startAboveFloors(c *replica.Copy) {
 	for _, g := range c.Groups {
 		uid := g.Identity()
 		if floor := min(max(floors[uid], g.Status.EpochFloor), int64(model.MaxEpoch)); floor > replica.EpochOf(g) {
-			l.starts[uid] = max(l.starts[uid], startAbove(floor, g, l.session.View.Number))
+			l.starts[uid] = max(l.starts[uid], startAbove(floor, g, view))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/replica"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // lead is the coordinator's side of a session.
@@ -276,10 +277,11 @@ func (m *Machine) begin(now time.Duration) bool {
 	if len(inDoubt) > 0 && enforced(ruleJoined) && !l.all(func(o *member) bool { return o.report != nil }) {
 		return false
 	}
-	l.base, l.log, l.running, l.due = base, log, true, true
+	l.base, l.log, l.running, l.due = l.withHolders(base), log, true, true
 	if enforced(ruleJump) {
-		l.starts = startsOf(known, l.session.View.Number)
-		l.startAboveFloors(known)
+		view := snapshot.ViewForEpochs(known.Cluster, l.session.View.Number)
+		l.starts = startsOf(known, view)
+		l.startAboveFloors(known, view)
 	}
 	l.add(m.reissue(known, inDoubt, m.cfg.Boot.Add(now)))
 	l.stir()

@@ -21,6 +21,8 @@ const (
 type Wait struct {
 	// For are the members. The node's own id means that it could not do its own part, so that it must not return from an exclusion.
 	For []model.NodeID
+	// Stranded says that this node has a group that it can neither serve nor give away, so that it should leave.
+	Stranded bool
 	// Progress is any value that changes when the work advances. A change starts the wait again.
 	Progress uint64
 	// Patience is how long the work may normally stand still. Less than two seconds count as two.
@@ -29,6 +31,7 @@ type Wait struct {
 
 // timedWait is a Wait with the time at which it becomes overdue for each member.
 type timedWait struct {
+	stranded bool
 	progress uint64
 	expires  time.Duration
 	due      map[model.NodeID]time.Duration
@@ -37,13 +40,16 @@ type timedWait struct {
 // SetWait replaces the Wait of a source, which names the work. It takes effect with the next heartbeat.
 func (m *Machine) SetWait(source string, w Wait, now time.Duration) {
 	x := &m.exclusion
+	if w.Stranded {
+		w.For = []model.NodeID{m.cfg.Self}
+	}
 	if len(w.For) == 0 || !m.cfg.ExcludeBlockers {
 		delete(x.waits, source)
 		return
 	}
 	before := x.waits[source]
 	continues := before.progress == w.Progress && now < before.expires
-	next := timedWait{progress: w.Progress, expires: now + WaitExpiry, due: map[model.NodeID]time.Duration{}}
+	next := timedWait{stranded: w.Stranded, progress: w.Progress, expires: now + WaitExpiry, due: map[model.NodeID]time.Duration{}}
 	for _, id := range w.For {
 		due, known := before.due[id]
 		if !known || !continues {
@@ -106,7 +112,7 @@ func (m *Machine) updateComplaints(now time.Duration) {
 	x.unfit = false
 	for _, w := range x.waits {
 		for id, due := range w.due {
-			if id == m.cfg.Self {
+			if id == m.cfg.Self && !w.stranded {
 				x.unfit = true
 			} else if due <= now {
 				x.own.awaited.add(int(id))

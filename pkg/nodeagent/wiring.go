@@ -99,6 +99,7 @@ func (a *agent) initBlackout(now func() time.Duration) {
 	a.blackouts = blackout.NewReporter(blackout.ReporterConfig{Log: log, NodeName: a.opts.Node, Objects: a.cachedObjects, Events: &a.client})
 	a.freezer = blackout.NewFreezer(blackout.Config{
 		Log: log, Now: now, Membership: a.member, Lease: a.lease, Monitor: &a.monitor, HasBegun: a.groups.HasBegun, OnEnd: a.blackouts.Record,
+		OnWait: a.member.SetWait,
 	})
 }
 

@@ -65,7 +65,7 @@ func Build(o *Objects, opts Options) *model.Snapshot {
 	}
 	s.Restored = f.view != nil && (f.view.ID.Number < opts.HighestView || o.JournalLost())
 	if f.view != nil && o.JournalLost() {
-		skipLostEpochs(s)
+		skipLostEpochs(s, o.Cluster)
 	}
 	return s
 }

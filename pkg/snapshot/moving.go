@@ -13,9 +13,13 @@ func Moving(r *v1alpha1.Resource) bool {
 	return r.Status.GroupName != "" && r.Status.GroupName != r.Spec.GroupName
 }
 
-// HeldByOther says that the owner of its old group may still have a resource that was moved: nobody has said that it is offline there.
-func HeldByOther(r *v1alpha1.Resource) bool {
-	return Moving(r) && r.Status.State != "" && r.Status.State != v1alpha1.ResourceOffline
+// HeldByOther says that the owner of its old group may still have a resource that was moved: nobody has released it.
+func HeldByOther(r *v1alpha1.Resource) bool { return Moving(r) && !Released(&r.Status) }
+
+// Released reports whether the group that a status names will not start the resource again. The state Offline alone does not show
+// that, because an owner that has not seen the change of group may be about to start it (O47).
+func Released(s *v1alpha1.ResourceStatus) bool {
+	return s.State == v1alpha1.ResourceOffline && s.Reason == v1alpha1.ResourceReasonLeftGroup
 }
 
 // Arrived says that an owner of the resource's group may have it at the epoch: it belongs to the group, or the old group has let go of it
@@ -43,6 +47,6 @@ func Farewell(r *v1alpha1.Resource) string {
 
 // mayEndRefusal reports whether an owner has newly reported a resource with a refused edit. A change of group may be waiting for that.
 func mayEndRefusal(before, after *v1alpha1.Resource) bool {
-	reported := before.Status.GroupName != after.Status.GroupName || before.Status.Epoch != after.Status.Epoch
+	reported := before.Status.GroupName != after.Status.GroupName || before.Status.Epoch != after.Status.Epoch || Released(&before.Status)
 	return reported && (!Examined(after) || fallbackReason(after) != "" || Moving(before))
 }

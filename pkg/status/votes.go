@@ -97,7 +97,8 @@ func failuresLeft(o *snapshot.Objects, view *model.View) int32 {
 		if votes.WitnessHeld {
 			last = 1
 		}
-		return max(0, int32(len(view.Members))-last)
+		present := slices.DeleteFunc(slices.Clone(votes.record.Voters), func(id model.NodeID) bool { return !view.Has(id) })
+		return max(0, int32(len(present))-last)
 	}
 	return max(0, votes.Present-votes.Required)
 }

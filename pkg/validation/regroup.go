@@ -22,7 +22,7 @@ func earlyRegroups(s *scope) []Finding {
 		}
 		a := snapshot.Assignment(current.Status.Assignment)
 		stopped := a.Node == "" && len(a.Unproven) == 0
-		reported := r.Status.GroupName == current.Name && r.Status.Epoch >= int64(a.Epoch)
+		reported := r.Status.GroupName == current.Name && r.Status.Epoch >= int64(a.Epoch) && !snapshot.Released(&r.Status)
 		message := fmt.Sprintf("group %s may be starting the resource; the change takes effect when its node has reported the resource, "+
 			"or when that group is offline", current.Name)
 		return aboutResource(r, "spec.groupName", v1alpha1.ReasonInvalid, message), !stopped && !reported

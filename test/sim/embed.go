@@ -2,6 +2,7 @@ package sim
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pkg/membership"
@@ -85,6 +86,30 @@ func (h *Host) AnnounceReachesAPI(reaches bool) {
 func (h *Host) AnnouncePending(pending bool) {
 	h.step(func(now time.Duration) { h.machine.SetPending(pending, now) })
 }
+
+// SetNodes changes which nodes and votes this host knows.
+func (h *Host) SetNodes(nodes []membership.NodeConfig) {
+	if !slices.Equal(h.config().Nodes, nodes) {
+		h.nodes = nodes
+		h.configure()
+	}
+}
+
+func (h *Host) config() membership.Config {
+	cfg := h.w.cfg
+	cfg.Self = h.id
+	if h.nodes != nil {
+		cfg.Nodes = h.nodes
+	}
+	return cfg
+}
+
+func (h *Host) knows(id model.NodeID) bool {
+	return h.nodes == nil || slices.ContainsFunc(h.nodes, func(n membership.NodeConfig) bool { return n.ID == id })
+}
+
+// BeginLeave starts a graceful leave. The process ends when that is complete.
+func (h *Host) BeginLeave() { h.step(h.machine.Leave) }
 
 // SetWait says which members hold up some work of the process (R17).
 func (h *Host) SetWait(source string, w membership.Wait) { h.machine.SetWait(source, w, h.local()) }

@@ -53,6 +53,9 @@ type Host struct {
 	cannotServe bool
 	wake        time.Duration // true time of the next tick
 
+	// nodes are the nodes that this host knows; nil for those of the world.
+	nodes []membership.NodeConfig
+
 	// agent runs beside the machine; nil in a world of membership alone.
 	agent Agent
 }
@@ -97,8 +100,7 @@ func (h *Host) boot() {
 
 // launch starts the process with what the disk and the tmpfs hold.
 func (h *Host) launch() {
-	cfg := h.w.cfg
-	cfg.Self = h.id
+	cfg := h.config()
 	start := membership.NewAsync
 	if h.synchronous {
 		start = membership.New
@@ -177,6 +179,9 @@ func (h *Host) receive(msg *membership.Message) {
 }
 
 func (h *Host) take(now time.Duration, msg *membership.Message, hand func(time.Duration, *membership.Message) error) {
+	if !h.knows(msg.From) {
+		return // the transport drops it
+	}
 	err := hand(now, msg)
 	if err != nil && !errors.Is(err, membership.ErrOldSequence) && !errors.Is(err, membership.ErrOldIncarnation) {
 		h.w.fail("host %d: %v", h.id, err)

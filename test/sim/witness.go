@@ -264,8 +264,7 @@ func (h *Host) configure() {
 		h.w.After(50*time.Millisecond, h.configure)
 		return
 	}
-	cfg := h.w.cfg
-	cfg.Self = h.id
+	cfg := h.config()
 	h.step(func(now time.Duration) {
 		if err := h.machine.SetConfig(cfg, now); err != nil {
 			h.w.fail("host %d: %v", h.id, err)

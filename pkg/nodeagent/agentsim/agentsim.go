@@ -6,6 +6,8 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/member"
@@ -21,6 +23,9 @@ type (
 	Gate            = assignment.Gate
 	BlackoutOutcome = blackout.Outcome
 	FreezerConfig   = blackout.Config
+	EnrollerConfig  = enrol.Config
+	Fencer          = fencing.Stepped
+	FencerConfig    = fencing.Config
 	Reconciler      = groups.Reconciler
 	GroupsConfig    = groups.Config
 	StuckConfig     = groups.StuckConfig
@@ -48,6 +53,7 @@ type (
 // Intervals of the components' loops.
 const (
 	CopyInterval = journal.CopyInterval
+	WriteTimeout = state.WriteTimeout
 	ReporterTick = publish.ReporterTick
 )
 
@@ -57,6 +63,8 @@ var (
 	Objects          = apicache.Objects
 	ResourceIndexes  = apicache.ResourceIndexes
 	NewFreezer       = blackout.NewFreezer
+	NewEnroller      = enrol.New
+	NewFencer        = fencing.NewStepped
 	NewReconciler    = groups.New
 	NewStuckWatcher  = groups.NewStuckWatcher
 	NewJournal       = journal.New
@@ -65,6 +73,6 @@ var (
 	NewPublisher     = publish.NewStepped
 	NewReporter      = publish.NewReporter
 	NewProblems      = state.NewProblems
-	SettingsEqual    = state.SettingsEqual
+	MembershipConfig = state.MembershipConfig
 	SettingsFrom     = state.SettingsFrom
 )

@@ -41,7 +41,8 @@ type agent struct {
 	journal    *agentsim.Journal
 	witness    *agentsim.WitnessStore
 	publisher  *agentsim.Publisher
-	loops      struct{ groups, selfFence, journal, witness loop }
+	loops      struct{ groups, selfFence, journal, witness, fencer, levels loop }
+	fencer     agentsim.Fencer
 	freezer    loop
 
 	api    connection
@@ -129,6 +130,7 @@ func (a *agent) serve() {
 	})
 	a.every(agentsim.ReporterTick, func() { reporter.Step(ctx, a.node.c.wall()) })
 	a.startFreezer()
+	a.startFencer(ctx)
 	a.api.probe()
 	a.watchLinks()
 }
@@ -203,6 +205,9 @@ func (a *agent) poll() {
 	}
 	if a.witness.Woken() {
 		a.loops.witness.wake()
+	}
+	if a.node.c.opts.Fencing {
+		a.pollFencer()
 	}
 	if len(a.outbox)+len(a.asking)+len(a.waiters) > 0 {
 		a.flushOutbox()

@@ -15,6 +15,11 @@ import (
 // ref names an object of the API.
 type ref struct{ kind, name string }
 
+var clusterRef = ref{"Cluster", clusterName}
+
+// sortedLists are objects by kind.
+type sortedLists = map[string][]client.Object
+
 // api is the API server: objects with resourceVersions, and watches. An object that is in it is never changed, only replaced.
 type api struct {
 	c       *Cluster
@@ -28,6 +33,10 @@ type api struct {
 	writes   int
 	// readOnly makes every write fail while reads and probes succeed, as when etcd has exceeded its quota.
 	readOnly bool
+	// latency is the longest time that a request or a watch event takes while the server is overloaded; otherwise 0.
+	latency time.Duration
+	// recovering is true from the loss of etcd until the objects have their identities again.
+	recovering bool
 }
 
 // cache is what one client has seen: it lags, and while it is cut off it stays as it was.
@@ -42,6 +51,8 @@ type cache struct {
 	// lists are the sorted objects of a kind, nil when something has changed.
 	sorted map[string][]client.Object
 	stream int
+	// lastOf keeps the events of each kind in order. The watches of an overloaded server overtake each other.
+	lastOf map[string]time.Duration
 }
 
 func refOf(o client.Object) ref { return ref{kindOf(o), o.GetName()} }
@@ -92,8 +103,9 @@ func (c *cache) send(r ref, o client.Object) {
 	}
 	now := c.api.c.Now()
 	c.last = max(c.last+1, now+c.lag+c.api.c.Between(200*time.Microsecond, 3*time.Millisecond))
+	c.lastOf[r.kind] = max(c.lastOf[r.kind]+1, c.last+c.api.delay())
 	stream := c.stream
-	c.api.c.After(c.last-now, func() {
+	c.api.c.After(c.lastOf[r.kind]-now, func() {
 		if c.stream == stream {
 			c.take(r, o)
 		}
@@ -121,6 +133,7 @@ func (c *cache) take(r ref, o client.Object) {
 func (c *cache) relist() {
 	c.stream++
 	c.connected, c.last = true, c.api.c.Now()
+	c.lastOf = map[string]time.Duration{}
 	before := c.objects
 	c.objects, c.sorted = map[ref]client.Object{}, map[string][]client.Object{}
 	for _, r := range c.api.refs() {
@@ -186,6 +199,12 @@ func (s *api) group(name string) *v1alpha1.ResourceGroup {
 	return g
 }
 
+// delay draws the extra time of one request or event.
+func (s *api) delay() time.Duration { return s.c.Between(0, s.latency) }
+
+// timesOut draws whether a client gives up on one request.
+func (s *api) timesOut() bool { return s.latency > 0 && s.c.Chance(0.6) }
+
 // reachable reports whether the host reaches the server now.
 func (s *api) reachable(n *node) bool { return !s.down && !n.apiCut }
 
@@ -228,6 +247,9 @@ func (s *api) setDown(down bool) {
 
 // takeBackup remembers the present state, restore goes back to it: every client then lists everything anew.
 func (s *api) takeBackup() {
+	if s.recovering {
+		return
+	}
 	s.backup = map[ref]client.Object{}
 	for r, o := range s.objects {
 		s.backup[r] = o

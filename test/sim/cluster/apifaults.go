@@ -152,7 +152,7 @@ func offline(c *Cluster, f Fault) {
 // recreate deletes a group, and makes another of the same name as soon as it is gone.
 func recreate(c *Cluster, f Fault) {
 	r := c.group(f)
-	if c.api.objects[r] == nil || c.api.down {
+	if c.api.objects[r] == nil || c.api.down || c.api.recovering {
 		return
 	}
 	c.api.deleteObject(r)
@@ -163,7 +163,7 @@ func recreate(c *Cluster, f Fault) {
 func (c *Cluster) remake(r ref) {
 	c.After(50*time.Millisecond, func() {
 		switch g := c.api.group(r.name); {
-		case c.api.down || g != nil && g.DeletionTimestamp != nil:
+		case c.api.down || c.api.recovering || g != nil && g.DeletionTimestamp != nil:
 			c.remake(r)
 		case g == nil:
 			c.create(&v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: r.name}, Spec: *c.specs[r.name].DeepCopy()})

@@ -2,10 +2,11 @@ package cluster
 
 import (
 	"context"
-	"fmt"
+	"reflect"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -16,15 +17,13 @@ import (
 // errUnreachable is the error of every request that does not reach the API server.
 var errUnreachable = apierrors.NewServiceUnavailable("the API server is out of reach")
 
-// connection stands for an agent's apicache.Connection, its client and its enroller.
+// connection stands for an agent's apicache.Connection and its client.
 type connection struct {
 	agent *agent
 	// reader is nil until the cache was first filled.
 	reader   *agentsim.Reader
 	reached  bool
 	failures int
-	// synced is false when an object that the settings depend on has changed.
-	synced bool
 }
 
 func (c *connection) Reader() *agentsim.Reader { return c.reader }
@@ -33,7 +32,7 @@ func (c *connection) Reachable() bool          { return c.reached }
 // probe checks the server every second, or twice a second with autonomy. Two failures make it unreachable.
 func (c *connection) probe() {
 	a, n := c.agent, c.agent.node
-	if n.c.api.reachable(n) {
+	if n.c.api.reachable(n) && !n.c.api.timesOut() {
 		c.connect()
 	} else if c.failures++; c.failures == 2 {
 		c.reached = false
@@ -51,7 +50,7 @@ func (c *connection) connect() {
 	c.failures = 0
 	if !n.cache.connected {
 		n.cache.relist()
-		c.reader, c.synced = &agentsim.Reader{Cache: agentCache{n.cache}, Server: directReads{n}}, false
+		c.reader = &agentsim.Reader{Cache: agentCache{n.cache}, Server: directReads{n}}
 		a.objectChanged(nil)
 	}
 	if !c.reached {
@@ -66,41 +65,9 @@ func (n *node) seen(o client.Object) {
 	if a == nil || a.api.reader == nil {
 		return
 	}
-	switch o.(type) {
-	case *v1alpha1.Cluster, *v1alpha1.Node, *v1alpha1.QuorumConfig:
-		a.api.synced = false
-	case *v1alpha1.ResourceGroup, *v1alpha1.Resource:
-	default:
-		return
+	if kindOf(o) != "Lease" {
+		a.objectChanged(agentsim.AsCached(o))
 	}
-	a.objectChanged(agentsim.AsCached(o))
-}
-
-// Sync implements groups.Enroller for a node that has joined: it keeps the settings up to date.
-func (c *connection) Sync(context.Context, *agentsim.Reader) (usable bool, again time.Duration) {
-	a, n := c.agent, c.agent.node
-	if c.synced {
-		return true, 0
-	}
-	c.synced = true
-	if s := n.settingsFrom(n.cache); !agentsim.SettingsEqual(s, n.settings) {
-		n.settings = s
-		a.step(a.snapshot.Status)
-	}
-	return true, 0
-}
-
-func (n *node) settingsFrom(objects *cache) *agentsim.Settings {
-	cluster, _ := objects.objects[ref{"Cluster", clusterName}].(*v1alpha1.Cluster)
-	quorum, _ := objects.objects[ref{"QuorumConfig", clusterName}].(*v1alpha1.QuorumConfig)
-	s := agentsim.SettingsFrom(objects.node(n.name), cluster, quorum, listOf[*v1alpha1.Node](objects, "Node"), agentsim.Credentials{})
-	if n.settings != nil {
-		s.FunctionalLevel = max(s.FunctionalLevel, n.settings.FunctionalLevel)
-	}
-	if n.c.WitnessWait() > 0 {
-		s.Witness = &agentsim.WitnessSettings{Device: "/array/witness"}
-	}
-	return s
 }
 
 // agentCache implements apicache.Cache.
@@ -137,17 +104,17 @@ func (c agentCache) By(_ kube.Object, index, _, value string) ([]kube.Object, er
 type directReads struct{ n *node }
 
 func (d directReads) Get(_ context.Context, key kube.Key, into kube.Object) error {
-	group, ok := into.(*v1alpha1.ResourceGroup)
-	if !ok {
-		return fmt.Errorf("the simulation has no direct read of %T", into)
-	}
 	if !d.n.c.api.reachable(d.n) {
 		return errUnreachable
 	}
-	found := d.n.c.api.group(key.Name)
-	if found == nil {
-		return notFound(group)
+	found := d.n.c.api.objects[ref{kindOf(into), key.Name}]
+	if secret, ok := into.(*kube.Secret); ok {
+		secret.Data = map[string][]byte{"key": heartbeatKey}
+		return nil
 	}
-	*group = *found
+	if found == nil {
+		return apierrors.NewNotFound(schema.GroupResource{Resource: kindOf(into)}, key.Name)
+	}
+	reflect.ValueOf(into).Elem().Set(reflect.ValueOf(found).Elem())
 	return nil
 }

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -45,7 +47,7 @@ func setMaintenance(c *Cluster, f Fault, on bool) {
 	case 1:
 		change(c.api, ref{"Node", c.host(f).name}, func(n *v1alpha1.Node) { n.Spec.Maintenance = on; n.Generation++ })
 	default:
-		change(c.api, ref{"Cluster", clusterName}, func(o *v1alpha1.Cluster) { o.Spec.Maintenance = on; o.Generation++ })
+		change(c.api, clusterRef, func(o *v1alpha1.Cluster) { o.Spec.Maintenance = on; o.Generation++ })
 	}
 }
 
@@ -53,7 +55,7 @@ func switchAutonomy(c *Cluster, _ Fault) {
 	if c.api.down {
 		return
 	}
-	change(c.api, ref{"Cluster", clusterName}, func(o *v1alpha1.Cluster) {
+	change(c.api, clusterRef, func(o *v1alpha1.Cluster) {
 		if o.Generation++; o.Spec.Autonomy == v1alpha1.AutonomyEnabled {
 			o.Spec.Autonomy = v1alpha1.AutonomyDisabled
 		} else {
@@ -91,4 +93,26 @@ func regroup(c *Cluster, f Fault) {
 func readOnlyAPI(c *Cluster, f Fault) {
 	c.api.readOnly = true
 	c.After(f.For, func() { c.api.readOnly = false })
+}
+
+// addResource adds a process to a group.
+func addResource(c *Cluster, f Fault) {
+	if !c.api.down && !c.api.recovering {
+		process := v1alpha1.ResourceParameters{GenericApplication: &v1alpha1.GenericApplication{Command: []string{"/bin/extra"}}}
+		c.makeResource(c.group(f).name, fmt.Sprint("extra", c.uids), v1alpha1.TypeGenericApplication, process)
+	}
+}
+
+// restartAgent replaces an agent as an upgrade does: one at a time, and well within its lease.
+func restartAgent(c *Cluster, f Fault) {
+	if c.Now()-c.lastRestart > time.Second {
+		c.lastRestart = c.Now()
+		crash(c, Fault{Node: f.Node, For: c.Between(20*time.Millisecond, 150*time.Millisecond)}, false)
+	}
+}
+
+// slowAPI delays requests and events by up to amount milliseconds, and lets many requests time out.
+func slowAPI(c *Cluster, f Fault) {
+	c.api.latency = time.Duration(f.Amount) * time.Millisecond
+	c.After(f.For, func() { c.api.latency = 0 })
 }

@@ -105,3 +105,50 @@ func TestRegroupedTwice(t *testing.T) {
 		s.pass(3 * time.Second)
 	}}.test(t)
 }
+
+// TestRegroupOfAnOfflineResource changes the group of a resource that its owner starts again without being able to report that.
+func TestRegroupOfAnOfflineResource(t *testing.T) {
+	scenario{layout: Layout{nodes: 3, groups: []groupShape{{}, {}}}, script: func(s *stage) {
+		want := func(state v1alpha1.DesiredState) {
+			change(s.api, ref{"Resource", nomad}, func(r *v1alpha1.Resource) { r.Spec.DesiredState = state; r.Generation++ })
+			s.pass(2 * time.Second)
+		}
+		s.makeNomad()
+		s.moveTo(s.nodes[0])
+		want(v1alpha1.DesiredOffline)
+		s.nodes[0].writesRefused = true
+		want(v1alpha1.DesiredOnline)
+		apiCut(s.Cluster, Fault{Node: 1, For: lasting})
+		regroup(s.Cluster, Fault{Other: 1})
+		s.pass(3 * time.Second)
+	}}.test(t)
+}
+
+// TestSessionWithALaggingWatch opens a session while one host has the newest Nodes but lacks a resource that another has started.
+func TestSessionWithALaggingWatch(t *testing.T) {
+	scenario{layout: autonomous(3), script: func(s *stage) {
+		s.opts.APIOnly = true
+		s.nodes[0].cache.lastOf["Resource"] = s.Now() + time.Minute
+		s.makeNomad()
+		s.await("the new resource", func() bool { return s.nodes[2].runs(nomad) != nil })
+		s.pass(time.Second)
+		change(s.api, ref{"Node", "n2"}, func(n *v1alpha1.Node) { n.Labels = map[string]string{"rack": "1"} })
+		s.pass(time.Second)
+		apiDown(s.Cluster, Fault{For: 4 * time.Second})
+		s.pass(6 * time.Second)
+	}}.test(t)
+}
+
+// TestFailureOnAHostWithoutTheAPI fails a group past its restarts on a host that can ask nobody for a failover.
+func TestFailureOnAHostWithoutTheAPI(t *testing.T) {
+	scenario{layout: Layout{nodes: 3, groups: bareProcess}, script: func(s *stage) {
+		apiCut(s.Cluster, Fault{Node: 3, For: lasting})
+		s.pass(3 * time.Second)
+		s.await("a failover", func() bool {
+			if inst := s.nodes[2].runs("g0-app"); inst != nil && s.Now()-inst.since > 50*time.Millisecond {
+				s.nodes[2].exited(inst)
+			}
+			return s.nodes[1].runs("g0-app") != nil
+		})
+	}}.test(t)
+}

@@ -32,7 +32,7 @@ func (a *agent) startFreezer() {
 	}
 	freezer := agentsim.NewFreezer(agentsim.FreezerConfig{
 		Log: a.log(), Now: a.node.now, Membership: a, Lease: a.member.Lease, Monitor: freezerOf{a}, HasBegun: a.reconciler.HasBegun,
-		OnEnd: func(agentsim.BlackoutOutcome) {},
+		OnEnd: func(agentsim.BlackoutOutcome) {}, OnWait: a.node.host.SetWait,
 	})
 	a.freezer.start(a, func() time.Duration { return freezer.Step(context.Background()) })
 }
@@ -157,7 +157,7 @@ func (k *checker) thawed(inst *instance) {
 
 // runDeadline is when the host's processes must be frozen or gone, whether or not the agent has postponed the stop.
 func (n *node) runDeadline() time.Duration {
-	return min(n.lease.StopBegins(), n.lease.KeepingUntil+n.c.WitnessWait()) + selfFence
+	return min(n.lease.StopBegins(), max(n.lease.KeepingUntil, n.queuedGrantsUntil)+n.c.WitnessWait()) + selfFence
 }
 
 // mayRemain reports whether S4 allows the instance after runDeadline: it is frozen or fenced, and freezeTimeout has not passed.

@@ -206,7 +206,7 @@ func (m *manager) roundOfGroups(d time.Duration) {
 		return
 	}
 	m.dueGroups = true
-	m.later(d, func() {
+	m.later(d+m.c.api.delay(), func() {
 		m.dueGroups = false
 		m.reconcile(m.groups)
 	})

@@ -55,7 +55,7 @@ func (k *checker) membersWritten(old, now *v1alpha1.ResourceGroup) {
 			k.c.Fail("S5: the member %s of %s falls from epoch %d to %d", m.Node, now.Name, before.Epoch, m.Epoch)
 		}
 		k.c.Trace("api    %s on %s epoch %d view %v withdrawn %t (%s)", now.Name, m.Node, m.Epoch, m.View, m.Withdrawn, m.Reason)
-		at, owner := epochKey(string(now.UID), m.Epoch), model.Member{ID: m.ID, Generation: m.Generation}
+		at, owner := epochKey(now.Identity(), m.Epoch), model.Member{ID: m.ID, Generation: m.Generation}
 		if other, ok := k.owners[at]; ok && other != owner {
 			k.c.Fail("S5: epoch %d of %s is given to %v after %v", m.Epoch, now.Name, owner, other)
 		}
@@ -70,7 +70,7 @@ func (k *checker) membersWritten(old, now *v1alpha1.ResourceGroup) {
 // membersCommitted checks S5 for the members that a node takes over from the journal: no epoch has two owners.
 func (k *checker) membersCommitted(g *v1alpha1.ResourceGroup) {
 	for _, m := range snapshot.Members(g) {
-		at, owner := epochKey(string(g.UID), m.Epoch), model.Member{ID: m.ID, Generation: m.Generation}
+		at, owner := epochKey(g.Identity(), m.Epoch), model.Member{ID: m.ID, Generation: m.Generation}
 		if k.merelyCopied(at, owner) {
 			continue
 		}
@@ -97,6 +97,9 @@ func (k *checker) settledEverywhere(g *v1alpha1.ResourceGroup) string {
 	possible := snapshot.PossibleOwners(resources)
 	var want, has []string
 	for _, m := range snapshot.Members(g) {
+		if m.Withdrawn && k.c.nodes[m.ID-1].evicted() {
+			continue // the entry of a lost node stays for longer than a run
+		}
 		if m.Withdrawn {
 			return fmt.Sprintf("%s is still withdrawn from %s at epoch %d (%s)", g.Name, m.Node, m.Epoch, m.Reason)
 		}
@@ -105,7 +108,7 @@ func (k *checker) settledEverywhere(g *v1alpha1.ResourceGroup) string {
 	for _, n := range k.c.nodes {
 		object, _ := k.c.api.objects[ref{"Node", n.name}].(*v1alpha1.Node)
 		quarantined := object != nil && object.Status.Quarantine != nil && object.Status.Quarantine.Until != nil
-		if (possible == nil || slices.Contains(possible, n.name)) && (!quarantined || slices.Contains(has, n.name)) {
+		if object != nil && (possible == nil || slices.Contains(possible, n.name)) && (!quarantined || slices.Contains(has, n.name)) {
 			want = append(want, n.name)
 		}
 	}
@@ -116,7 +119,7 @@ func (k *checker) settledEverywhere(g *v1alpha1.ResourceGroup) string {
 	}
 	for _, n := range k.c.nodes {
 		for _, r := range resources {
-			inst := n.instances[string(r.UID)]
+			inst := n.instances[r.Identity()]
 			switch wanted := slices.Contains(want, n.name); {
 			case wanted && (inst == nil || inst.failed):
 				return fmt.Sprintf("%s is not online on %s", r.Name, n.name)

@@ -73,6 +73,8 @@ type node struct {
 	// guards says that the kernel silences addresses; addressUntil is until when they are served, by the host's clock.
 	guards       bool
 	addressUntil time.Duration
+	// queuedGrantsUntil is the latest end of a lease that the agent has not been able to publish.
+	queuedGrantsUntil time.Duration
 	// watchdog says that a device is armed; it fires at resetAt, in true time.
 	watchdog bool
 	resetAt  time.Duration
@@ -86,6 +88,7 @@ type node struct {
 	// The state directory, and the fault of its disk.
 	floors      map[string]model.Epoch
 	journalFile []byte
+	fencingFile []byte
 	settings    *agentsim.Settings
 	stateDisk   sim.DiskFault
 
@@ -123,6 +126,7 @@ func (n *node) renewAddresses(st *membership.Status) {
 // powerOn is the beginning of a boot.
 func (n *node) powerOn() {
 	n.boot++
+	n.queuedGrantsUntil = 0
 	n.up, n.frozen, n.thawed, n.lock, n.addressUntil = true, false, nil, nil, 0
 	n.instances, n.records, n.disks = map[string]*instance{}, map[string]groupRecord{}, map[string]diskRecord{}
 	n.lease = runstate.Lease{SelfFence: selfFence}
@@ -160,6 +164,14 @@ func (n *node) later(d time.Duration, f func()) {
 // freeze stops the whole host, its clock not.
 func (n *node) freeze() {
 	n.frozen = true
+	n.freezeAgent()
+}
+
+// freezeAgent stops the agent's process. Grants for its last heartbeat still arrive, and count when it reads them (R1).
+func (n *node) freezeAgent() {
+	if n.host.Status().Keeping && !n.host.Frozen() {
+		n.queuedGrantsUntil = n.now() + agentsim.MembershipConfig(n.settings).Hold()
+	}
 	n.host.Freeze()
 }
 

@@ -5,9 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quorum"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -30,7 +27,10 @@ func (c *Cluster) outlast(f Fault) error {
 	if err := c.Run(c.Now() + 8*time.Second); err != nil {
 		return err
 	}
-	return c.servesDespite(c.host(f), progressLimit)
+	if err := c.servesDespite(c.host(f), progressLimit); err != nil {
+		return err
+	}
+	return c.spendMargin()
 }
 
 // servesDespite checks L2: while one host has a lasting fault, every failover group serves within the limit, provided that the other
@@ -61,22 +61,22 @@ func (c *Cluster) downGroup() string {
 
 // quorateWithout reports whether the other running hosts and the witness have a majority under every vote record that may bind them.
 func (c *Cluster) quorateWithout(sick *node) bool {
-	var committed *quorum.Record
+	committed := c.committedRecord()
 	var records []*quorum.Record
 	for _, n := range c.nodes {
 		stored := n.host.Stored()
 		records = append(records, stored.Committed, stored.Tentative)
-		if quorum.Compare(stored.Committed, committed) > 0 {
-			committed = stored.Committed
-		}
 	}
 	healthy := func(id model.NodeID) bool { return c.nodes[id-1] != sick && c.nodes[id-1].up }
 	return !slices.ContainsFunc(records, func(r *quorum.Record) bool { return quorum.Compare(r, committed) >= 0 && !r.Quorate(healthy, true) })
 }
 
-// truthful checks that a group's status does not say Online in its condition and Offline in its state.
-func (k *checker) truthful(g *v1alpha1.ResourceGroup) {
-	if g.Status.State == v1alpha1.GroupOffline && meta.IsStatusConditionTrue(g.Status.Conditions, v1alpha1.GroupConditionOnline) {
-		k.c.Fail("status: %s is Offline, but has the condition Online", g.Name)
+// committedRecord returns the highest vote record that any host has committed.
+func (c *Cluster) committedRecord() (highest *quorum.Record) {
+	for _, n := range c.nodes {
+		if r := n.host.Stored().Committed; quorum.Compare(r, highest) > 0 {
+			highest = r
+		}
 	}
+	return highest
 }

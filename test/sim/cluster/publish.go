@@ -37,7 +37,8 @@ func newQueue[T comparable](a *agent, compare func(a, b T) int, handle func(T) e
 
 func (q *queue[T]) Add(item T) {
 	if len(q.ready) == 0 {
-		q.agent.after(q.agent.node.c.Between(300*time.Microsecond, 3*time.Millisecond), q.drain)
+		c := q.agent.node.c
+		q.agent.after(c.Between(300*time.Microsecond, 3*time.Millisecond)+c.api.delay(), q.drain)
 	}
 	q.ready[item] = true
 }
@@ -96,6 +97,9 @@ func (c *connection) Apply(_ context.Context, applied kube.Applied) (string, err
 		lease.Spec.HolderIdentity, lease.Spec.RenewTime = &n.name, &metav1.MicroTime{Time: n.c.wall()}
 		server.put(lease)
 	}
+	if server.timesOut() {
+		return "", apierrors.NewTimeoutError("the answer is late", 1)
+	}
 	return "", nil
 }
 
@@ -105,6 +109,7 @@ func applyStatus(into *v1alpha1.ResourceStatus, status v1alpha1.ResourceStatus, 
 	if manager == v1alpha1.AgentFieldManager {
 		*into = status
 		into.Conditions, into.Members, into.ForeignReservation, into.Accepted = before.Conditions, before.Members, before.ForeignReservation, before.Accepted
+		into.OriginalUID = before.OriginalUID
 		return status.Epoch >= before.Epoch
 	}
 	entry := status.Members[0]

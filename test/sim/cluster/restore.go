@@ -31,7 +31,7 @@ func (k *checker) started(inst *instance) {
 // apiEpoch returns the highest epoch that the API server has assigned for a group, or 0 if it lacks the group.
 func (k *checker) apiEpoch(uid string) model.Epoch {
 	for _, o := range k.c.api.objects {
-		if g, ok := o.(*v1alpha1.ResourceGroup); ok && string(g.UID) == uid && g.Status.Assignment != nil {
+		if g, ok := o.(*v1alpha1.ResourceGroup); ok && g.Identity() == uid && g.Status.Assignment != nil {
 			return model.Epoch(g.Status.Assignment.Epoch)
 		}
 	}

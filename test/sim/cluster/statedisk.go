@@ -60,7 +60,7 @@ func (s *floorStore) flush() {
 	n, written := s.agent.node, maps.Clone(s.known)
 	s.dirty = false
 	s.agent.after(n.writeTime(), func() {
-		if s.failed = n.stateDisk.Fails; s.failed {
+		if s.failed = n.stateDisk.Fails; s.failed || n.stateDisk.Hangs {
 			s.agent.after(time.Second, s.flush)
 			return
 		}
@@ -127,12 +127,13 @@ func (d *journalDisk) Write(raw []byte) error {
 		half := n.writeTime() / 2
 		d.writing = true
 		a.pause(half)
+		a.waitUntil(n.now()+agentsim.WriteTimeout, func() bool { return !n.stateDisk.Hangs })
 		defer func() {
 			a.pause(half)
 			d.writing = false
 		}()
 	}
-	if n.stateDisk.Fails {
+	if n.stateDisk.Fails || n.stateDisk.Hangs {
 		return errDiskFull
 	}
 	n.c.check.committed(n, n.kept(), n.c.journals.state(raw))

@@ -73,7 +73,7 @@ func (a *agent) surveyDisks() {
 		}
 	}
 	unwritable := ""
-	if a.node.stateDisk.Fails { // as package hosthealth finds out
+	if a.node.stateDisk.Fails || a.node.stateDisk.Hangs { // as package hosthealth finds out
 		unwritable = errDiskFull.Error()
 	}
 	a.problems.SetOne(v1alpha1.ProblemStateNotWritable, "", unwritable)

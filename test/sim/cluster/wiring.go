@@ -36,18 +36,20 @@ func (a *agent) wire() {
 	a.stuck = agentsim.NewStuckWatcher(agentsim.StuckConfig{
 		Problems: a.problems, ResetHost: n.resetHost, CanReset: n.c.sysRq, Boot: a.boot, Go: func(f func()) { a.after(0, f) },
 	})
+	a.wireFencer()
+	var groups workloads
+	enroller := agentsim.NewEnroller(agentsim.EnrollerConfig{
+		Log: log, Now: n.now, NodeName: n.name, Cluster: clusterName, Files: enrolment{a}, Stored: n.settings, Problems: a.problems,
+		Membership: enrolment{a}, Workloads: &groups,
+	})
 	a.reconciler = agentsim.NewReconciler(agentsim.GroupsConfig{
 		Log: log, NodeName: n.name, Cluster: clusterName, Problems: a.problems, Evacuation: &agentsim.Evacuation{}, Clock: hostClock{n},
-		Membership: a, Lease: lease, Guardian: guardianLock{n}, Monitor: monitorOf{a}, Enroller: &a.api, Assignments: &a.gate,
-		Observer: groupsObserver{a}, Objects: a.api.Reader, JournalAnnounced: a.journal.Announced, Proofs: noFencing, ResetHost: n.resetHost,
+		Membership: a, Lease: lease, Guardian: guardianLock{n}, Monitor: monitorOf{a}, Enroller: enroller, Assignments: &a.gate,
+		Observer: groupsObserver{a}, Objects: a.api.Reader, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: n.resetHost,
 		FenceLock: &threadLock{agent: a},
 	})
+	groups.Reconciler = a.reconciler
 	a.after(surveyInterval, a.surveyDisks)
-}
-
-// noFencing is the fencer of a cluster without power fencing.
-func noFencing(context.Context) (fenced, confirmed map[model.Member]bool, err error) {
-	return nil, nil, nil
 }
 
 // objects returns the journal's copy of the objects while this node uses one, and otherwise the API cache.
@@ -55,7 +57,15 @@ func (a *agent) objects() *agentsim.Reader {
 	if o := a.gate.Current(); o.Pending && o.Journal != nil {
 		return o.Journal
 	}
-	return a.api.Reader()
+	return a.ownObjects()
+}
+
+// ownObjects returns the API cache, or nil if that does not describe this host's cluster.
+func (a *agent) ownObjects() *agentsim.Reader {
+	if w := a.api.Reader(); w != nil && w.Describes(a.node.settings) {
+		return w
+	}
+	return nil
 }
 
 func (a *agent) membershipChanged() {
@@ -63,6 +73,7 @@ func (a *agent) membershipChanged() {
 	a.journal.WakeUp()
 	a.reconciler.WakeUp()
 	a.publisher.MembershipChanged()
+	a.fencer.WakeUp()
 	a.nodeChanged()
 }
 
@@ -86,6 +97,7 @@ func (a *agent) nodeChanged() {
 func (a *agent) objectChanged(obj kube.Object) {
 	a.journal.APIChanged()
 	a.reconciler.Touch(obj)
+	a.fencer.WakeUp()
 	if obj == nil {
 		a.publisher.Resync()
 		return
@@ -143,6 +155,7 @@ func (s statusSource) Observe() *agentsim.Observation {
 		Version: "sim", BootID: "boot", Snapshot: a.snapshot, Reports: monitorOf{a}.Reports(), Problems: a.problems.List(), Boot: a.boot,
 		Assignments: a.gate.Current(), Guards: v1alpha1.AgentGuards{Addresses: n.guards, Guardian: true, Watchdog: n.watchdog},
 	}
+	o.CanFence, o.Fencings, o.Confirmations = a.fencer.Report()
 	if n.watchdog {
 		o.Guards.WatchdogTimeout = &metav1.Duration{Duration: n.c.watchdogTimeout}
 	}

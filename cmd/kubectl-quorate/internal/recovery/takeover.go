@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -12,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/internal/backup"
 )
 
 // takeOver creates the missing objects and gives all of them their identities. The Cluster's id comes last, because the manager and the
@@ -102,46 +101,20 @@ func (r *rebuilder) numberNode(ctx context.Context, n *v1alpha1.Node, id int32) 
 			return err
 		}
 	}
-	var before v1alpha1.NodeStatus
-	if at := slices.IndexFunc(r.file.Nodes, func(s *v1alpha1.Node) bool { return s.Name == n.Name && s.Status.ID == id }); at >= 0 {
-		before = r.file.Nodes[at].Status
-	}
-	return patchStatus(ctx, r.api, n, func(n *v1alpha1.Node) {
-		n.Status.ID, n.Status.Generation = id, max(n.Status.Generation, before.Generation)
-		n.Status.Fencing = cmp.Or(n.Status.Fencing, before.Fencing)
-	})
+	return patchStatus(ctx, r.api, n, func(n *v1alpha1.Node) { r.file.IdentifyNode(n, id) })
 }
 
 // identify gives a group or resource its identity and saved status, unless an earlier run has done so.
 func (r *rebuilder) identify(ctx context.Context, o client.Object) error {
-	uid := string(o.GetUID())
 	switch from := o.(type) {
 	case *v1alpha1.Resource:
-		return patchStatus(ctx, r.api, from, func(to *v1alpha1.Resource) {
-			if to.Identity() != uid {
-				to.Status.OriginalUID, to.Status.GroupName, to.Status.Epoch = uid, from.Status.GroupName, max(to.Status.Epoch, from.Status.Epoch)
-				to.Status.Provisioned = to.Status.Provisioned || from.Status.Provisioned
-			}
-		})
+		return patchStatus(ctx, r.api, from, func(to *v1alpha1.Resource) { backup.IdentifyResource(to, from) })
 	case *v1alpha1.ResourceGroup:
-		return patchStatus(ctx, r.api, from, func(to *v1alpha1.ResourceGroup) {
-			if to.Identity() != uid {
-				now := to.Status
-				to.Status = *from.Status.DeepCopy()
-				st := &to.Status
-				st.OriginalUID, st.ObservedGeneration, st.Conditions, st.Accepted = uid, now.ObservedGeneration, now.Conditions, now.Accepted
-			}
-		})
+		return patchStatus(ctx, r.api, from, func(to *v1alpha1.ResourceGroup) { backup.IdentifyGroup(to, from) })
 	}
 	return nil
 }
 
 func (r *rebuilder) identifyCluster(ctx context.Context, lastNodeID int32) error {
-	from := &r.file.Cluster.Status
-	return patchStatus(ctx, r.api, r.file.Cluster, func(c *v1alpha1.Cluster) {
-		st := &c.Status
-		st.ClusterID, st.Formation = from.ClusterID, &v1alpha1.Formation{Completed: true}
-		st.LastNodeID = max(st.LastNodeID, from.LastNodeID, lastNodeID)
-		st.FunctionalLevel = max(st.FunctionalLevel, from.FunctionalLevel, version.Level2)
-	})
+	return patchStatus(ctx, r.api, r.file.Cluster, func(c *v1alpha1.Cluster) { r.file.IdentifyCluster(c, lastNodeID) })
 }

@@ -169,6 +169,20 @@ func (w *Reader) GroupDeleted(ctx context.Context, key kube.Key, uid string) (bo
 	return g == nil || g.Identity() != uid, nil
 }
 
+// ConfirmCluster returns an error unless the API server still has the Cluster of the cache. A caller that has just found an object
+// missing there needs this to tell a deletion from the loss of etcd (O31).
+func (w *Reader) ConfirmCluster(ctx context.Context, name string) error {
+	cached, err := w.Cluster(name)
+	if err != nil {
+		return err
+	}
+	current, err := w.FreshCluster(ctx, name)
+	if err == nil && (cached == nil || current == nil || current.UID != cached.UID) {
+		return fmt.Errorf("the API server has lost the Cluster %s", name)
+	}
+	return err
+}
+
 // Nodes returns the Nodes of all clusters.
 func (w *Reader) Nodes() ([]*v1alpha1.Node, error) {
 	return typed[*v1alpha1.Node](w.Cache.List((*v1alpha1.Node)(nil)))

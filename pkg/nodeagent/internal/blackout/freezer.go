@@ -8,6 +8,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/pkg/lifecycle"
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -59,7 +60,8 @@ type Config struct {
 	// HasBegun reports whether the monitor knows all resources of the generation.
 	HasBegun func(model.Generation) bool
 	// OnEnd is called when a blackout ends in which groups had to be frozen or stopped. It must not block.
-	OnEnd func(Outcome)
+	OnEnd  func(Outcome)
+	OnWait state.WaitFunc
 }
 
 // Freezer freezes or stops all groups when a blackout begins, and resumes them when it ends with quorum. If the generation ends
@@ -131,6 +133,12 @@ func (f *Freezer) Step(ctx context.Context) time.Duration {
 	case s.Keeping && f.thawDue:
 		f.thawDue = false
 		f.cfg.Monitor.Thaw()
+	}
+	// Groups thaw only while the node acts, and a node whose state disk fails may never enter the next view (R17).
+	stranded := s.Keeping && !s.Acting && f.cfg.Monitor.FreezeState().Frozen > 0
+	f.cfg.OnWait.Report("frozen groups", membership.Wait{Stranded: stranded})
+	if stranded {
+		return frozenPoll
 	}
 	return 0
 }

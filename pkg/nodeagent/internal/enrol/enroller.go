@@ -40,13 +40,20 @@ type Workloads interface {
 	Reset()
 }
 
+// Files is the state directory. See state.Files.
+type Files interface {
+	LoadPersistent() (*membership.Persistent, error)
+	SaveSettings(s *state.Settings) error
+	StatePath(name string) string
+}
+
 // Config configures an Enroller.
 type Config struct {
 	Log logr.Logger
 	// Now returns the time since boot.
 	Now               func() time.Duration
 	NodeName, Cluster string
-	Files             *state.Files
+	Files             Files
 	// Stored are the settings from the state directory, or nil.
 	Stored     *state.Settings
 	Problems   *state.Problems

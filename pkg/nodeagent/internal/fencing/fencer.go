@@ -58,6 +58,9 @@ type Fencer struct {
 	// recheck asks for the levels to be looked at now.
 	recheck chan struct{}
 	running sync.WaitGroup
+	// spawn runs an attempt in the background, and write stores the history.
+	spawn func(func())
+	write func(history) error
 
 	mu sync.Mutex
 	// history is what is kept over restarts.
@@ -73,7 +76,10 @@ type Fencer struct {
 
 // New returns a fencer. Call Load next.
 func New(cfg Config) *Fencer {
-	return &Fencer{cfg: cfg, wake: make(chan struct{}, 1), recheck: make(chan struct{}, 1)}
+	f := &Fencer{cfg: cfg, wake: make(chan struct{}, 1), recheck: make(chan struct{}, 1)}
+	f.spawn = f.running.Go
+	f.write = func(h history) error { return state.WriteDurable(f.cfg.Path, h) }
+	return f
 }
 
 // history holds the last fencing attempt and the last confirmation for each node, by name.
@@ -84,11 +90,14 @@ type history struct {
 
 // Load reads the fencing history. Call it before Run. An attempt that the previous agent did not finish counts as failed.
 func (f *Fencer) Load() error {
-	f.history = history{Fencings: map[string]v1alpha1.AgentFencing{}, Confirmations: map[string]v1alpha1.AgentConfirmation{}}
 	memory, err := state.ReadJSON[history](f.cfg.Path)
-	if err != nil {
-		return err
-	}
+	f.resume(memory)
+	return err
+}
+
+// resume continues from a stored history, which may be nil.
+func (f *Fencer) resume(memory *history) {
+	f.history = history{Fencings: map[string]v1alpha1.AgentFencing{}, Confirmations: map[string]v1alpha1.AgentConfirmation{}}
 	if memory != nil {
 		maps.Copy(f.history.Fencings, memory.Fencings)
 		maps.Copy(f.history.Confirmations, memory.Confirmations)
@@ -100,7 +109,6 @@ func (f *Fencer) Load() error {
 			f.history.Fencings[name] = r
 		}
 	}
-	return nil
 }
 
 // WakeUp requests a new fencing decision. It never blocks.
@@ -182,7 +190,7 @@ func (f *Fencer) begin(ctx context.Context, order fenceplan.Order) {
 		r.State, r.Level, r.Driver, r.Message = v1alpha1.FencingRunning, 0, "", order.Reason
 		r.Attempts = appendTime(r.Attempts, *r.Time)
 	})
-	f.running.Go(func() { f.carryOut(ctx, order, levels) })
+	f.spawn(func() { f.carryOut(ctx, order, levels) })
 }
 
 func (f *Fencer) carryOut(ctx context.Context, order fenceplan.Order, levels []powerfence.Level) {
@@ -263,7 +271,7 @@ func (f *Fencer) recordOf(order fenceplan.Order) v1alpha1.AgentFencing {
 
 // save writes the memory; the caller holds the lock. A proof that is not on disk is still a proof.
 func (f *Fencer) save() {
-	if err := state.WriteDurable(f.cfg.Path, f.history); err != nil {
+	if err := f.write(f.history); err != nil {
 		f.cfg.Log.Error(err, "Failed to save the fencing history; an agent restart will lose it")
 	}
 }

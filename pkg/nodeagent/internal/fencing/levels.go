@@ -27,28 +27,31 @@ func (f *Fencer) checkLevels(ctx context.Context) {
 		case <-time.After(pause):
 		case <-f.recheck:
 		}
-		pause = levelRefresh
-		w := f.cfg.Objects()
-		if w == nil {
-			pause = time.Second
-			continue
-		}
-		usable, checked, problems, err := f.levels(ctx, w)
-		if err != nil {
-			f.cfg.Log.Info("Failed to check which nodes this host can fence; retrying", "reason", err.Error())
-			pause = time.Second
-			continue
-		}
-		f.mu.Lock()
-		same := reflect.DeepEqual(f.usable, usable) && reflect.DeepEqual(f.checked, checked)
-		f.usable, f.checked = usable, checked
-		f.mu.Unlock()
-		f.cfg.Problems.Set("fencing", append(problems, f.failedFencings()...))
-		if !same {
-			f.cfg.OnChange()
-			f.WakeUp()
-		}
+		pause = f.refreshLevels(ctx)
 	}
+}
+
+// refreshLevels checks the levels once, and returns when to do so again.
+func (f *Fencer) refreshLevels(ctx context.Context) time.Duration {
+	w := f.cfg.Objects()
+	if w == nil {
+		return time.Second
+	}
+	usable, checked, problems, err := f.levels(ctx, w)
+	if err != nil {
+		f.cfg.Log.Info("Failed to check which nodes this host can fence; retrying", "reason", err.Error())
+		return time.Second
+	}
+	f.mu.Lock()
+	same := reflect.DeepEqual(f.usable, usable) && reflect.DeepEqual(f.checked, checked)
+	f.usable, f.checked = usable, checked
+	f.mu.Unlock()
+	f.cfg.Problems.Set("fencing", append(problems, f.failedFencings()...))
+	if !same {
+		f.cfg.OnChange()
+		f.WakeUp()
+	}
+	return levelRefresh
 }
 
 // levels are those that can be used, by node, and what is wrong with the others.

@@ -45,7 +45,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 		if rec.waitsForNamesake(key, uid) {
 			return nil
 		}
-		if err := rec.confirmReplacements(ctx, w, g); err != nil {
+		if err := rec.confirmSetbacks(ctx, w, g, &before); err != nil {
 			return err
 		}
 		return rec.runGroup(w, g, a, before)
@@ -185,6 +185,9 @@ func (rec *Reconciler) forgetOthers(ctx context.Context, w *apicache.Reader, key
 		}
 		if !gone {
 			continue
+		}
+		if err := w.ConfirmCluster(ctx, rec.cfg.Cluster); err != nil {
+			return err
 		}
 		rec.cfg.Log.Info("The ResourceGroup was deleted; stopping its resources", "group", key, "uid", other)
 		rec.cfg.Monitor.Forget(other)

@@ -7,32 +7,43 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
-// confirmReplacements returns an error if the cache shows another object in place of a resource on this node, and the API server does
-// not agree. After a recovery, the cache can show the Cluster's id before it shows the resources' identities (O31).
-func (rec *Reconciler) confirmReplacements(ctx context.Context, w *apicache.Reader, g *v1alpha1.ResourceGroup) error {
-	if w.FromJournal || g.Status.OriginalUID == "" {
+// confirmSetbacks returns an error if the cache lacks a resource that is on this node, or shows an earlier spec of it, and the API server
+// does not agree. The cache can lag behind a recovery (O31), and behind the copy of a session that has just ended. It must stop
+// nothing then (S8).
+func (rec *Reconciler) confirmSetbacks(ctx context.Context, w *apicache.Reader, g *v1alpha1.ResourceGroup, before *state.Applied) error {
+	if w.FromJournal || rec.loop.running[g.Identity()] == 0 {
 		return nil
 	}
 	for _, report := range rec.cfg.Monitor.Named(g.Namespace, g.Name) {
-		for _, r := range report.Resources {
-			key := kube.Key{Namespace: g.Namespace, Name: r.Name}
-			cached, err := w.Resource(key)
-			if err != nil {
+		for i := range report.Resources {
+			r := &report.Resources[i]
+			if err := rec.confirmSetback(ctx, w, kube.Key{Namespace: g.Namespace, Name: r.Name}, r.UID, before.Generations[r.UID]); err != nil {
 				return err
-			}
-			if cached == nil || cached.Identity() == r.UID {
-				continue
-			}
-			current, err := w.FreshResource(ctx, key)
-			if err != nil {
-				return err
-			}
-			if current != nil && current.Identity() == r.UID {
-				return fmt.Errorf("the cached Resource %s is outdated", key)
 			}
 		}
 	}
 	return nil
+}
+
+func (rec *Reconciler) confirmSetback(ctx context.Context, w *apicache.Reader, key kube.Key, uid string, applied int64) error {
+	cached, err := w.Resource(key)
+	if err != nil {
+		return err
+	}
+	known := cached != nil && cached.Identity() == uid
+	if known && cached.Generation >= applied {
+		return nil
+	}
+	current, err := w.FreshResource(ctx, key)
+	if err != nil {
+		return err
+	}
+	exists := current != nil && current.Identity() == uid
+	if exists && (!known || apicache.AsCached(current).GetGeneration() > cached.Generation) {
+		return fmt.Errorf("the cached Resource %s is outdated", key)
+	}
+	return w.ConfirmCluster(ctx, rec.cfg.Cluster)
 }

@@ -17,16 +17,15 @@ import (
 // returningRetry is how often a group with a withheld resource is reconciled.
 const returningRetry = 500 * time.Millisecond
 
-// withholdReturning leaves out the resources that a restore has given back to a running group (O47). Their statuses say that they
-// run in this group, which does not have them. Another node may still run them, and says so before it answers the roll call.
+// withholdReturning leaves out the resources that a restore has given back to a running group (O47). Their statuses name
+// this group, which does not have them. Another node may still run them, and says so before it answers the roll call.
 func (rec *Reconciler) withholdReturning(w *apicache.Reader, g *v1alpha1.ResourceGroup, around *groupContext) {
 	if rec.loop.running[g.Identity()] == 0 || around.cluster.Status.FunctionalLevel < version.Level3 {
 		return
 	}
 	reports := rec.cfg.Monitor.Named(g.Namespace, g.Name)
 	returning := func(r *v1alpha1.Resource) bool {
-		shownRunning := r.Status.GroupName == g.Name && r.Status.State != "" && r.Status.State != v1alpha1.ResourceOffline
-		return shownRunning && !slices.ContainsFunc(reports, func(report monitor.GroupReport) bool {
+		return r.Status.GroupName == g.Name && !slices.ContainsFunc(reports, func(report monitor.GroupReport) bool {
 			return slices.ContainsFunc(report.Resources, func(here lifecycle.ResourceReport) bool { return here.UID == r.Identity() })
 		})
 	}

@@ -97,6 +97,8 @@ type loopState struct {
 	replay   replayWatch
 	// managerCheckAt is when watchManager may read the groups again.
 	managerCheckAt time.Duration
+	// selfCheckAt is the same for watchSelf; 0 while this node has no fault.
+	selfCheckAt time.Duration
 	// complained is the last logged reason why the heartbeats could not be changed.
 	complained string
 }
@@ -220,7 +222,7 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 	j.checkReplay()
 	again := j.settle(ctx)
 	j.reportWait(s)
-	return min(again, j.watchManager(ctx, s))
+	return min(again, j.watchManager(ctx, s), j.watchSelf(ctx, s))
 }
 
 // take takes what has arrived since the last step. Messages wait until a life has begun: before, it is not known what is on this node.

@@ -71,6 +71,9 @@ func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.Pee
 	if n == nil || n.Spec.Maintenance || !autonomy.WantsOwner(g) {
 		return false
 	}
+	if autonomy.BetweenOwners(g, view) && p.Behind && showsJournal(n) {
+		return true // the manager waits for a replay (J8)
+	}
 	if autonomy.BetweenOwners(g, view) && awaitsRollCall(g) {
 		_, answered := snapshot.RollCallAnswer(n.Status.Agent, o.Cluster.Status.RollCall)
 		return !answered
@@ -87,4 +90,8 @@ func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.Pee
 
 func awaitsRollCall(g *v1alpha1.ResourceGroup) bool {
 	return slices.ContainsFunc(g.Status.Conditions, func(c metav1.Condition) bool { return c.Reason == string(model.ReasonWaitingForReports) })
+}
+
+func showsJournal(n *v1alpha1.Node) bool {
+	return n.Status.Agent != nil && n.Status.Agent.Journal != nil && n.Status.Agent.Journal.Pending
 }

@@ -125,7 +125,7 @@ func (s *Service) sync(ctx context.Context) {
 		return
 	}
 	for w, runs := range missing {
-		confirmed := runs != nil && runs.deleted(ctx, reader)
+		confirmed := runs != nil && runs.deleted(ctx, reader) && reader.ConfirmCluster(ctx, s.cfg.Cluster) == nil
 		w.tell(func() { w.withdraw(confirmed, found.ungrouped[w.uid]) })
 	}
 }

@@ -185,6 +185,9 @@ func KeepVoters(s *Settings, before *Settings, now *Snapshot) {
 	for _, n := range before.Nodes {
 		needed := now.Committed.HasVoter(n.ID) || now.Tentative.HasVoter(n.ID) || now.View != nil && now.View.Has(n.ID)
 		if needed && !slices.ContainsFunc(s.Nodes, func(o NodeSettings) bool { return o.ID == n.ID }) {
+			if s.FunctionalLevel >= version.Level3 {
+				n.Votes = 0 // a host that has missed the deletion must not give the vote back (R18)
+			}
 			s.Nodes = append(s.Nodes, n)
 		}
 	}
