@@ -406,7 +406,7 @@ func (m *Machine) Down() bool {
 
 // MayRun reports whether something of the group can be on this node, or may start without a new assignment.
 func (m *Machine) MayRun() bool {
-	return !m.Down() || m.saved.Desired.Run && (m.burn == nil || m.halted)
+	return !m.Down() || m.saved.Desired.Run && (m.burn == nil || m.halted) && enforced(RuleWatched)
 }
 
 // gone reports whether nothing of the resource can be here, or come here by a start that is late. A late Reserve does not count: the

@@ -8,5 +8,6 @@ const (
 	RuleWait      Rule = "O4"  // what nothing else proves waits for the self-fence deadline
 	RuleAllDisks  Rule = "O12" // all disks are reserved before anything starts
 	RuleViewFirst Rule = "R10" // an assignment from before a life first acted is not obeyed
+	RuleWatched   Rule = "O11" // the guardian watches a group that is between a stop and a restart
 	RuleProtected Rule = "O22" // only groups that a successor can fence are frozen
 )

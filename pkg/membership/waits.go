@@ -114,7 +114,7 @@ func (m *Machine) updateComplaints(now time.Duration) {
 		for id, due := range w.due {
 			if id == m.cfg.Self && !w.stranded {
 				x.unfit = true
-			} else if due <= now {
+			} else if due <= now && (!w.stranded || m.othersAct()) {
 				x.own.awaited.add(int(id))
 			}
 		}
@@ -122,6 +122,15 @@ func (m *Machine) updateComplaints(now time.Duration) {
 	if len(x.own.awaited) > 0 || m.peerWaits() {
 		x.own.unlinked = x.unlinked
 	}
+}
+
+// othersAct reports whether the peers that act could do without this node. Heartbeats do not say who is stranded, so nodes that
+// all wait for the same view must not each count on the others.
+func (m *Machine) othersAct() bool {
+	return m.keepsQuorum(slices.DeleteFunc(ids(m.v.Proposal), func(id model.NodeID) bool {
+		p := m.peer(id)
+		return p == nil || p.Silent || !p.Acting
+	}))
 }
 
 // lateForView returns the members that keep this node from acting in the view that all have proposed, because they do not enter it.

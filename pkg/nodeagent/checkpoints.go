@@ -7,6 +7,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 )
 
@@ -18,7 +19,13 @@ func (a *agent) initCheckpoints(now func() time.Duration) {
 	a.checkpoints = checkpoint.New(checkpoint.Config{
 		Log: a.log.WithName("checkpoints"), StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, Now: now, Snapshot: a.member.Snapshot,
 		Send: channel.Send, Wanted: a.checkpointedResources, OnStatusChange: a.publisher.ResourceChanged, OnWait: a.member.SetWait,
+		Witness: a.depositOf,
 	})
+}
+
+// depositOf exists because the witness store is built after the services that use it, though before they run.
+func (a *agent) depositOf(key string, onChange func()) protocol.Witness {
+	return a.witness.DepositOf(key, onChange)
 }
 
 // checkpointStatus exists because the publisher is built before the checkpoint service.

@@ -66,7 +66,7 @@ type apiObserver struct{ a *agent }
 
 func (o apiObserver) ObjectChanged(obj kube.Object) {
 	a := o.a
-	a.journal.APIChanged()
+	a.journal.ObjectChanged(obj)
 	a.groups.Touch(obj)
 	a.fencer.WakeUp()
 	a.clearer.ObjectChanged(obj)

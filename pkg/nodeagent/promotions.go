@@ -23,7 +23,7 @@ func (a *agent) initPromotions(now func() time.Duration) {
 	a.promotions = promotion.New(promotion.Config{
 		Log: a.log.WithName("instances"), NodeName: a.opts.Node, Cluster: a.opts.Cluster, StateDir: a.opts.StateDir, RunDir: a.opts.RunDir,
 		CgroupRoot: a.opts.CgroupRoot, Now: now, Snapshot: a.member.Snapshot, Send: channel.Send, OnChange: a.nodeChanged,
-		OnWait: a.member.SetWait,
+		OnWait: a.member.SetWait, Witness: a.depositOf,
 		Objects: func() (*apicache.Reader, bool) {
 			w := a.objects()
 			return w, w != nil && !w.FromJournal && a.api.Reachable()

@@ -53,7 +53,7 @@ type (
 // Intervals of the components' loops.
 const (
 	CopyInterval = journal.CopyInterval
-	WriteTimeout = state.WriteTimeout
+	WriteTimeout = state.JournalWriteTimeout
 	ReporterTick = publish.ReporterTick
 )
 

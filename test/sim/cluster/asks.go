@@ -104,7 +104,11 @@ func (k *checker) heard(n *node, r *autonomy.Reply, views []*membership.View) {
 		kept := k.c.nodes[m.ID-1].kept()
 		return kept == nil || !holdsRequest(kept, r.Entry)
 	}
-	if !slices.ContainsFunc(views, func(v *membership.View) bool { return !slices.ContainsFunc(v.Members, lacks) }) {
+	// The entry's own view commits it, or a later one that has inherited it.
+	committed := func(v *membership.View) bool {
+		return v.ID.Number >= r.Entry.ID.View.Number && !slices.ContainsFunc(v.Members, lacks)
+	}
+	if !slices.ContainsFunc(views, committed) {
 		k.c.Fail("J10: %s is told that %s is taken, and no view's members all have it on their disks", n.name, r.ID)
 	}
 }

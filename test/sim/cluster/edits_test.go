@@ -152,3 +152,20 @@ func TestFailureOnAHostWithoutTheAPI(t *testing.T) {
 		})
 	}}.test(t)
 }
+
+// TestRestoreBesideASilentOwner restores an assignment to a dead host, while the true owner cannot answer the roll call.
+func TestRestoreBesideASilentOwner(t *testing.T) {
+	for _, autonomy := range []bool{true, false} {
+		playOnce(t, fmt.Sprint("autonomy=", autonomy), Layout{nodes: 3, autonomy: autonomy, groups: bareProcess}, func(s *stage) {
+			s.api.takeBackup()
+			s.moveTo(s.nodes[1])
+			s.pass(time.Second)
+			s.opts.APIOnly = true
+			managersDie(s.Cluster, Fault{For: 4 * time.Second})
+			restore(s.Cluster, Fault{For: 3 * time.Second})
+			powerOut(s.Cluster, Fault{Node: 3, For: lasting})
+			apiCut(s.Cluster, Fault{Node: 2, For: lasting})
+			s.pass(25 * time.Second)
+		})
+	}
+}

@@ -48,8 +48,31 @@ func explorations() []exploration {
 			apiDown(s.Cluster, Fault{For: 2 * briefFault})
 			losePower(s)
 		})
+		add("blackout", blackoutWithSlowDisk)
+		add("restore", restoreAfterRecreation)
 	}
 	return all
+}
+
+// blackoutWithSlowDisk cuts all networks while the owner's state disk is slow, and restarts the owner's agent.
+func blackoutWithSlowDisk(s *stage) {
+	owner := len(s.nodes)
+	apiDown(s.Cluster, Fault{For: 2 * briefFault})
+	blackout(s.Cluster, Fault{For: 3 * time.Second})
+	slowDisk(s.Cluster, Fault{Node: owner, Amount: 1000, For: 2 * briefFault})
+	s.After(2*time.Second, func() { crash(s.Cluster, Fault{Node: owner, For: 50 * time.Millisecond}, false) })
+}
+
+// restoreAfterRecreation restores a snapshot from before a group was deleted, created again and moved.
+func restoreAfterRecreation(s *stage) {
+	s.api.takeBackup()
+	s.moveTo(s.nodes[0])
+	recreate(s.Cluster, Fault{})
+	s.awaitOnline(s.nodes[len(s.nodes)-1])
+	s.moveTo(s.nodes[0])
+	s.pass(time.Second)
+	s.nodes[0].slowStops = true
+	restore(s.Cluster, Fault{For: 200 * time.Millisecond})
 }
 
 // faults lists every fault that is tried at each step.
@@ -176,13 +199,9 @@ func search(t *testing.T, next func(i int) (schedule, bool)) (count int64) {
 	return done.Load()
 }
 
-// TestExplore injects each fault at each step of each operation, and then samples pairs of faults.
-func TestExplore(t *testing.T) {
-	if *onlyFlag != "" {
-		search(t, func(i int) (schedule, bool) { return parseSchedule(*onlyFlag), i == 0 })
-		return
-	}
-	var singles []schedule
+// singleFaults returns all schedules with one fault.
+func singleFaults(t *testing.T) (singles []schedule) {
+	t.Helper()
 	for _, e := range explorations() {
 		steps, err := e.steps()
 		if err != nil {
@@ -193,6 +212,16 @@ func TestExplore(t *testing.T) {
 			singles = append(singles, schedule{e, []strike{{i % steps, i / steps}}})
 		}
 	}
+	return singles
+}
+
+// TestExplore injects each fault at each step of each operation, and then samples pairs of faults.
+func TestExplore(t *testing.T) {
+	if *onlyFlag != "" {
+		search(t, func(i int) (schedule, bool) { return parseSchedule(*onlyFlag), i == 0 })
+		return
+	}
+	singles := singleFaults(t)
 	stride := max(1, *strideFlag)
 	count := search(t, func(i int) (schedule, bool) { return singles[i*stride%len(singles)], i*stride < len(singles) })
 	t.Logf("%d of %d schedules with one fault", count, len(singles))

@@ -77,7 +77,12 @@ func (m *manager) Recall(n *v1alpha1.Node, groups func() map[string]bool) *v1alp
 	if !enforced(ruleRecall) {
 		return n
 	}
-	return m.signs.Recall(n, groups)
+	recalled := m.signs.Recall(n, groups)
+	if recalled != n && !enforced(ruleReported) {
+		agent := recalled.Status.Agent
+		agent.Groups = slices.DeleteFunc(agent.Groups, func(g v1alpha1.AgentGroup) bool { return !groups()[g.UID] })
+	}
+	return recalled
 }
 
 // HighestView implements inventory.Liveness.

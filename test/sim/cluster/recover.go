@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/internal/backup"
 )
 
-// loseEtcd empties the API server. After the outage, an operator rebuilds the objects as kubectl quorate recover does.
+// loseEtcd empties the API server. After the outage, an operator rebuilds the objects as kubectl quorate recover does. That happens
+// once in a run, because the hosts take up to ten seconds to store a copy of the rebuilt objects.
 func loseEtcd(c *Cluster, f Fault) {
-	if c.api.recovering || c.copyOfHost(f) == nil {
+	if c.api.recovering || c.counts["recovered"] > 0 || c.copyOfHost(f) == nil {
 		return
 	}
 	c.api.setDown(true)

@@ -8,6 +8,7 @@ const (
 	ruleSwap      rule = "O5"  // a write with an old resourceVersion is refused
 	ruleRecall    rule = "O6"  // managers remember what agents have reported
 	ruleGuardian  rule = "O11" // the guardian stops what the agent does not
+	ruleReported  rule = "S6"  // managers keep a deleted group in a remembered report while its node reports it
 	ruleParked    rule = "O15" // a disk is parked, never released
 	ruleAbort     rule = "O16" // what the target has accepted from a preempted host is aborted
 	ruleFloors    rule = "O7"  // an agent reports the epochs that it has stored

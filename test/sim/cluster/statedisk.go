@@ -108,6 +108,8 @@ type journalDisk struct {
 	agent *agent
 	// writing is true while the journal's loop waits for a write.
 	writing bool
+	// stuck is true while a write that has timed out makes the next ones fail at once.
+	stuck bool
 }
 
 func (*journalDisk) Path() string          { return "journal" }
@@ -127,7 +129,8 @@ func (d *journalDisk) Write(raw []byte) error {
 		half := n.writeTime() / 2
 		d.writing = true
 		a.pause(half)
-		a.waitUntil(n.now()+agentsim.WriteTimeout, func() bool { return !n.stateDisk.Hangs })
+		a.waitUntil(n.now()+agentsim.WriteTimeout, func() bool { return !n.stateDisk.Hangs || d.stuck })
+		d.stuck = n.stateDisk.Hangs
 		defer func() {
 			a.pause(half)
 			d.writing = false

@@ -95,7 +95,7 @@ func (a *agent) nodeChanged() {
 
 // objectChanged takes a changed object of the API cache, or nil when the whole cache was replaced.
 func (a *agent) objectChanged(obj kube.Object) {
-	a.journal.APIChanged()
+	a.journal.ObjectChanged(obj)
 	a.reconciler.Touch(obj)
 	a.fencer.WakeUp()
 	if obj == nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 const (
@@ -42,6 +43,8 @@ type Config struct {
 	// OnStatusChange is called when Status has a new result for the resource.
 	OnStatusChange func(kube.Key)
 	OnWait         state.WaitFunc
+	// Witness returns a place on the witness (O48). It may be nil.
+	Witness func(key string, onChange func()) protocol.Witness
 }
 
 // Service handles the checkpoints on one host. It implements monitor.Checkpointer.
@@ -118,8 +121,7 @@ func (s *Service) MembershipChanged() {
 	defer s.mu.Unlock()
 	before := s.cluster
 	s.cluster = ClusterOf(s.cfg.Snapshot()).After(before)
-	sameVotes := before.Record.Equal(s.cluster.Record) && before.DynamicVotes == s.cluster.DynamicVotes
-	if before.Self != s.cluster.Self || before.View != s.cluster.View || !sameVotes {
+	if !before.SameRules(&s.cluster) {
 		for _, w := range s.workers {
 			w.wakeUp()
 		}
@@ -128,17 +130,11 @@ func (s *Service) MembershipChanged() {
 
 // ClusterOf returns the part of a membership snapshot that the protocol uses.
 func ClusterOf(s *state.Snapshot) protocol.Cluster {
-	c := protocol.Cluster{Self: s.Self, Record: s.Committed, Tentative: s.Tentative}
-	if !s.Acting || s.View == nil || s.Settings == nil || s.Committed == nil {
-		return c
+	if s.Settings == nil {
+		return protocol.Cluster{Self: s.Self, Record: s.Committed, Tentative: s.Tentative}
 	}
-	c.View, c.DynamicVotes = s.View.ID, s.Settings.DynamicVotes
-	for _, m := range s.View.Members {
-		c.Members = append(c.Members, m.ID)
-	}
-	for _, n := range s.Settings.Nodes {
-		c.Nodes = append(c.Nodes, n.ID)
-	}
+	c := protocol.ClusterOf(&s.Status, state.MembershipConfig(s.Settings))
+	c.Deposits = s.Settings.FunctionalLevel >= version.Level3
 	return c
 }
 

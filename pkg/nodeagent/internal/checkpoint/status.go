@@ -143,6 +143,9 @@ func (w *worker) pendingMessage() string {
 		return "the latest save is not stored on " + w.names(behind) + ": check the free space in the state directory there, and that " +
 			"TCP is allowed on the Cluster's heartbeat.port"
 	}
+	if w.machine.AwaitsWitness() {
+		return "the latest save is not stored on the witness: check the witness with kubectl quorate quorum show"
+	}
 	if w.watch.dirty {
 		return "a file changes whenever it is read: keep it on a disk of the group"
 	}

@@ -81,6 +81,9 @@ func (w *worker) load() {
 			"Failed to read a checkpoint; setting it aside and using the copies of other nodes")
 	}
 	w.machine = protocol.New(w.file, replica)
+	if witness := w.service.cfg.Witness; witness != nil {
+		w.machine.SetWitness(witness("checkpoint/"+w.uid, w.wakeUp))
+	}
 }
 
 func (w *worker) run(ctx context.Context) {
@@ -163,6 +166,7 @@ func (w *worker) reportWait() {
 func (w *worker) saving() bool { return w.want.running && len(w.want.roots) > 0 }
 
 func (w *worker) retire() {
+	w.machine.DropDeposit()
 	if err := os.Remove(string(w.file)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		w.log().Error(err, "Failed to delete the checkpoint of a resource that no longer has one")
 	}

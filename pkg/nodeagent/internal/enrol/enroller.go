@@ -149,6 +149,7 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 	}
 	if why != "" {
 		e.logWaiting(why)
+		e.leaveIfEvicted(ctx, w)
 		e.syncAgainIn(time.Second)
 		return false
 	}

@@ -29,6 +29,22 @@ func (e *Enroller) leaveIfDeleted(ctx context.Context, w *apicache.Reader, node 
 	e.left = e.cfg.Membership.Leave(ctx) == nil
 }
 
+// leaveIfEvicted keeps a host without a Node away from a witness that has the only vote (R18). The other nodes no longer hear this
+// host, so they would have no quorum for as long as it held that witness.
+func (e *Enroller) leaveIfEvicted(ctx context.Context, w *apicache.Reader) {
+	s := e.cfg.Membership.Snapshot()
+	if e.left || s.Settings == nil || !s.Settings.WitnessOnly || !w.Describes(s.Settings) {
+		return
+	}
+	node, err := w.Node(e.cfg.NodeName)
+	actsAlone := s.Acting && len(s.View.Members) == 1
+	if err != nil || node != nil || !actsAlone {
+		return
+	}
+	e.cfg.Log.Info("The Node was deleted; giving up the witness")
+	e.left = e.cfg.Workloads.Fence(ctx, s.Settings.SelfFence) && e.cfg.Membership.Leave(ctx) == nil
+}
+
 // mustEnrolAgain reports whether the Node was created again with another id, or a restore has undone the deletion for which the
 // host left.
 func (e *Enroller) mustEnrolAgain(node *v1alpha1.Node) bool {

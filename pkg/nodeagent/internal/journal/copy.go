@@ -58,6 +58,7 @@ func (j *Journal) copyPause() time.Duration {
 
 // DecodeCopy returns the cluster's objects from the content of the journal's file or of the witness.
 func DecodeCopy(raw []byte) (*replica.Copy, error) {
+	raw, _, _ = splitDeposits(raw) // only the objects matter here
 	state, err := decodeJournal(raw)
 	if err != nil {
 		return nil, err

@@ -41,6 +41,8 @@ const (
 // The machine's messages wait until its state is on disk and the heartbeats announce whether the node uses the journal. No
 // assignment is applied while the state is being written.
 type Journal struct {
+	owners lastOwners
+
 	cfg      Config
 	store    *store
 	wake     chan struct{}
@@ -97,6 +99,8 @@ type loopState struct {
 	replay   replayWatch
 	// managerCheckAt is when watchManager may read the groups again.
 	managerCheckAt time.Duration
+	// copyOutdated says that the API cache has changed during a session, which does not take such changes into its copy.
+	copyOutdated bool
 	// selfCheckAt is the same for watchSelf; 0 while this node has no fault.
 	selfCheckAt time.Duration
 	// complained is the last logged reason why the heartbeats could not be changed.
@@ -270,9 +274,11 @@ func (j *Journal) mayJoin(s *state.Snapshot, inbox map[model.NodeID]*autonomy.Me
 
 // readAPI hands in what the API server shows, if there is anything new.
 func (j *Journal) readAPI(ctx context.Context, shown bool) {
-	if !shown {
+	pending := j.loop.machine.Pending()
+	if !shown && (pending || !j.loop.copyOutdated) {
 		return
 	}
+	j.loop.copyOutdated = pending
 	j.inbox.mu.Lock()
 	j.inbox.shown = false
 	j.inbox.mu.Unlock()

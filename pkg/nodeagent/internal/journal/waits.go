@@ -56,7 +56,7 @@ func (j *Journal) watchManager(ctx context.Context, s *state.Snapshot) time.Dura
 	}
 	var w membership.Wait
 	for _, p := range cutOff {
-		if slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return keepsDown(o, g, p, s.View) }) {
+		if slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return keepsDown(o, g, p, s.View) && !j.owners.erased(g, s.View) }) {
 			w.For = append(w.For, p.ID)
 		}
 	}

@@ -55,8 +55,8 @@ type WitnessConfig struct {
 // WitnessStore prepares what the next holder of the witness must know: the cluster's state, and the journal while this node uses
 // one. When this node takes the witness, it adopts the previous holder's epochs (O7) and journal (J9).
 type WitnessStore struct {
-	cfg  WitnessConfig
-	wake chan struct{}
+	cfg             WitnessConfig
+	wake, deposited chan struct{}
 
 	mu sync.Mutex
 	// asked is the journal's that is to be encoded; nil for none.
@@ -67,27 +67,43 @@ type WitnessStore struct {
 	serial  uint64
 	refused string
 	// journal says that a journal is there or on its way, which no mere copy may replace.
-	journal bool
+	journal    bool
+	depositors map[string]func()
+	// rawVersion is the first version with raw, and readVersion the one after the last Read. Deposits raise the version further.
+	rawVersion, readVersion uint64
+	ledger                  ledger
 }
 
 // NewWitnessStore returns a store with no content.
 func NewWitnessStore(cfg WitnessConfig) *WitnessStore {
-	return &WitnessStore{cfg: cfg, wake: make(chan struct{}, 1)}
+	return &WitnessStore{cfg: cfg, wake: make(chan struct{}, 1), deposited: make(chan struct{}, 1), depositors: map[string]func(){}}
 }
 
 // State returns the content and version for the next save.
 func (ws *WitnessStore) State() ([]byte, uint64) {
 	ws.mu.Lock()
-	defer ws.mu.Unlock()
-	return ws.raw, ws.version
+	raw, version, wanted := ws.raw, ws.version, ws.ledger.wanted
+	if raw == nil && version > ws.readVersion {
+		raw = ws.ledger.state
+	}
+	ws.ledger.saving, ws.ledger.savingVersion = wanted, version
+	ws.mu.Unlock()
+	if len(raw) == 0 {
+		return nil, version
+	}
+	return wanted.appendTo(raw), version
 }
 
 // Saved notes that a version is on the witness.
 func (ws *WitnessStore) Saved(version uint64) {
 	ws.mu.Lock()
 	serial, refused := ws.serial, ws.refused
-	if version != ws.version {
+	if version < ws.rawVersion {
 		serial = 0
+	}
+	if version == ws.ledger.savingVersion {
+		ws.ledger.stored = ws.ledger.saving
+		ws.wakeDepositors()
 	}
 	ws.mu.Unlock()
 	if serial != 0 {
@@ -98,10 +114,20 @@ func (ws *WitnessStore) Saved(version uint64) {
 // Read adopts what the previous holder wrote: it raises this node's epoch floors and hands any journal to this node's own.
 // It returns when both are done.
 func (ws *WitnessStore) Read(ctx context.Context, content *witness.Content) error {
-	state, unread := ws.decode(content)
+	raw, found, err := splitDeposits(content.State)
+	if err != nil {
+		ws.cfg.Log.Error(err, "Failed to decode the checkpoints on the witness; ignoring them")
+	}
+	state, unread := ws.decode(&witness.Content{State: raw, StateVersion: content.StateVersion, StateLost: content.StateLost})
 	ws.mu.Lock()
+	ws.ledger = ledger{read: true}
+	if unread == "" { // an older state has outdated deposits
+		ws.ledger = ledger{read: true, state: raw, wanted: found, stored: found}
+	}
 	// What was made before is older than what was read.
 	ws.asked, ws.raw, ws.serial, ws.version = nil, nil, 0, max(ws.version, content.StateVersion)+afterRead
+	ws.readVersion = ws.version
+	ws.wakeDepositors()
 	ws.journal = unread != "" || state != nil && state.Pending
 	ws.mu.Unlock()
 	return ws.cfg.Journal.WitnessLoaded(ctx, state, unread)
@@ -152,6 +178,8 @@ func (ws *WitnessStore) Run(ctx context.Context) {
 			return
 		case <-ws.wake:
 			err = ws.putJournal(ctx)
+		case <-ws.deposited:
+			err = ws.putDeposits(ctx)
 		case <-ticks:
 			err = ws.renew(ctx)
 		}
@@ -186,6 +214,7 @@ func (ws *WitnessStore) putJournal(ctx context.Context) error {
 		return nil // overtaken; there is another wake-up
 	}
 	version := ws.next()
+	ws.rawVersion = version
 	ws.raw, ws.version, ws.serial, ws.refused, ws.journal = raw, version, k.Serial, refused, k.State.Pending
 	ws.mu.Unlock()
 	return ws.cfg.Membership.SetState(ctx, version)

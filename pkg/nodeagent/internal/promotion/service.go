@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/promotion/roles"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -54,6 +55,8 @@ type Config struct {
 	// OnChange is called when Report has a new result.
 	OnChange func()
 	OnWait   state.WaitFunc
+	// Witness returns a place on the witness (O48). It may be nil.
+	Witness func(key string, onChange func()) protocol.Witness
 }
 
 // Service handles the promotable resources on one host. It implements monitor.Promoter.
@@ -211,8 +214,7 @@ func (s *Service) MembershipChanged() {
 			s.cluster.IDs[n.Name] = n.ID
 		}
 	}
-	sameVotes := before.Record.Equal(s.cluster.Record) && before.Tentative.Equal(s.cluster.Tentative) && before.DynamicVotes == s.cluster.DynamicVotes
-	if before.Self != s.cluster.Self || before.View != s.cluster.View || !sameVotes {
+	if !before.SameRules(&s.cluster.Cluster) {
 		for _, w := range s.workers {
 			signal(w.wake)
 		}

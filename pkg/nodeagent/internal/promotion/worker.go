@@ -92,6 +92,9 @@ func (w *worker) load() {
 		w.log().Error(err, "Failed to read a replication record; setting it aside and using the copies of other nodes")
 	}
 	w.machine = roles.New(w.service.cfg.NodeName, file, replica)
+	if witness := w.service.cfg.Witness; witness != nil {
+		w.machine.SetWitness(witness("record/"+w.uid, func() { signal(w.wake) }))
+	}
 	w.attempt, _ = attemptFile.Read(w.attemptPath()) // without it, the promotion is repeated
 	stored := &desired{}
 	switch err := readFile(filepath.Join(w.runDir(), specName), stored); {

@@ -16,8 +16,10 @@ func (f DiskFile) Path() string { return string(f) }
 // Read returns the file's content.
 func (f DiskFile) Read() ([]byte, error) { return os.ReadFile(f.Path()) }
 
-// Write replaces the file durably. It gives up after WriteTimeout.
-func (f DiskFile) Write(raw []byte) error { return withTimeout(WriteFileSync)(f.Path(), raw) }
+// Write replaces the file durably. It gives up after JournalWriteTimeout.
+func (f DiskFile) Write(raw []byte) error {
+	return within(JournalWriteTimeout, WriteFileSync)(f.Path(), raw)
+}
 
 // KeepCopy hard-links the file to its own name plus suffix, replacing an older copy.
 func (f DiskFile) KeepCopy(suffix string) error {

@@ -32,6 +32,8 @@ const (
 	filesFormat = 1
 	// WriteTimeout is how long a caller waits for the state disk.
 	WriteTimeout = 10 * time.Second
+	// JournalWriteTimeout is shorter, because the manager decides nothing while a node writes its journal (J8).
+	JournalWriteTimeout = 5 * time.Second
 	// RestartWriteTimeout replaces WriteTimeout at a restart, because the next agent must start within the lease.
 	RestartWriteTimeout = 100 * time.Millisecond
 )
@@ -86,9 +88,11 @@ var pendingWrites sync.Map
 
 // withTimeout keeps a hung disk from blocking the caller, who may hold a lock or have groups to stop. A write that timed out can
 // still take effect, so further writes to its path fail until it has ended.
-func withTimeout(write writeFunc) writeFunc {
+func withTimeout(write writeFunc) writeFunc { return within(WriteTimeout, write) }
+
+func within(timeout time.Duration, write writeFunc) writeFunc {
 	return func(path string, raw []byte) error {
-		_, err := bounded.Do(context.Background(), path, WriteTimeout, func() (struct{}, error) {
+		_, err := bounded.Do(context.Background(), path, timeout, func() (struct{}, error) {
 			if _, pending := pendingWrites.LoadOrStore(path, struct{}{}); pending {
 				return struct{}{}, fmt.Errorf("writing %s: an earlier write is still pending", path)
 			}

@@ -70,6 +70,7 @@ func (m *Machine) Decide(now time.Duration, hints Hints) Decision {
 	if !m.cluster.acting() {
 		return Decision{}
 	}
+	witnessed := m.withdraw(len(hints.Writers) > 0)
 	head, patient := m.replica.Head, m.Patient(now)
 	silent := m.unheard(m.cluster.Members)
 	if len(silent) > 0 && patient {
@@ -78,7 +79,7 @@ func (m *Machine) Decide(now time.Duration, hints Hints) Decision {
 	finalSaveDue := slices.Contains(silent, head.Writer) && !m.claim.stalled[head.Writer]
 	found, missing := m.evidence(&hints, silent)
 	absent := hints.Expected && head.Version.IsZero()
-	enough := found && !finalSaveDue && !absent || !enforced(ruleEvidence)
+	enough := (found || witnessed) && !finalSaveDue && !absent || !enforced(ruleEvidence)
 	if !enough && hints.Accept != head.Version.String() {
 		return Decision{Missing: missing, Lost: absent && len(missing) == 0}
 	}

@@ -3,6 +3,7 @@ package protocol
 import (
 	"slices"
 
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quorum"
 )
@@ -18,9 +19,34 @@ type Cluster struct {
 	// Record and Tentative are the vote records on the node's disk. They may be older than those under which it acts (R12).
 	Record, Tentative *quorum.Record
 	DynamicVotes      bool
+	// Deposits is true if all agents can read deposits on the witness (O48).
+	Deposits bool
 
 	// acted has, by the number of each vote record, the last view in which this generation has acted under it.
 	acted map[uint64]actedView
+}
+
+// ClusterOf returns the part of a membership status that the protocol uses.
+func ClusterOf(s *membership.Status, cfg membership.Config) Cluster {
+	c := Cluster{Self: s.Self, Record: s.Committed, Tentative: s.Tentative}
+	if !s.Acting || s.View == nil || s.Committed == nil {
+		return c
+	}
+	c.View = s.View.ID
+	c.DynamicVotes = cfg.DynamicVotes
+	for _, m := range s.View.Members {
+		c.Members = append(c.Members, m.ID)
+	}
+	for _, n := range cfg.Nodes {
+		c.Nodes = append(c.Nodes, n.ID)
+	}
+	return c
+}
+
+// SameRules reports whether a machine would decide alike in both states.
+func (c *Cluster) SameRules(o *Cluster) bool {
+	sameVotes := c.Record.Equal(o.Record) && c.Tentative.Equal(o.Tentative) && c.DynamicVotes == o.DynamicVotes
+	return sameVotes && c.Self == o.Self && c.View == o.View && c.Deposits == o.Deposits && slices.Equal(c.Nodes, o.Nodes)
 }
 
 type actedView struct {

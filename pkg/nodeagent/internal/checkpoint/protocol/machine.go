@@ -25,6 +25,7 @@ type Machine struct {
 	storeFails bool
 
 	disk    Disk
+	witness Witness
 	replica Replica
 	cluster Cluster
 	// claim exists while the node looks for the newest save. session exists from then until it learns of a newer owner.
@@ -70,7 +71,7 @@ func (m *Machine) Observe(c Cluster) {
 }
 
 // Busy reports whether the machine waits for answers, and so needs Tick.
-func (m *Machine) Busy() bool { return m.claim != nil || len(m.Behind()) > 0 }
+func (m *Machine) Busy() bool { return m.claim != nil || len(m.Behind()) > 0 || m.AwaitsWitness() }
 
 // Wait returns the members that hold up the claim, or the newest save if saveIsUrgent (R17). A node whose own disk fails cannot count
 // the answers that it gets, so it blames no other.
@@ -91,6 +92,7 @@ func (m *Machine) Tick(now time.Duration) {
 	if m.cluster.acting() {
 		m.query(now)
 		m.offer(now)
+		m.deposit()
 	}
 }
 

@@ -13,6 +13,7 @@ func TestMutation(t *testing.T) {
 		scenario func() *world
 	}{
 		"fence": {ruleFence, lateSaveMeetsFullDisk}, "stopped": {ruleStopped, lateSaveWithoutSuccessor},
+		"deposit": {ruleDeposit, slowWitness}, "content": {ruleContent, fullWitness},
 		"volatile": {ruleVolatile, volatileSurvivor},
 		"setting":  {ruleSetting, votesBecomeDynamic}, "stale": {ruleStale, func() *world { return staleRecord(1) }},
 	} {

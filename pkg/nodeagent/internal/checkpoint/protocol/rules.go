@@ -15,5 +15,7 @@ const (
 	ruleOrder    rule = "O34-order"    // an older save never replaces a newer one
 	ruleFence    rule = "O34-fence"    // a new owner refuses older owners' saves before its own first save
 	ruleVolatile rule = "O41-volatile" // a copy in memory counts only if every quorum includes a durable one
+	ruleDeposit  rule = "O48-deposit"  // a save that one of two nodes makes alone is safe only when it is on the witness
+	ruleContent  rule = "O48-content"  // a node that cannot get that save from the witness waits
 	ruleLocal    rule = "O35"          // files that descend from the newest save are not restored
 )

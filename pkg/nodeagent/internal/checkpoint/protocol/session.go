@@ -130,7 +130,7 @@ func (m *Machine) Safe() bool {
 	if m.session.stopped && m.session.stoppedIn != m.cluster.View && enforced(ruleStopped) {
 		return false
 	}
-	return len(m.Behind()) == 0
+	return len(m.Behind()) == 0 && !m.AwaitsWitness()
 }
 
 // Behind returns the nodes that keep the newest save from being safe.

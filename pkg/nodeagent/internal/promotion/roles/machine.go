@@ -155,6 +155,9 @@ func (m *Machine) Busy() bool {
 	return m.store.Busy() || m.requested() || m.phase == promoted && (!m.saved || len(m.set.lagging) > 0)
 }
 
+// SetWitness lets the record use the witness (O48).
+func (m *Machine) SetWitness(w protocol.Witness) { m.store.SetWitness(w) }
+
 // Wait returns the members that hold up a promotion, or the writes of the primary (R17).
 func (m *Machine) Wait() membership.Wait {
 	writesBlocked := m.phase == promoted && len(m.own.Releasing) > 0

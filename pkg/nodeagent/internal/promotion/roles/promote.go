@@ -189,6 +189,7 @@ func (m *Machine) findRecord() bool {
 		}
 	}
 	d := m.store.Decide(m.now, hints)
+	m.load() // the witness may have had a newer record (O48)
 	missing := slices.DeleteFunc(slices.Clone(writers), func(node string) bool { return !slices.Contains(d.Missing, m.cluster.IDs[node]) })
 	m.request.claimed, m.request.accepted, m.request.waiting = d.Ready, d.Accepted, ""
 	switch silent := m.cluster.names(m.store.Silent()); {

@@ -1,0 +1,63 @@
+//go:build mutation
+
+package cluster
+
+import (
+	"flag"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/pkg/lifecycle"
+	"github.com/quorate/quorate/pkg/membership"
+)
+
+var limitFlag = flag.Int("explore.limit", 3000, "how many schedules may be needed to find a mutant")
+
+// formerBugs switch off the fixes of bugs that random storms needed thousands of seeds to find.
+var formerBugs = []mutant{
+	{name: "R12a an ended generation resumes", rule: off(&membership.Disabled, membership.R12a)},
+	{name: "O11 an adopted group starts unwatched", rule: inLifecycle(lifecycle.RuleWatched)},
+	{name: "O11 the manager overlooks a deleted group", rule: inSimulation(ruleReported)},
+}
+
+// inScope names the mutants that the search must find, by the operation in which it does.
+var inScope = map[string][]string{
+	"failover": {"O1 Offline", "O2", "O3", "O4 no", "O11 no guardian", "O13", "O22", "S4", "R7"},
+	"move":     {"O1 an", "O8", "J12 no step-in, no managers", "R17 a member"},
+	"replay":   {"J8 the journal is", "R17 a full", "J3", "J4", "J6", "J9 no", "J2 the"},
+	"blackout": {"R12a", "O11 an adopted"},
+	"restore":  {"O11 the manager", "O11 no wait", "O24 no roll call, re"},
+}
+
+// TestSearchStrength runs the schedules of TestExplore on mutants, without their directed scenarios. A schedule counts only if it
+// passes once the rule is back.
+func TestSearchStrength(t *testing.T) {
+	singles := singleFaults(t)
+	for operation, names := range inScope {
+		all := slices.DeleteFunc(slices.Clone(singles), func(sc schedule) bool { return !strings.HasPrefix(sc.name, operation) })
+		rand.New(rand.NewPCG(1, 1)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		for _, name := range names {
+			known := slices.Concat(formerBugs, mutants)
+			m := known[slices.IndexFunc(known, func(m mutant) bool { return strings.HasPrefix(m.name+" ", name) })]
+			t.Run(m.name, func(t *testing.T) { m.search(t, all[:min(len(all), *limitFlag)]) })
+		}
+	}
+}
+
+func (m mutant) search(t *testing.T, schedules []schedule) {
+	for _, backup := range m.backups {
+		defer backup()()
+	}
+	for i, sc := range schedules {
+		restore := m.rule()
+		err := sc.run()
+		restore()
+		if err != nil && Invariant(err) != "script" && sc.run() == nil {
+			t.Logf("schedule %d (%s) violates %s", i+1, sc, Invariant(err))
+			return
+		}
+	}
+	t.Errorf("none of %d schedules finds it", len(schedules))
+}
