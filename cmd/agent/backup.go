@@ -44,7 +44,7 @@ func backupCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&stateDir, "state-dir", defaultStateDir, "the agent's state directory")
 	cmd.Flags().BoolVar(&witness, "witness", false, "read the witness's copy instead of this host's")
-	cmd.Flags().BoolVar(&previous, "previous", false, "read the copy from before the Cluster was created again; the default if the current one has no groups")
+	cmd.Flags().BoolVar(&previous, "previous", false, "read the copy from before the last deletions, or from before the Cluster was created again")
 	cmd.MarkFlagsMutuallyExclusive("witness", "previous")
 	return cmd
 }

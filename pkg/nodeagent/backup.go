@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/member"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+	"github.com/quorate/quorate/pkg/replica"
 )
 
 // BackupSource selects the copy of the cluster's objects that Backup reads.
@@ -20,7 +21,7 @@ type BackupSource string
 const (
 	// BackupOfHost is the host's current copy.
 	BackupOfHost BackupSource = "host"
-	// BackupOfPrevious is the host's last copy from before the Cluster was created again.
+	// BackupOfPrevious is the host's last copy from before objects were deleted, or the Cluster was created again.
 	BackupOfPrevious BackupSource = "previous"
 	// BackupOfWitness is the copy on the witness.
 	BackupOfWitness BackupSource = "witness"
@@ -59,8 +60,18 @@ func Backup(ctx context.Context, stateDir string, from BackupSource) ([]byte, er
 	if err != nil {
 		return nil, fmt.Errorf("the copy of %s is unusable, so use another host or a backup: %w", source, err)
 	}
-	if _, err := os.Stat(path + journal.PreviousSuffix); err == nil && from == BackupOfHost && !journal.HasOwnGroups(objects) {
+	if from == BackupOfHost && !journal.HasOwnGroups(objects) && replacesCluster(objects, path+journal.PreviousSuffix) {
 		return Backup(ctx, stateDir, BackupOfPrevious)
 	}
 	return backup.New(objects.Objects(settings.Cluster), source, time.Now()).Encode()
+}
+
+// replacesCluster reports whether the copy in the file is from another Cluster object. If not, the groups may have been deleted on purpose.
+func replacesCluster(current *replica.Copy, previousFile string) bool {
+	raw, err := os.ReadFile(previousFile)
+	if err != nil {
+		return false
+	}
+	previous, err := journal.DecodeCopy(raw)
+	return err != nil || previous.Cluster.UID != current.Cluster.UID // reading it again reports the damage
 }

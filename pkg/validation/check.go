@@ -64,6 +64,7 @@ var rules = []func(*scope) []Finding{
 	withoutEffect,       // settings that the mode has no use for: a warning
 	residentAddresses,   // separateMonitor on an address: a warning
 	checkpoints,         // paths that may not, or cannot, follow their resource
+	unfencedChanges,     // a resource that nothing could fence on the node of its group
 	earlyRegroups,       // a change of group before the last one is reported
 	overlappingClaims,   // one path or port of the hosts, two users
 	tooManyInstances,    // more promotable resources than a node can report

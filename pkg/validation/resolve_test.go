@@ -82,6 +82,14 @@ var resolveCases = map[string]struct {
 	"unknown group":           {change: func(o *snapshot.Objects) { specOf(o, "shop-disk").GroupName = "shpo" }, refused: "shop-disk:GroupNotFound"},
 	"first step of a regroup": {change: func(o *snapshot.Objects) { specOf(o, "shop-app").GroupName = "news" }},
 	"undecodable":             {change: func(o *snapshot.Objects) { specOf(o, "shop-app").DecodeError = "spec.x: y" }, refused: "shop-app:Undecodable"},
+	"unprotected on a node that cannot be fenced": {change: func(o *snapshot.Objects) {
+		o.Cluster.Spec.RequireFencing, specOf(o, "shop-app").DependsOn = true, nil
+		o.Node(o.Groups[0].Status.Assignment.Node).Status.Agent = &v1alpha1.AgentStatus{}
+	}, refused: "shop-app:Invalid"},
+	"unprotected on a node with a watchdog": {change: func(o *snapshot.Objects) {
+		o.Cluster.Spec.RequireFencing, specOf(o, "shop-app").DependsOn = true, nil
+		o.Node(o.Groups[0].Status.Assignment.Node).Status.Agent = &v1alpha1.AgentStatus{Guards: &v1alpha1.AgentGuards{Watchdog: true}}
+	}},
 	"cycle": {
 		change:  func(o *snapshot.Objects) { specOf(o, "shop-ip").DependsOn = []v1alpha1.Dependency{{Name: "shop-app"}} },
 		refused: "shop-ip:DependencyCycle",

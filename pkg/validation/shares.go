@@ -8,7 +8,6 @@ import (
 	"unicode"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
@@ -32,7 +31,7 @@ func shares(s *scope) []Finding {
 		return aboutResource(r, field, v1alpha1.ReasonInvalid, message), message != ""
 	}))
 	return slices.Concat(found, s.note(s.shareNamesTwice()), s.note(s.shareDomains()), s.note(s.shareIdentities()),
-		s.sharesWithoutCommonDisk(), s.eachResource(s.nfsWithoutDirsync))
+		s.sharesWithoutCommonDisk())
 }
 
 // unusableShare returns what is wrong with a share by itself.
@@ -113,23 +112,6 @@ func (s *scope) sharesWithoutCommonDisk() []Finding {
 			r.Spec.FileShare.Protocol, common[server][0])))
 	}
 	return found
-}
-
-// nfsWithoutDirsync warns of an NFS share on XFS. Ganesha does not sync directories, and only ext4 has an attribute for that.
-func (s *scope) nfsWithoutDirsync(r *v1alpha1.Resource) (Finding, bool) {
-	if r.Spec.FileShare == nil || r.Spec.FileShare.Protocol != v1alpha1.ShareNFS {
-		return Finding{}, false
-	}
-	for _, disk := range s.resources[snapshot.GroupKeyOf(r)] {
-		k := typespec.DiskOf(&disk.Spec)
-		if k.FSType == "xfs" && k.MountPath != "" && sharedisk.Within(r.Spec.FileShare.Path, k.MountPath) && !nfsconf.SyncsDirectories(k.Options) {
-			f := aboutResource(r, "spec.fileShare.path", v1alpha1.ReasonInvalid,
-				fmt.Sprintf("on XFS, a power cut may lose new files and locks of NFS clients: add dirsync to %s.options of %s", s.describe(disk).Type.Field, disk.Name))
-			f.Warning = true
-			return f, true
-		}
-	}
-	return Finding{}, false
 }
 
 // unusableForProtocol applies the rules of the share's server.

@@ -74,7 +74,7 @@ func TestShares(t *testing.T) {
 		"disk inside the share":      {resources{first, diskAt("inner", top+"/a/inner")}, "mounted inside the share"},
 		"second disk":                {add: resources{first, extra, shareOn("b", nfs, "/srv/quorate/extra/b", "b", "extra", "shop-disk", "shop-ip")}},
 		"no common disk":             {resources{first, extra, shareOn("b", nfs, "/srv/quorate/extra/b", "b", "extra", "shop-ip")}, "demo/b: spec.dependsOn: the NFS shares"},
-		"XFS":                        {resources{xfs, shareOn("a", nfs, "/srv/quorate/xfs/a", "a", "xfs", "shop-ip")}, "add dirsync"},
+		"XFS":                        {resources{xfs, shareOn("a", nfs, "/srv/quorate/xfs/a", "a", "xfs", "shop-ip")}, ""},
 	} {
 		o := good()
 		o.Resources = append(o.Resources, tc.add...)
@@ -96,6 +96,20 @@ func TestSharesAgreeOnTheStateDisk(t *testing.T) {
 	for _, share := range group[2:] {
 		if got := sharedisk.Mounts(share, group)[sharedisk.StateKey]; got != "/srv/b" {
 			t.Errorf("%s keeps the state on %q", share.Name, got)
+		}
+	}
+}
+
+func TestXFSUnderNFSNeedsDirsync(t *testing.T) {
+	for fsType, protocols := range map[string]map[v1alpha1.ShareProtocol]bool{
+		"xfs": {v1alpha1.ShareNFS: true, v1alpha1.ShareSMB: false}, "ext4": {v1alpha1.ShareNFS: false},
+	} {
+		for protocol, want := range protocols {
+			disk := diskAt("disk", "/srv/a")
+			disk.Spec.LoopbackDisk.FSType = fsType
+			if got := sharedisk.NeedsDirsync(disk, []*v1alpha1.Resource{disk, shareOn("x", protocol, "/srv/a/x", "x", "disk")}); got != want {
+				t.Errorf("%s on %s: got %t", protocol, fsType, got)
+			}
 		}
 	}
 }

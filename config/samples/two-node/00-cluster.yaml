@@ -32,5 +32,6 @@ metadata: {name: demo}
 spec:
   clusterName: demo
   mode: NodeAndDiskMajority
+  dynamicVotes: false # either node can start alone with the disk
   witness:
     disk: {device: /array/witness.img}

@@ -147,7 +147,7 @@ func (t *Type) mount(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 	if err := t.mayWrite(ctx, inst); err != nil {
 		return err
 	}
-	return fs.Mount(r.Device, r.Device, p.MountPath, p.Options)
+	return fs.Mount(r.Device, r.Device, p.MountPath, inst.MountOptions(p.Options))
 }
 
 // clear removes what an interrupted start has left, and refuses anybody else's mount.

@@ -117,7 +117,11 @@ func (d *disk) takeAway(ctx context.Context, limit time.Duration) error {
 	return <-done
 }
 
+// abandon lets DRBD complete the writes in flight although the replica lacks them, so no process may be left to see them succeed.
 func (d *disk) abandon(ctx context.Context) error {
+	if killed := d.place().KillRawWriters(); len(killed) > 0 {
+		d.inst.Log.Info("Killed the processes that write to the raw device", "device", d.device.Path(), "pids", killed)
+	}
 	d.link.Lock()
 	defer d.link.Unlock()
 	return d.device.Abandon(ctx)

@@ -102,7 +102,7 @@ func (d *disk) mount(ctx context.Context) error {
 	if err := cmp.Or(context.Cause(ctx), d.inst.MayStart()); err != nil {
 		return err
 	}
-	return fs.Mount(path, path, d.spec.MountPath, d.spec.Options)
+	return fs.Mount(path, path, d.spec.MountPath, d.inst.MountOptions(d.spec.Options))
 }
 
 // Offline unmounts and flushes the device. While I/O is frozen it waits, because the agent is about to release the peer.

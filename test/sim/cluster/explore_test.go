@@ -48,16 +48,23 @@ func explorations() []exploration {
 			apiDown(s.Cluster, Fault{For: 2 * briefFault})
 			losePower(s)
 		})
-		add("blackout", blackoutWithSlowDisk)
 		add("restore", restoreAfterRecreation)
+		add("partition", func(s *stage) { s.fire(Fault{Kind: "isolate", Node: nodes, For: briefFault}) })
+		if nodes == 3 { // with a witness, one of two nodes goes on
+			add("restart", restartInBlackout)
+			layout.groups = bareProcess
+			add("blackout", func(s *stage) {
+				apiDown(s.Cluster, Fault{For: 2 * briefFault})
+				blackout(s.Cluster, Fault{For: briefFault})
+			})
+		}
 	}
 	return all
 }
 
-// blackoutWithSlowDisk cuts all networks while the owner's state disk is slow, and restarts the owner's agent.
-func blackoutWithSlowDisk(s *stage) {
+// restartInBlackout cuts all networks while the owner's state disk is slow, and restarts the owner's agent.
+func restartInBlackout(s *stage) {
 	owner := len(s.nodes)
-	apiDown(s.Cluster, Fault{For: 2 * briefFault})
 	blackout(s.Cluster, Fault{For: 3 * time.Second})
 	slowDisk(s.Cluster, Fault{Node: owner, Amount: 1000, For: 2 * briefFault})
 	s.After(2*time.Second, func() { crash(s.Cluster, Fault{Node: owner, For: 50 * time.Millisecond}, false) })
@@ -152,7 +159,7 @@ func (sc schedule) String() string {
 	return strings.NewReplacer(" ", ",", "{", "", "}", "", "[", ":", "]", "").Replace(fmt.Sprint(sc.name, sc.strikes))
 }
 
-// run checks all invariants. After one fault, the groups must serve although it may last. After two, they must once both are repaired.
+// run checks all invariants. After one fault, the groups must serve although it may last. The cluster must settle once all are repaired.
 func (sc schedule) run() error {
 	single := len(sc.strikes) == 1
 	return scenario{layout: sc.layout, freeze: true, script: func(s *stage) {
@@ -172,7 +179,7 @@ func (sc schedule) run() error {
 		if single {
 			s.must(s.servesDespite(sick, exploreLimit))
 		}
-	}}.play(*firstFlag, !single)
+	}}.play(*firstFlag, true)
 }
 
 // search runs the schedules that next returns, on all cores.

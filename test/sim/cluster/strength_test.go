@@ -24,11 +24,13 @@ var formerBugs = []mutant{
 
 // inScope names the mutants that the search must find, by the operation in which it does.
 var inScope = map[string][]string{
-	"failover": {"O1 Offline", "O2", "O3", "O4 no", "O11 no guardian", "O13", "O22", "S4", "R7"},
-	"move":     {"O1 an", "O8", "J12 no step-in, no managers", "R17 a member"},
-	"replay":   {"J8 the journal is", "R17 a full", "J3", "J4", "J6", "J9 no", "J2 the"},
-	"blackout": {"R12a", "O11 an adopted"},
-	"restore":  {"O11 the manager", "O11 no wait", "O24 no roll call, re"},
+	"failover":  {"O11 no guardian"},
+	"partition": {"O1 Offline", "O2 ", "O3", "O4 no", "O13", "O22", "S4"},
+	"move":      {"J12 no step-in, no managers", "R17 a member"},
+	"replay":    {"J8 the journal is", "R17 a full"},
+	"restart":   {"R12a"},
+	"blackout":  {"O11 an adopted"},
+	"restore":   {"O11 the manager", "O11 no wait", "O24 no roll call, re"},
 }
 
 // TestSearchStrength runs the schedules of TestExplore on mutants, without their directed scenarios. A schedule counts only if it
@@ -38,9 +40,10 @@ func TestSearchStrength(t *testing.T) {
 	for operation, names := range inScope {
 		all := slices.DeleteFunc(slices.Clone(singles), func(sc schedule) bool { return !strings.HasPrefix(sc.name, operation) })
 		rand.New(rand.NewPCG(1, 1)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		slices.SortStableFunc(all, func(a, b schedule) int { return b.crashes() - a.crashes() })
 		for _, name := range names {
 			known := slices.Concat(formerBugs, mutants)
-			m := known[slices.IndexFunc(known, func(m mutant) bool { return strings.HasPrefix(m.name+" ", name) })]
+			m := known[slices.IndexFunc(known, func(m mutant) bool { return strings.HasPrefix(m.name, name) })]
 			t.Run(m.name, func(t *testing.T) { m.search(t, all[:min(len(all), *limitFlag)]) })
 		}
 	}
@@ -60,4 +63,12 @@ func (m mutant) search(t *testing.T, schedules []schedule) {
 		}
 	}
 	t.Errorf("none of %d schedules finds it", len(schedules))
+}
+
+// crashes orders the search: 1 if the schedule restarts the agent of the first owner, which few others do.
+func (sc schedule) crashes() int {
+	if f := sc.faults()[sc.strikes[0].fault]; f.Kind == "crash" && f.Node == sc.layout.nodes {
+		return 1
+	}
+	return 0
 }

@@ -94,7 +94,11 @@ func buildCluster(d *draft) {
 	}
 	spec.AllowedResourceTypes = d.newAllowList()
 	d.add("Cluster", &v1alpha1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: spec})
-	d.add("QuorumConfig", &v1alpha1.QuorumConfig{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: d.quorumSpec(name)})
+	quorum := d.quorumSpec(name)
+	if len(d.lines("node")) == 2 && d.get("mode") == modeDisk {
+		quorum.DynamicVotes = new(false) // either node can then start alone with the disk
+	}
+	d.add("QuorumConfig", &v1alpha1.QuorumConfig{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: quorum})
 
 	var nodes []*v1alpha1.Node
 	for _, line := range d.lines("node") {

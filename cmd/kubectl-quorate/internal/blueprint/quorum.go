@@ -25,15 +25,21 @@ func quorumWizard() *Wizard {
 		Summary:  "The votes that count toward quorum, and the witness that breaks a tie.",
 		Examples: []string{"--witness-path /mnt/witness", "--mode NodeMajority --dry-run"},
 		Sections: []Section{{Title: "Votes", Fields: append(quorumFields(), Field{
-			Name: "dynamic-votes", Label: "Dynamic votes", Type: OneOf, Hint: "Whether the votes follow the nodes that are up.", defaultText: "unchanged",
-			Options:  []Choice{{"true", "Quorum survives as nodes leave one at a time"}, {"false", "Quorum needs a majority of all configured votes"}},
-			fallback: func(f *Form) string { return strconv.FormatBool(dynamicVotes(f.currentQuorum())) },
+			Name: "dynamic-votes", Label: "Dynamic votes", Type: OneOf, Hint: "Whether the votes follow the nodes that are up.",
+			defaultText: "false when two nodes get their first witness and it is a disk, otherwise unchanged",
+			Options:     []Choice{{"true", "Quorum survives as nodes leave one at a time"}, {"false", "Quorum needs a majority of all configured votes"}},
+			fallback:    func(f *Form) string { return strconv.FormatBool(dynamicVotes(f.currentQuorum()) && !f.pairGetsDisk()) },
 		})}},
 	}
 }
 
 func dynamicVotes(spec *v1alpha1.QuorumConfigSpec) bool {
 	return spec.DynamicVotes == nil || *spec.DynamicVotes
+}
+
+// pairGetsDisk reports whether two nodes without a witness get a disk. With static votes, either can then start alone.
+func (f *Form) pairGetsDisk() bool {
+	return !f.Standalone && len(f.objects.Nodes) == 2 && f.currentQuorum().Witness == nil && f.Typed("witness-disk")
 }
 
 // currentQuorum returns the settings that the form starts from.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -61,7 +62,16 @@ func (f *Fencer) factsFrom(o *snapshot.Objects, s *state.Snapshot, session bool)
 	can, fencings, confirmations := f.report(false)
 	can = slices.DeleteFunc(can, func(target v1alpha1.AgentFenceTarget) bool { return f.outdated(o.Node(target.Node)) })
 	for _, n := range o.Nodes {
-		facts.Nodes = append(facts.Nodes, f.nodeFacts(n, o.Nodes, newest[model.NodeID(n.Status.ID)], s, can, fencings, confirmations))
+		node := f.nodeFacts(n, o.Nodes, newest[model.NodeID(n.Status.ID)], s, can, fencings, confirmations)
+		// A session lists every absent node as a possible owner (J6). Somebody may be repairing one that has long been down, so it is
+		// never switched on, and is switched off only if no other proof would do.
+		if session && longDown(n, node.Generation, f.cfg.Now()) {
+			node.StaysOff = true
+			if !slices.ContainsFunc(s.Settings.Nodes, func(o state.NodeSettings) bool { return o.ID == node.ID && o.OnlyPower }) {
+				continue
+			}
+		}
+		facts.Nodes = append(facts.Nodes, node)
 	}
 	built := snapshot.Build(o, snapshot.Options{})
 	inMaintenance := map[model.NodeID]bool{}
@@ -72,6 +82,14 @@ func (f *Fencer) factsFrom(o *snapshot.Objects, s *state.Snapshot, session bool)
 		facts.Groups = append(facts.Groups, groupFacts(&built.Groups[i], inMaintenance))
 	}
 	return facts
+}
+
+// longDown reports whether the manager has shown this generation of a node as Down for longer than its failover can have taken.
+func longDown(n *v1alpha1.Node, generation model.Generation, now time.Time) bool {
+	const settled = 2 * time.Minute
+	ready := meta.FindStatusCondition(n.Status.Conditions, v1alpha1.ConditionReady)
+	down := n.Status.State == v1alpha1.NodeDown && n.Status.Generation == int64(generation)
+	return down && ready != nil && now.Sub(ready.LastTransitionTime.Time) > settled
 }
 
 // outdated says that the levels of a node were looked at before its spec was changed: it is not fenced by what it said before. They

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/fenceplan"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
@@ -383,5 +384,26 @@ func TestProofsOfOthers(t *testing.T) {
 	}
 	if b.passAndWait(); b.power.off != 0 {
 		t.Error("what another has fenced is fenced again")
+	}
+}
+
+func TestSessionSparesAHostThatHasLongBeenDown(t *testing.T) {
+	for _, c := range []struct {
+		down                       time.Duration
+		onlyPower, wantOff, wantOn bool
+	}{{time.Second, false, true, true}, {time.Hour, false, false, false}, {time.Hour, true, true, false}} {
+		b := newFenceBench(t)
+		o, err := apicache.Objects(b.cfg.Objects(), "demo")
+		if err != nil {
+			t.Fatal(err)
+		}
+		status := &o.Node("node-c").Status
+		status.State = v1alpha1.NodeDown
+		status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, LastTransitionTime: metav1.NewTime(time.Now().Add(-c.down))}}
+		b.s.Settings.Nodes[2].OnlyPower = c.onlyPower
+		orders := fenceplan.Plan(b.factsFrom(o, &b.s, true), time.Now()).Orders
+		if off := len(orders) > 0; off != c.wantOff || off && orders[0].PowerOn != c.wantOn {
+			t.Errorf("%+v: the orders are %+v", c, orders)
+		}
 	}
 }

@@ -191,6 +191,9 @@ func diskPathsOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) map[string]stri
 	if r.Spec.FileShare != nil {
 		return sharedisk.Mounts(r, all)
 	}
+	if sharedisk.NeedsDirsync(r, all) {
+		return map[string]string{resourcetype.DirsyncKey: snapshot.MountPath(r)}
+	}
 	if r.Spec.Container == nil {
 		return nil
 	}

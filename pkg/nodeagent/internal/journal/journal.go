@@ -101,6 +101,11 @@ type loopState struct {
 	managerCheckAt time.Duration
 	// copyOutdated says that the API cache has changed during a session, which does not take such changes into its copy.
 	copyOutdated bool
+	// deletingUntil is when the last series of deletions counts as over.
+	deletingUntil time.Duration
+	// sawCluster says that the API cache had the Cluster when it was last read, and keptForLoss that it has vanished since the
+	// last copy.
+	sawCluster, keptForLoss bool
 	// selfCheckAt is the same for watchSelf; 0 while this node has no fault.
 	selfCheckAt time.Duration
 	// complained is the last logged reason why the heartbeats could not be changed.
@@ -289,6 +294,7 @@ func (j *Journal) readAPI(ctx context.Context, shown bool) {
 		return
 	}
 	j.loop.copied = j.cfg.Clock.Now()
+	j.noteCluster(o.Cluster != nil)
 	j.loop.machine.Seen(o)
 }
 

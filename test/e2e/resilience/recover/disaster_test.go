@@ -60,6 +60,26 @@ func TestServerSideApplyAfterRecovery(t *testing.T) {
 	o.run(0, "kubectl delete rg applied -n demo")
 }
 
+// Deleting the CRDs deletes every object, so the groups may stop. They return with their data.
+func TestRecoverFromDeletedCRDs(t *testing.T) {
+	o := newOperator(bed.BeginUnaudited(t, losesEtcd))
+	o.awaitCopy("ssh node-b quorate-agent backup")
+	before := o.Visited(beside.Shop)
+	const crds = `-f "$SAMPLES"/../../crd/bases`
+	o.run(0, "kubectl delete --timeout 90s "+crds)
+	o.run(0, "kubectl create "+crds+" && kubectl wait --for condition=Established "+crds)
+	for _, host := range bed.Hosts {
+		o.Must(bed.StopProcess(o.Ctx, host, "manager"))
+		o.Must(bed.StartProcess(o.Ctx, host, "manager"))
+	}
+	o.run(0, "ssh node-b quorate-agent backup --previous | kubectl quorate restore --timeout 90s -", "has its identity back")
+	if after := o.Served(beside.Shop, ""); after.Count <= before.Count {
+		t.Errorf("the counter went from %d to %d", before.Count, after.Count)
+	}
+	o.Served(beside.News, "")
+	o.retry("kubectl quorate status")
+}
+
 // replaceStoppedAPI brings the API server back empty. The lab wipes only a running one, so no manager may record the journal meanwhile.
 func (o *operator) replaceStoppedAPI(hosts ...string) {
 	for _, host := range hosts {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 )
@@ -90,15 +91,11 @@ func TestPowerLossWithOneHostReturning(t *testing.T) {
 
 func TestAbsentHostWaitsForTheOperator(t *testing.T) {
 	p := startApp(bed.Begin(t), "stale", v1alpha1.AutonomyDisabled)
-	quorum := &v1alpha1.QuorumConfig{ObjectMeta: demo}
-	p.Patch(quorum, `{"spec": {"dynamicVotes": false}}`)
-	defer p.Patch(quorum, `{"spec": {"dynamicVotes": true}}`)
-	for _, host := range p.Hosts {
-		p.Host(host).Eventually(`grep -Eq '"dynamicVotes": ?false' /var/lib/quorate/cluster.json`)
-	}
 	p.PowerCut(b)
 	p.AwaitNodes(v1alpha1.NodeDown, b)
+	p.run(a, "head -c 2M /dev/urandom >too-large-for-the-witness")
 	p.change(a, "only-on-a", a)
+	time.Sleep(time.Second) // until the witness has the version
 	p.PowerCut(a)
 	p.PowerOn(b)
 

@@ -110,7 +110,7 @@ func syncTree(ctx context.Context, stateDir string, root backend.Export) error {
 		return nil
 	}
 	if err := (visitor{directory: setDirsync}).walk(ctx, dir, maxDepth); err != nil {
-		return fmt.Errorf("a power cut may lose new files and locks: add dirsync to the disk's mount options (chattr +D failed: %w)", err)
+		return fmt.Errorf("a power cut may lose new files and locks: move the group once, to add dirsync to the disk's mount (chattr +D failed: %w)", err)
 	}
 	return durable.Replace(done, nil, 0o600)
 }
