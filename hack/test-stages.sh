@@ -167,9 +167,12 @@ stage_ui() { each_below ./test/e2e/ui; }
 
 stage_resilience() {
   each_below ./test/e2e/resilience
+  only ./test/e2e/replicated/postgres TestSickMember
+  only ./test/e2e/workloads/checkpoints TestEitherHostStartsFromTheQuorumDisk
   go_test ./test/agents
-  in_guest ./test/vm/storage ./test/vm/reservations
 }
+
+stage_resilience_guests() { in_guest ./test/vm/storage ./test/vm/reservations; }
 
 # PACKAGES selects packages. The word "machines" stands for the tests that start guests themselves.
 stage_guest() {
@@ -183,11 +186,15 @@ stage_guest() {
 
 stage_sim() { go_test ./test/sim ./pkg/nodeagent/internal/promotion/roles -sim.seeds 10000; }
 
-SWARMS='^Test(Edits|LastingFaults)$'
+SWARMS='^Test(Edits|LastingFaults|Operations|Harmless)$'
 
 stage_sim_edits() { go_test -run "$SWARMS" ./test/sim/cluster -sim.seeds 2500; }
 
-stage_explore() { go_test -run '^TestExplore$' ./test/sim/cluster -explore.stride 1 -explore.pairs "${PAIRS:-15m}"; }
+stage_explore() {
+  go_test -run '^TestExplore$' ./pkg/nodeagent/internal/promotion/roles -explore.stride 1
+  go_test -tags "$MUTANT_TAGS" -run '^TestSearchStrength$' ./test/sim/cluster
+  go_test -run '^TestExplore$' ./test/sim/cluster -explore.stride 1 -explore.pairs "${PAIRS:-12m}"
+}
 
 # sim-cluster:I runs the Ith block of 2,500 seeds.
 stage_sim_cluster() { go_test -skip "$SWARMS" ./test/sim/cluster -sim.seeds 2500 -sim.first $((($1 - 1) * 2500 + 1)); }

@@ -35,6 +35,8 @@ type api struct {
 	readOnly bool
 	// latency is the longest time that a request or a watch event takes while the server is overloaded; otherwise 0.
 	latency time.Duration
+	// reportedAt is when a reporter last renewed its Lease.
+	reportedAt time.Duration
 	// recovering is true from the loss of etcd until the objects have their identities again.
 	recovering bool
 }

@@ -22,6 +22,9 @@ var (
 const (
 	// briefFault outlasts the failure detection and the self-fence deadline.
 	briefFault = 2500 * time.Millisecond
+	// quickRestart usually ends before the guardian looks. longestStep makes a wait count as steps, too.
+	quickRestart = 5 * time.Millisecond
+	longestStep  = 500 * time.Millisecond
 	// exploreLimit is the bound of L2 after one fault.
 	exploreLimit = 10 * time.Second
 )
@@ -67,7 +70,7 @@ func restartInBlackout(s *stage) {
 	owner := len(s.nodes)
 	blackout(s.Cluster, Fault{For: 3 * time.Second})
 	slowDisk(s.Cluster, Fault{Node: owner, Amount: 1000, For: 2 * briefFault})
-	s.After(2*time.Second, func() { crash(s.Cluster, Fault{Node: owner, For: 50 * time.Millisecond}, false) })
+	s.After(2*time.Second, func() { crash(s.Cluster, Fault{Node: owner, For: quickRestart}, false) })
 }
 
 // restoreAfterRecreation restores a snapshot from before a group was deleted, created again and moved.
@@ -86,7 +89,7 @@ func restoreAfterRecreation(s *stage) {
 func (e exploration) faults() []Fault {
 	list := []Fault{{Kind: "apidown", Node: 1, For: briefFault}, {Kind: "managersdie", Node: 1, For: lasting}, {Kind: "blackout", Node: 1, For: briefFault}}
 	for node := 1; node <= e.layout.nodes; node++ {
-		list = append(list, Fault{Kind: "crash", Node: node, For: 50 * time.Millisecond})
+		list = append(list, Fault{Kind: "crash", Node: node, For: quickRestart})
 		for _, kind := range []string{"powerout", "stall"} {
 			list = append(list, Fault{Kind: kind, Node: node, For: briefFault})
 		}
@@ -124,7 +127,7 @@ func (c *Cluster) position() position {
 
 func (s *stage) nextStep() {
 	before := s.position()
-	s.RunUntil(stepLimit, func() bool { return s.position() != before })
+	s.RunUntil(longestStep, func() bool { return s.position() != before })
 	s.must(nil)
 }
 
@@ -140,7 +143,7 @@ func (e exploration) steps() (count int, err error) {
 			}
 			return s.api.down || s.check.settled() != ""
 		}
-		for ; count == 0 || busy(); count++ {
+		for detected := s.Now() + time.Second; s.Now() < detected || busy(); count++ {
 			s.nextStep()
 		}
 	}}.play(*firstFlag, false)

@@ -96,6 +96,7 @@ func (c *connection) Apply(_ context.Context, applied kube.Applied) (string, err
 		lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: applied.Key.Namespace, Name: applied.Key.Name}}
 		lease.Spec.HolderIdentity, lease.Spec.RenewTime = &n.name, &metav1.MicroTime{Time: n.c.wall()}
 		server.put(lease)
+		server.reportedAt = n.c.Now()
 	}
 	if server.timesOut() {
 		return "", apierrors.NewTimeoutError("the answer is late", 1)

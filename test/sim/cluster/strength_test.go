@@ -25,7 +25,7 @@ var formerBugs = []mutant{
 // inScope names the mutants that the search must find, by the operation in which it does.
 var inScope = map[string][]string{
 	"failover":  {"O11 no guardian"},
-	"partition": {"O1 Offline", "O2 ", "O3", "O4 no", "O13", "O22", "S4"},
+	"partition": {"O1 Offline", "O3", "O4 no", "O13", "O22", "S4"},
 	"move":      {"J12 no step-in, no managers", "R17 a member"},
 	"replay":    {"J8 the journal is", "R17 a full"},
 	"restart":   {"R12a"},

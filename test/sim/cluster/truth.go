@@ -13,8 +13,10 @@ import (
 )
 
 const (
-	// healthyLimit is how long status may say Healthy while a group is down and a manager works (S12).
-	healthyLimit = 10 * time.Second
+	// healthyLimit is how long status may say Healthy while a group is down and a manager works (S12). It includes the wait of J14.
+	healthyLimit = 15 * time.Second
+	// reporterSilence is the age at which kubectl quorate status takes the reporter's Lease for abandoned.
+	reporterSilence = 7 * time.Second
 	// failureGap separates failures that come one at a time.
 	failureGap = 4 * time.Second
 )
@@ -26,11 +28,11 @@ func (k *checker) truthful(g *v1alpha1.ResourceGroup) {
 	}
 }
 
-// health checks the verdict of kubectl quorate status while a group that should be online is down. Without the API server or a leading
-// manager, that command says Unknown.
+// health checks the verdict of kubectl quorate status while a group that should be online is down. That command itself notices a
+// silent API server, manager or reporter.
 func (k *checker) health(down string) {
 	c := k.c
-	managed := !c.api.down && !c.api.readOnly && c.leader != nil && c.Now() < c.leaderUntil
+	managed := !c.api.down && !c.api.readOnly && c.leader != nil && c.Now() < c.leaderUntil && c.Now()-c.api.reportedAt < reporterSilence
 	due := c.Now()-k.truthfulAt > time.Second
 	switch {
 	case down == "" || !managed || due && overview.Of(c.api.all(), overview.Options{Now: c.wall()}).Health != overview.Healthy:

@@ -29,20 +29,27 @@ func (e *Enroller) leaveIfDeleted(ctx context.Context, w *apicache.Reader, node 
 	e.left = e.cfg.Membership.Leave(ctx) == nil
 }
 
-// leaveIfEvicted keeps a host without a Node away from a witness that has the only vote (R18). The other nodes no longer hear this
-// host, so they would have no quorum for as long as it held that witness.
+// leaveIfEvicted leaves if the host has missed the deletion of its Node (R18). As a member it could answer no roll call. And alone with a
+// witness that has the only vote, it would keep quorum from the other nodes, which no longer hear it.
 func (e *Enroller) leaveIfEvicted(ctx context.Context, w *apicache.Reader) {
 	s := e.cfg.Membership.Snapshot()
-	if e.left || s.Settings == nil || !s.Settings.WitnessOnly || !w.Describes(s.Settings) {
+	if e.left || !s.Acting || s.Settings == nil || !w.Describes(s.Settings) || !e.onlyOthersHaveNodes(w) {
 		return
 	}
-	node, err := w.Node(e.cfg.NodeName)
-	actsAlone := s.Acting && len(s.View.Members) == 1
-	if err != nil || node != nil || !actsAlone {
-		return
+	hasVote := s.Committed.HasVoter(s.Self.ID) || s.Tentative.HasVoter(s.Self.ID)
+	superfluous := !hasVote && !s.Pending && s.Settings.FunctionalLevel >= version.Level3 && e.cfg.Workloads.Idle()
+	usurps := s.Settings.WitnessOnly && len(s.View.Members) == 1
+	if superfluous || usurps && e.cfg.Workloads.Fence(ctx, s.Settings.SelfFence) {
+		e.cfg.Log.Info("The Node was deleted; leaving the cluster")
+		e.left = e.cfg.Membership.Leave(ctx) == nil
 	}
-	e.cfg.Log.Info("The Node was deleted; giving up the witness")
-	e.left = e.cfg.Workloads.Fence(ctx, s.Settings.SelfFence) && e.cfg.Membership.Leave(ctx) == nil
+}
+
+func (e *Enroller) onlyOthersHaveNodes(w *apicache.Reader) bool {
+	nodes, err := w.Nodes()
+	isOwn := func(n *v1alpha1.Node) bool { return n.Name == e.cfg.NodeName }
+	stays := func(n *v1alpha1.Node) bool { return n.Spec.ClusterName == e.cfg.Cluster && n.DeletionTimestamp == nil }
+	return err == nil && !slices.ContainsFunc(nodes, isOwn) && slices.ContainsFunc(nodes, stays)
 }
 
 // mustEnrolAgain reports whether the Node was created again with another id, or a restore has undone the deletion for which the
