@@ -155,10 +155,11 @@ func (w *worker) step() bool {
 	return true
 }
 
-// reportWait names the members that delay a start (R17). No client waits for a save. The former owner may be reading a slow file
+// reportWait names the members that delay a start, or keep saves from becoming safe (R17). The former owner may be reading a slow file
 // system, so it gets the time to answer that it is stalled.
 func (w *worker) reportWait() {
-	wait := w.machine.Wait(false)
+	wait := w.machine.Wait(w.saving())
+	wait.Progress += w.progress.saves
 	wait.Patience = stalledAfter
 	w.service.cfg.OnWait.Report("checkpoint "+w.uid, wait)
 }

@@ -33,19 +33,25 @@ func (e *Enroller) leaveIfDeleted(ctx context.Context, w *apicache.Reader, node 
 // witness that has the only vote, it would keep quorum from the other nodes, which no longer hear it.
 func (e *Enroller) leaveIfEvicted(ctx context.Context, w *apicache.Reader) {
 	s := e.cfg.Membership.Snapshot()
-	if e.left || !s.Acting || s.Settings == nil || !w.Describes(s.Settings) || !e.onlyOthersHaveNodes(w) {
+	if e.left || !s.Acting || s.Settings == nil || !w.Describes(s.Settings) || !e.evicted(w, s.Self.ID) {
 		return
 	}
 	hasVote := s.Committed.HasVoter(s.Self.ID) || s.Tentative.HasVoter(s.Self.ID)
-	superfluous := !hasVote && !s.Pending && s.Settings.FunctionalLevel >= version.Level3 && e.cfg.Workloads.Idle()
+	superfluous := !hasVote && !s.Pending && s.Settings.FunctionalLevel >= version.Level3
 	usurps := s.Settings.WitnessOnly && len(s.View.Members) == 1
-	if superfluous || usurps && e.cfg.Workloads.Fence(ctx, s.Settings.SelfFence) {
+	if (superfluous || usurps) && e.cfg.Workloads.Fence(ctx, s.Settings.SelfFence) {
 		e.cfg.Log.Info("The Node was deleted; leaving the cluster")
 		e.left = e.cfg.Membership.Leave(ctx) == nil
 	}
 }
 
-func (e *Enroller) onlyOthersHaveNodes(w *apicache.Reader) bool {
+// evicted reports whether this host's Node was deleted and others stay. A snapshot from before the host joined lacks the Node too, and
+// restoring it must stop nothing (S8).
+func (e *Enroller) evicted(w *apicache.Reader, self model.NodeID) bool {
+	cluster, err := w.Cluster(e.cfg.Cluster)
+	if err != nil || cluster == nil || cluster.Status.LastNodeID < int32(self) {
+		return false
+	}
 	nodes, err := w.Nodes()
 	isOwn := func(n *v1alpha1.Node) bool { return n.Name == e.cfg.NodeName }
 	stays := func(n *v1alpha1.Node) bool { return n.Spec.ClusterName == e.cfg.Cluster && n.DeletionTimestamp == nil }
