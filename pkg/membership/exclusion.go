@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/quorum"
 )
 
 // Rule R17: a member that blocks the others excludes itself, provided that they keep quorum.
@@ -160,7 +161,12 @@ func (m *Machine) brokenLinks(id model.NodeID, members []model.NodeID) (count in
 // keepsQuorum reports whether these nodes could have quorum alone. It does not count on a node that is shutting down.
 func (m *Machine) keepsQuorum(set []model.NodeID) bool {
 	set = slices.DeleteFunc(slices.Clone(set), m.leaving)
-	return m.quorateWith(set, 0) || slices.ContainsFunc(set, m.reachesWitness) && m.quorateSet(set)
+	// A record that this node has made and cannot store is known to no other node (R12).
+	records := slices.DeleteFunc(m.binding(set), func(r *quorum.Record) bool {
+		unannounced := r.Coordinator == m.cfg.Self && r.Equal(m.p.Tentative) && !r.Equal(m.durable().Tentative)
+		return unannounced && !slices.Contains(set, m.cfg.Self)
+	})
+	return m.quorateUnder(records, set, 0) || slices.ContainsFunc(set, m.reachesWitness) && m.quorateUnder(records, set, m.a.witness)
 }
 
 func except(set []model.NodeID, dropped ...model.NodeID) []model.NodeID {

@@ -66,8 +66,11 @@ func (m *Machine) quorateSet(set []model.NodeID) bool { return m.quorateWith(set
 
 // quorateWith is quorateSet with the witness of this configured ID held, 0 for none.
 func (m *Machine) quorateWith(set []model.NodeID, witness uint32) bool {
+	return m.quorateUnder(m.binding(set), set, witness)
+}
+
+func (m *Machine) quorateUnder(records []*quorum.Record, set []model.NodeID, witness uint32) bool {
 	has := func(id model.NodeID) bool { return slices.Contains(set, id) && m.hasVote(id) }
-	records := m.binding(set)
 	return len(records) > 0 && !slices.ContainsFunc(records, func(r *quorum.Record) bool {
 		return !r.Quorate(has, witness != 0 && ConfiguredWitness(r.Witness) == witness)
 	})

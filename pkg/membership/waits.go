@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/quorum"
 )
 
 const (
@@ -13,8 +14,11 @@ const (
 	minPatience = 2 * time.Second
 	// WaitExpiry is how long a Wait counts unless it is set again. A caller that hangs must not go on blaming others.
 	WaitExpiry = 1500 * time.Millisecond
-	// viewChange is the source of this package's own Wait.
+	// votePatience allows for a slow disk, because no group is down while the votes change.
+	votePatience = 5 * time.Second
+	// viewChange and voteChange are the sources of this package's own waits.
 	viewChange = "view change"
+	voteChange = "vote change"
 )
 
 // Wait says which members keep some work of this node from going on (R17).
@@ -107,6 +111,7 @@ func complaintsIn(msg *Message) (c complaints) {
 func (m *Machine) updateComplaints(now time.Duration) {
 	x := &m.exclusion
 	m.SetWait(viewChange, Wait{For: m.lateForView(now), Patience: 2 * m.p.LongestHold}, now)
+	m.SetWait(voteChange, Wait{For: m.lateForRecord(), Patience: votePatience}, now)
 	maps.DeleteFunc(x.waits, func(_ string, w timedWait) bool { return w.expires <= now })
 	x.own = complaints{}
 	x.unfit = false
@@ -156,4 +161,33 @@ func (m *Machine) lateForView(now time.Duration) []model.NodeID {
 		}
 	}
 	return late
+}
+
+// lateForRecord returns the members that keep a tentative record from being committed (R5). Until then the nodes need a majority under
+// two records, so they survive fewer failures than status says, and no save of a checkpoint may be safe (O32).
+func (m *Machine) lateForRecord() []model.NodeID {
+	record, view := m.durable().Tentative, m.v.View
+	if record == nil || view == nil || m.holdsView() || !slices.Equal(view.Members, m.v.Proposal) {
+		return nil
+	}
+	var outside, lacking []model.NodeID
+	for _, o := range view.Members {
+		switch p := m.peer(o.ID); {
+		case p == nil:
+		case p.View == nil || p.View.ID.Number < view.ID.Number:
+			outside = append(outside, p.ID)
+		case !p.View.Equal(view):
+			return nil // this node is the late one
+		case quorum.Compare(p.Tentative, record) < 0 && quorum.Compare(p.Committed, record) < 0:
+			lacking = append(lacking, p.ID)
+		}
+	}
+	// Members take the record from the coordinator, which offers it only when all are in the view.
+	switch {
+	case len(outside) > 0:
+		return outside
+	case slices.Contains(lacking, view.ID.Coordinator):
+		return []model.NodeID{view.ID.Coordinator}
+	}
+	return lacking
 }

@@ -12,7 +12,7 @@ func TestSkipLostEpochs(t *testing.T) {
 		s := &model.Snapshot{View: &model.View{ID: model.ViewID{Number: view}}, Groups: []model.Group{
 			{Assignment: model.Assignment{Epoch: assigned, View: model.ViewID{Number: assignedIn}}},
 		}}
-		skipLostEpochs(s)
+		skipLostEpochs(s, nil)
 		return s.Groups[0].EpochFloor
 	}
 	if got := floorIn(assignedIn + 3); got < assigned+2*EpochsPerView+sessionEpochs || got+sessionEpochs > assigned+3*EpochsPerView {

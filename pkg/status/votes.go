@@ -97,8 +97,11 @@ func failuresLeft(o *snapshot.Objects, view *model.View) int32 {
 		if votes.WitnessHeld {
 			last = 1
 		}
-		present := slices.DeleteFunc(slices.Clone(votes.record.Voters), func(id model.NodeID) bool { return !view.Has(id) })
-		return max(0, int32(len(present))-last)
+		voting := slices.DeleteFunc(slices.Clone(view.Members), func(m model.ViewMember) bool {
+			n := o.NodeByID(int32(m.ID))
+			return n == nil || n.DeletionTimestamp != nil || n.Spec.Votes != nil && *n.Spec.Votes == 0
+		})
+		return max(0, int32(len(voting))-last)
 	}
 	return max(0, votes.Present-votes.Required)
 }

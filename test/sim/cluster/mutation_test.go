@@ -141,6 +141,13 @@ var mutants = []mutant{
 	without(noReissue, "J18 an uncommitted entry ignores a lost node", uncommittedEntryReturnsAfterLoss, "S1"),
 }
 
+// formerBugs switch off the fixes of bugs that random storms needed thousands of seeds to find. TestSearchStrength must find them.
+var formerBugs = []mutant{
+	{name: "R12a an ended generation resumes", rule: off(&membership.Disabled, membership.R12a)},
+	{name: "O11 an adopted group starts unwatched", rule: inLifecycle(lifecycle.RuleWatched)},
+	{name: "O11 the manager overlooks a deleted group", rule: inSimulation(ruleReported)},
+}
+
 // TestMutants requires of each mutant's scenario, with every seed, that it passes on the real code, passes without the backups alone,
 // and reports the expected violation without the rule.
 func TestMutants(t *testing.T) {

@@ -24,7 +24,7 @@ func (c *Cluster) outlast(f Fault) error {
 	if err := c.servesDespite(c.host(f), progressLimit); err != nil {
 		return err
 	}
-	if err := c.Run(c.Now() + 8*time.Second); err != nil {
+	if err := c.Run(c.Now() + 12*time.Second); err != nil {
 		return err
 	}
 	if err := c.servesDespite(c.host(f), progressLimit); err != nil {

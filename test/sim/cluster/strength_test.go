@@ -8,19 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/pkg/lifecycle"
-	"github.com/quorate/quorate/pkg/membership"
 )
 
 var limitFlag = flag.Int("explore.limit", 3000, "how many schedules may be needed to find a mutant")
-
-// formerBugs switch off the fixes of bugs that random storms needed thousands of seeds to find.
-var formerBugs = []mutant{
-	{name: "R12a an ended generation resumes", rule: off(&membership.Disabled, membership.R12a)},
-	{name: "O11 an adopted group starts unwatched", rule: inLifecycle(lifecycle.RuleWatched)},
-	{name: "O11 the manager overlooks a deleted group", rule: inSimulation(ruleReported)},
-}
 
 // inScope names the mutants that the search must find, by the operation in which it does.
 var inScope = map[string][]string{

@@ -94,16 +94,15 @@ func (rec *Reconciler) runGroup(w *apicache.Reader, g *v1alpha1.ResourceGroup, a
 	if err := rec.apply(d, key, generations); err != nil {
 		return err
 	}
-	rec.noteDeparted(g, d.Epoch, before)
+	rec.noteDeparted(g, d.Epoch)
 	return nil
 }
 
 // noteDeparted remembers that what the monitor was told of the group has nothing of the resources that were moved from it.
-func (rec *Reconciler) noteDeparted(g *v1alpha1.ResourceGroup, at model.Epoch, before state.Applied) {
+func (rec *Reconciler) noteDeparted(g *v1alpha1.ResourceGroup, at model.Epoch) {
 	rec.shared.mu.Lock()
 	now, known := rec.shared.known[g.Identity()]
-	news := known && now.Epoch == at && len(g.Status.Departed) > 0 &&
-		(now.Digest != before.Digest || !slices.Equal(before.Departed, g.Status.Departed))
+	news := known && now.Epoch == at && len(g.Status.Departed) > 0 && !slices.Equal(now.Departed, g.Status.Departed)
 	if news {
 		now.Departed = g.Status.Departed
 		rec.shared.known[g.Identity()] = now

@@ -30,6 +30,10 @@ func TestMovedIsNotStarted(t *testing.T) {
 		t.Error("it is started while nobody knows whether the old group has it")
 	}
 	r.Status.State = v1alpha1.ResourceOffline
+	if has(r, 9) {
+		t.Error("it is started before the old group has released it")
+	}
+	r.Status.Reason = v1alpha1.ResourceReasonLeftGroup
 	if has(r, 5) {
 		t.Error("it is started at an epoch that is not above the old group's")
 	}
@@ -78,7 +82,7 @@ func TestDepartingIsTold(t *testing.T) {
 	if !departing(groupContext{left: []*v1alpha1.Resource{r}}) {
 		t.Error("the earlier owner may have it")
 	}
-	r.Status.State = v1alpha1.ResourceOffline
+	r.Status.State, r.Status.Reason = v1alpha1.ResourceOffline, v1alpha1.ResourceReasonLeftGroup
 	if departing(groupContext{left: []*v1alpha1.Resource{r}}) {
 		t.Error("the earlier owner has let go of it")
 	}

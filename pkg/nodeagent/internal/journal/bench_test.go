@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/quorum"
+	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -113,7 +114,7 @@ func (n *cluster) assign(node string, id int32, epoch int64) {
 
 // acknowledge is the leading manager's word that a page is written.
 func (n *cluster) acknowledge(token string) {
-	o := *n.objects
+	o := *replica.Of(n.objects).Apply(n.nodes[1].loop.machine.Journal()).Objects(n.objects.Name)
 	o.Cluster = o.Cluster.DeepCopy()
 	o.Cluster.Status.JournalWritten = token
 	n.objects = &o

@@ -47,6 +47,10 @@ func objects(edits ...func(*snapshot.Objects)) *snapshot.Objects {
 type server struct{ *snapshot.Objects }
 
 func (s server) Get(_ context.Context, key kube.Key, into kube.Object) error {
+	if c, wanted := into.(*v1alpha1.Cluster); wanted && s.Cluster != nil {
+		*c = *s.Cluster
+		return nil
+	}
 	if r, wanted := into.(*v1alpha1.Resource); wanted && len(s.Resources) > 0 {
 		*r = *s.Resources[0]
 		return nil
@@ -104,6 +108,8 @@ func TestOnlyTheAPIServerProvesADeletion(t *testing.T) {
 			inBed(t, func(b *bed, first, second *node) {
 				b.must(first.promote(b.t.Context()))
 				b.show(objects(remove), objects())
+				second.want(v1alpha1.RoleReplica, true)
+				b.show(objects(remove), &snapshot.Objects{}) // etcd was lost
 				second.want(v1alpha1.RoleReplica, true)
 				b.edit(remove)
 				b.locked(func() {

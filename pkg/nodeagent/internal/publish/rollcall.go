@@ -1,10 +1,12 @@
 package publish
 
 import (
+	"cmp"
 	"sync/atomic"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/kube"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -52,10 +54,10 @@ func (p *Publisher) holdersShown(w *apicache.Reader, o *Observation) bool {
 		for j := range report.Resources {
 			here := &report.Resources[j]
 			r, err := w.Resource(kube.Key{Namespace: report.Group.Namespace, Name: here.Name})
-			if err != nil || r == nil || r.Identity() != here.UID {
+			if err != nil || r == nil || r.Identity() != here.UID || here.State == model.ResourceOffline {
 				continue
 			}
-			if r.Spec.GroupName != report.Group.Name && r.Status.GroupName != report.Group.Name {
+			if cmp.Or(r.Status.GroupName, r.Spec.GroupName) != report.Group.Name {
 				p.nodes.AddAfter(p.cfg.NodeName, passingDelay)
 				return false
 			}
