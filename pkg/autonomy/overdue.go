@@ -37,6 +37,8 @@ const (
 	failoverRequested
 	// unassigned: the group was withdrawn, has stopped, and has no new owner.
 	unassigned
+	// refusedHere: this node knows a higher epoch than its assignment has, as after a restore (O6).
+	refusedHere
 	// promotionBlocked: the owner's instance of a promotable resource is not fit, and this node's is.
 	promotionBlocked
 )
@@ -75,7 +77,7 @@ func (n *needs) markConsidered() {
 		n.considered = map[need]bool{}
 	}
 	for open := range n.deadlines {
-		n.considered[open] = true
+		n.considered[open] = open.kind != refusedHere // that need may only have waited for a stop on another node
 	}
 	n.deadlines, n.notBefore, n.backoff = nil, 0, 0
 }
@@ -260,6 +262,8 @@ func ownerNeed(owner model.Member, epoch int64, here *v1alpha1.AgentGroup, st *m
 		return ownerLost
 	case owner == st.Self && here.FailoverWanted != nil && here.FailoverWanted.Epoch == epoch:
 		return failoverRequested
+	case owner == st.Self && here.Epoch == 0 && max(here.Floor, here.Released) > epoch:
+		return refusedHere
 	}
 	return noNeed
 }

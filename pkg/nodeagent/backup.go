@@ -39,14 +39,15 @@ func Backup(ctx context.Context, stateDir string, from BackupSource) ([]byte, er
 		return nil, fmt.Errorf("%s has no cluster settings: this host has not joined a cluster", stateDir)
 	}
 	var raw []byte
+	saved := time.Now()
 	source, path := "host "+settings.NodeName, files.StatePath(journal.FileName)
 	switch from {
 	case BackupOfWitness:
 		source = "the witness"
 		raw, err = member.ReadWitnessState(ctx, settings)
 	case BackupOfPrevious:
-		source += " (previous Cluster)"
-		raw, err = os.ReadFile(path + journal.PreviousSuffix)
+		source += " (previous copy)"
+		raw, saved, err = readPrevious(path + journal.PreviousSuffix)
 	default:
 		raw, err = os.ReadFile(path)
 	}
@@ -63,7 +64,20 @@ func Backup(ctx context.Context, stateDir string, from BackupSource) ([]byte, er
 	if from == BackupOfHost && !journal.HasOwnGroups(objects) && replacesCluster(objects, path+journal.PreviousSuffix) {
 		return Backup(ctx, stateDir, BackupOfPrevious)
 	}
-	return backup.New(objects.Objects(settings.Cluster), source, time.Now()).Encode()
+	return backup.New(objects.Objects(settings.Cluster), source, saved).Encode()
+}
+
+// readPrevious also returns when the copy was written.
+func readPrevious(file string) ([]byte, time.Time, error) {
+	info, err := os.Stat(file)
+	if errors.Is(err, os.ErrNotExist) {
+		err = errors.New("there is none, because this host has seen no deletion; omit --previous")
+	}
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	raw, err := os.ReadFile(file)
+	return raw, info.ModTime(), err
 }
 
 // replacesCluster reports whether the copy in the file is from another Cluster object. If not, the groups may have been deleted on purpose.

@@ -215,6 +215,9 @@ func quorumFindings(o *snapshot.Objects) []Finding {
 			Severity: Notice, Kind: "QuorumConfig", Name: o.Name, Reason: "NoMargin", Message: "one more failure may cause loss of quorum",
 			Next: "bring back the nodes that are down, or give the cluster a witness",
 		}
+		if o.Quorum.Spec.Witness != nil {
+			f.Next = "bring back the nodes that are down, or repair the witness"
+		}
 		if slices.ContainsFunc(o.Nodes, stateNotWritable) {
 			f.Next = "repair the disk of each node that reports StateNotWritable, and bring back any node that is down"
 		}

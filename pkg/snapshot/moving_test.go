@@ -14,6 +14,7 @@ import (
 
 // TestArrived: a resource that was moved waits until its old group has let go of it, and until the new one's epoch is above the old.
 func TestArrived(t *testing.T) {
+	const left = v1alpha1.ResourceReasonLeftGroup
 	for name, tc := range map[string]struct {
 		status v1alpha1.ResourceStatus
 		want   bool
@@ -24,9 +25,10 @@ func TestArrived(t *testing.T) {
 		"online there":            {v1alpha1.ResourceStatus{State: v1alpha1.ResourceOnline, Epoch: 3, GroupName: "old"}, false},
 		"failed there":            {v1alpha1.ResourceStatus{State: v1alpha1.ResourceFailed, Epoch: 3, GroupName: "old"}, false},
 		"its owner is dead":       {v1alpha1.ResourceStatus{State: v1alpha1.ResourceUnknown, Epoch: 3, GroupName: "old"}, false},
-		"offline there":           {v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline, Epoch: 3, GroupName: "old"}, true},
-		"offline at this epoch":   {v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline, Epoch: 5, GroupName: "old"}, false},
-		"offline at a higher one": {v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline, Epoch: 6, GroupName: "old"}, false},
+		"offline there":           {v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline, Epoch: 3, GroupName: "old"}, false},
+		"released":                {v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline, Reason: left, Epoch: 3, GroupName: "old"}, true},
+		"offline at this epoch":   {v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline, Reason: left, Epoch: 5, GroupName: "old"}, false},
+		"offline at a higher one": {v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline, Reason: left, Epoch: 6, GroupName: "old"}, false},
 	} {
 		r := &v1alpha1.Resource{Spec: v1alpha1.ResourceSpec{GroupName: "web"}, Status: tc.status}
 		if got := Arrived(r, model.Epoch(5)); got != tc.want {

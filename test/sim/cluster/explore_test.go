@@ -14,9 +14,10 @@ import (
 )
 
 var (
-	strideFlag = flag.Int("explore.stride", 97, "run every Nth schedule of one fault; 1 runs all")
-	pairsFlag  = flag.Duration("explore.pairs", 0, "time to spend on schedules of two faults")
-	onlyFlag   = flag.String("explore.only", "", "run the one schedule that a failure has printed")
+	strideFlag    = flag.Int("explore.stride", 97, "run every Nth schedule of one fault; 1 runs all")
+	pairsFlag     = flag.Duration("explore.pairs", 0, "time to spend on schedules of two faults")
+	operationFlag = flag.String("explore.operation", "", "search only the operations whose names begin like this")
+	onlyFlag      = flag.String("explore.only", "", "run the one schedule that a failure has printed")
 )
 
 const (
@@ -213,6 +214,9 @@ func search(t *testing.T, next func(i int) (schedule, bool)) (count int64) {
 func singleFaults(t *testing.T) (singles []schedule) {
 	t.Helper()
 	for _, e := range explorations() {
+		if !strings.HasPrefix(e.name, *operationFlag) {
+			continue
+		}
 		steps, err := e.steps()
 		if err != nil {
 			t.Fatalf("%s without faults: %v", e.name, err)

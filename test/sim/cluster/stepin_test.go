@@ -136,7 +136,7 @@ func withFullDisk(c *Cluster) error {
 func withMemberBehind(c *Cluster) error {
 	coordinator, sick := c.nodes[0], c.nodes[2]
 	kinds["fulldisk"].do(c, Fault{Node: int(sick.id), For: time.Hour})
-	powerOut(c, Fault{Node: int(coordinator.id), For: 3 * time.Second})
+	powerOut(c, Fault{Node: int(coordinator.id), For: 100 * time.Millisecond}) // too brief to change the votes
 	if err := c.Run(c.Now() + 10*time.Second); err != nil {
 		return err
 	}

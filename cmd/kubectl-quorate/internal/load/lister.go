@@ -44,7 +44,7 @@ func (g *Lister) List(ctx context.Context) ([]*snapshot.Objects, error) {
 		resources v1alpha1.ResourceList
 	)
 	if err := g.API.List(ctx, &clusters); err != nil {
-		return nil, fmt.Errorf("listing Clusters: %w", err)
+		return nil, listError("Clusters", err)
 	}
 	found, err := pickClusters(pointers(clusters.Items), g.Cluster)
 	if err != nil {
@@ -54,7 +54,7 @@ func (g *Lister) List(ctx context.Context) ([]*snapshot.Objects, error) {
 	list := func(what string, into client.ObjectList, opts ...client.ListOption) {
 		work.Go(func() error {
 			if err := g.API.List(parallel, into, opts...); err != nil {
-				return fmt.Errorf("listing %s: %w", what, err)
+				return listError(what, err)
 			}
 			return nil
 		})
@@ -63,7 +63,7 @@ func (g *Lister) List(ctx context.Context) ([]*snapshot.Objects, error) {
 	list("Nodes", &nodes)
 	work.Go(func() error {
 		if err := g.readGroups(parallel, found, &groups); err != nil {
-			return fmt.Errorf("listing ResourceGroups: %w", err)
+			return listError("ResourceGroups", err)
 		}
 		return nil
 	})

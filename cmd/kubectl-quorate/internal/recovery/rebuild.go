@@ -102,6 +102,16 @@ func (r *rebuilder) refill(ctx context.Context, all contents, wanted bool) error
 		r.say("Would create %d objects.%s", len(missing), list(labels(missing)))
 		return nil
 	}
+	if len(missing) == 0 {
+		r.say("To undo a deletion, restore the output of `quorate-agent backup --previous` (docs/how-to/recover.md).")
+	}
+	for _, o := range missing {
+		if resource, ok := o.(*v1alpha1.Resource); ok && len(resource.Spec.Checkpoints) > 0 {
+			if err := r.createWithCheckpoint(ctx, resource); err != nil {
+				return err
+			}
+		}
+	}
 	return r.createAsNew(ctx, missing)
 }
 

@@ -134,7 +134,8 @@ func (w *worker) waitingMessage(reachable protocol.Version) string {
 		return "the checkpoint was saved before, but no node has it any more. Put the right files on this node, such as those of the last " +
 			"owner, and then start with this node's files: " + accept
 	}
-	return fmt.Sprintf("a newer save than %s may be on %s. Either bring those nodes up and allow TCP on the Cluster's heartbeat.port, "+
+	return fmt.Sprintf("a newer save than %s may be on %s, and no witness has it (a disk holds about 1 MiB). "+
+		"Either bring those nodes up and allow TCP on the Cluster's heartbeat.port, "+
 		"or give up the newer changes: %s", reachable, w.names(w.progress.waiting), accept)
 }
 

@@ -3,9 +3,13 @@ package groups
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/kube"
+	"github.com/quorate/quorate/pkg/lifecycle"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -46,4 +50,16 @@ func (rec *Reconciler) confirmSetback(ctx context.Context, w *apicache.Reader, k
 		return fmt.Errorf("the cached Resource %s is outdated", key)
 	}
 	return w.ConfirmCluster(ctx, rec.cfg.Cluster)
+}
+
+// aheadOfJournal reports whether the group has a resource on this node that a session's copy lacks. Nothing is deleted in a session, so
+// the copy is the older one: the agent was restarted before it had stored the new resource.
+func (rec *Reconciler) aheadOfJournal(w *apicache.Reader, g *v1alpha1.ResourceGroup) bool {
+	unknown := func(r lifecycle.ResourceReport) bool {
+		copied, err := w.Resource(kube.Key{Namespace: g.Namespace, Name: r.Name})
+		return err == nil && copied == nil && r.State != model.ResourceOffline
+	}
+	return w.FromJournal && slices.ContainsFunc(rec.cfg.Monitor.Named(g.Namespace, g.Name), func(report monitor.GroupReport) bool {
+		return slices.ContainsFunc(report.Resources, unknown)
+	})
 }

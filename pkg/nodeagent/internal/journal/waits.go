@@ -71,12 +71,8 @@ func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.Pee
 	if n == nil || n.Spec.Maintenance || !autonomy.WantsOwner(g) {
 		return false
 	}
-	if autonomy.BetweenOwners(g, view) && p.Behind && showsJournal(n) {
-		return true // the manager waits for a replay (J8)
-	}
-	if autonomy.BetweenOwners(g, view) && awaitsRollCall(g) {
-		_, answered := snapshot.RollCallAnswer(n.Status.Agent, o.Cluster.Status.RollCall)
-		return !answered
+	if holdsUpDecision(o, g, n, p, view) {
+		return true
 	}
 	report := snapshot.AgentReport(n, g.Identity())
 	serving := report != nil && report.Epoch > 0 && report.FailoverWanted == nil
@@ -86,6 +82,40 @@ func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.Pee
 	}
 	mustRelease := slices.ContainsFunc(a.Unproven, func(u v1alpha1.UnprovenOwner) bool { return isMember(u.NodeID, u.Generation) })
 	return a.Target != "" && mustRelease && !serving
+}
+
+// holdsUpDecision reports whether a group needs a new assignment, which the manager cannot make before it has heard from the member.
+func holdsUpDecision(o *snapshot.Objects, g *v1alpha1.ResourceGroup, n *v1alpha1.Node, p *membership.PeerStatus, view *membership.View) bool {
+	stale := outdated(o, g)
+	if !stale && !autonomy.BetweenOwners(g, view) {
+		return false
+	}
+	_, answered := snapshot.RollCallAnswer(n.Status.Agent, o.Cluster.Status.RollCall)
+	owesAnswer := !answered && (stale || awaitsRollCall(g)) // O24
+	owesReplay := p.Behind && showsJournal(n)               // J8
+	return owesAnswer || owesReplay || showsNamesake(n, g)  // O11
+}
+
+// outdated reports whether a group is not online, and its assignment is older than a node knows, as after a restore.
+func outdated(o *snapshot.Objects, g *v1alpha1.ResourceGroup) bool {
+	if g.Status.State == v1alpha1.GroupOnline {
+		return false
+	}
+	known := g.Status.EpochFloor
+	var running int64
+	for _, n := range o.Nodes {
+		if report := snapshot.AgentReport(n, g.Identity()); report != nil {
+			known = max(known, report.Floor, report.Released)
+			running = max(running, report.Epoch)
+		}
+	}
+	return known > g.Status.Assignment.Epoch && running <= g.Status.Assignment.Epoch
+}
+
+func showsNamesake(n *v1alpha1.Node, g *v1alpha1.ResourceGroup) bool {
+	return n.Status.Agent != nil && slices.ContainsFunc(n.Status.Agent.Groups, func(o v1alpha1.AgentGroup) bool {
+		return o.Epoch > 0 && o.Namespace == g.Namespace && o.Name == g.Name && o.UID != g.Identity()
+	})
 }
 
 func awaitsRollCall(g *v1alpha1.ResourceGroup) bool {

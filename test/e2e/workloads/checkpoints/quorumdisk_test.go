@@ -1,10 +1,12 @@
 package checkpoints
 
 import (
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/e2e/beside"
 )
 
 // One host dies. The other gets a new spec and new files, and dies too. The first then starts without it and without the API server.
@@ -25,4 +27,22 @@ func TestEitherHostStartsFromTheQuorumDisk(t *testing.T) {
 	p.Must(p.StartAPI(p.Ctx))
 	p.PowerOn(b)
 	p.change(a, "together-again", a, b)
+}
+
+// The group returns on its preferred host, whose own files are outdated.
+func TestUndoneDeletionKeepsTheCheckpoint(t *testing.T) {
+	p := startApp(bed.Begin(t), "undone", v1alpha1.AutonomyEnabled)
+	p.Move("undone", b)
+	p.awaitStart(b, "seed")
+	p.change(b, "latest", a, b)
+	file := filepath.Join(t.TempDir(), "backup.json")
+	run := func(args ...string) {
+		if out, code := p.TryQuorate(append(args, "--kubeconfig", beside.AdminKubeconfig(t, p.Lab))...); code != 0 {
+			t.Fatal(out)
+		}
+	}
+	run("backup", file)
+	p.Kubectl("delete", "rg/undone", "res/undone", "-n", "demo")
+	run("restore", file)
+	p.awaitStart(a, "latest")
 }

@@ -1,0 +1,15 @@
+package load
+
+import (
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+)
+
+func listError(kind string, err error) error {
+	if meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
+		return fmt.Errorf("listing %s: %w; install Quorate's CRDs, or see docs/how-to/recover.md if they were deleted", kind, err)
+	}
+	return fmt.Errorf("listing %s: %w", kind, err)
+}
