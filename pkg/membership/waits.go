@@ -155,7 +155,10 @@ func (m *Machine) lateForView(now time.Duration) []model.NodeID {
 		if !slices.Equal(p.Proposal, want) {
 			return nil
 		}
-		behind := p.View == nil || !slices.Equal(p.View.Members, want) || installed && p.View.ID.Number < m.v.View.ID.Number
+		if installed && p.View != nil && p.View.ID.Number > m.v.View.ID.Number {
+			return nil // this node is the late one
+		}
+		behind := p.View == nil || !slices.Equal(p.View.Members, want) || p.View.ID.Number < m.p.HighestView
 		if isCoordinator := i == 0; behind && (isCoordinator || installed) {
 			late = append(late, p.ID)
 		}

@@ -88,7 +88,8 @@ func (n *node) evicted() bool {
 
 // evict deletes a Node, once in a run. The first node stays, because it keeps its vote in every run.
 func evict(c *Cluster, f Fault) {
-	if f.Node > 1 && !c.api.down && !c.api.recovering && !slices.ContainsFunc(c.nodes, (*node).evicted) {
+	lastFencer := c.opts.Fencing && len(c.nodes) == 2 // without it, no node would be eligible
+	if f.Node > 1 && !lastFencer && !c.api.down && !c.api.recovering && !slices.ContainsFunc(c.nodes, (*node).evicted) {
 		c.api.deleteObject(ref{"Node", c.host(f).name})
 	}
 }

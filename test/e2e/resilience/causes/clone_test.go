@@ -37,9 +37,8 @@ func TestClonedHost(t *testing.T) {
 	if strings.Contains(out, "cables") || strings.Contains(out, "MissingAddress") {
 		t.Error("status blames the network")
 	}
-	if local := c.Host(clone).Run(agentBinary + " status --run-dir /run/clone-run || true"); !strings.Contains(local, "probably a clone") {
-		t.Errorf("the clone's own status:\n%s", local)
-	}
+	// The local status is written a moment after the report.
+	c.Host(clone).Eventually("{ " + agentBinary + " status --run-dir /run/clone-run || true; } | grep 'probably a clone'")
 	c.PowerCut(clone)
 	// Status would show the last report for three more minutes.
 	c.Kubectl("--kubeconfig", c.AdminKubeconfig(), "patch", "qnode", original, "--subresource=status", "--type=merge", "-p", `{"status":{"duplicateAgent":null}}`)
