@@ -146,6 +146,11 @@ func (m *Machine) lateForView(now time.Duration) []model.NodeID {
 	if len(want) == 0 || m.holdsView() || installed && (m.everyoneCarriesView() || m.actingUntil(now) > now) {
 		return nil
 	}
+	return m.notEntering(want, installed)
+}
+
+// notEntering returns the members whose turn it is to enter the view: the coordinator, and all others once this node has installed it.
+func (m *Machine) notEntering(want []model.Member, installed bool) []model.NodeID {
 	var late []model.NodeID
 	for i, o := range want {
 		p := m.peer(o.ID)

@@ -42,7 +42,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 	a := snapshot.AssignmentFor(g, rec.cfg.NodeName)
 	switch rec.duringShutdown(key, judge(a, s, rec.loop.since.number, known, running)) {
 	case lifecycle.VerdictRun:
-		if rec.waitsForNamesake(key, uid) || int64(running) == a.Epoch && rec.aheadOfJournal(w, g) {
+		if rec.waitsForNamesake(key, uid) || rec.aheadOfJournal(w, g, a) {
 			return nil
 		}
 		if err := rec.confirmSetbacks(ctx, w, g, &before); err != nil {

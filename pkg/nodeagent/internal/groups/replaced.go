@@ -54,12 +54,15 @@ func (rec *Reconciler) confirmSetback(ctx context.Context, w *apicache.Reader, k
 
 // aheadOfJournal reports whether the group has a resource on this node that a session's copy lacks. Nothing is deleted in a session, so
 // the copy is the older one: the agent was restarted before it had stored the new resource.
-func (rec *Reconciler) aheadOfJournal(w *apicache.Reader, g *v1alpha1.ResourceGroup) bool {
+func (rec *Reconciler) aheadOfJournal(w *apicache.Reader, g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment) bool {
+	if !w.FromJournal || int64(rec.loop.running[g.Identity()]) != a.Epoch { // a new decision applies in any case
+		return false
+	}
 	unknown := func(r lifecycle.ResourceReport) bool {
 		copied, err := w.Resource(kube.Key{Namespace: g.Namespace, Name: r.Name})
 		return err == nil && copied == nil && r.State != model.ResourceOffline
 	}
-	return w.FromJournal && slices.ContainsFunc(rec.cfg.Monitor.Named(g.Namespace, g.Name), func(report monitor.GroupReport) bool {
+	return slices.ContainsFunc(rec.cfg.Monitor.Named(g.Namespace, g.Name), func(report monitor.GroupReport) bool {
 		return slices.ContainsFunc(report.Resources, unknown)
 	})
 }

@@ -56,12 +56,17 @@ func (j *Journal) strandsGroup(ctx context.Context, cannotStart bool) bool {
 	return slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool {
 		shown := snapshot.AgentReport(self, g.Identity())
 		refused := shown != nil && shown.FailoverWanted != nil && g.Status.State == v1alpha1.GroupFailed
-		return autonomy.WantsOwner(g) && !refused && (asksForFailover(report, g) || cannotStart && awaitsStart(report, g))
+		return autonomy.WantsOwner(g) && !refused && (needsManager(report, shown, g) || cannotStart && awaitsStart(report, g))
 	})
 }
 
-func asksForFailover(report *autonomy.Report, g *v1alpha1.ResourceGroup) bool {
-	return slices.ContainsFunc(report.Agent.Groups, func(here v1alpha1.AgentGroup) bool { return here.UID == g.Identity() && here.FailoverWanted != nil })
+// needsManager reports whether the group has failed here, or was stopped for a move and the API does not show that.
+func needsManager(report *autonomy.Report, shown *v1alpha1.AgentGroup, g *v1alpha1.ResourceGroup) bool {
+	a := g.Status.Assignment
+	awaitsRelease := a.Node == "" && a.Target != "" && shown != nil && shown.Epoch > 0
+	return slices.ContainsFunc(report.Agent.Groups, func(here v1alpha1.AgentGroup) bool {
+		return here.UID == g.Identity() && (here.FailoverWanted != nil || awaitsRelease && here.Released >= a.Epoch)
+	})
 }
 
 func awaitsStart(report *autonomy.Report, g *v1alpha1.ResourceGroup) bool {

@@ -66,9 +66,12 @@ func (p *Publisher) speaksFor(r *v1alpha1.Resource, old *state.Applied) bool {
 
 // mayReplace reports whether this node may write a status. That a resource is offline in one group says nothing about another group
 // that holds it. Hiding that holder would let the next group start a second copy (O47).
-func mayReplace(shown, next *v1alpha1.ResourceStatus) bool {
+// A group that does not run here has nothing to say about a resource that has left it.
+func mayReplace(r *v1alpha1.Resource, next *v1alpha1.ResourceStatus, groupRuns bool) bool {
+	shown := &r.Status
 	otherGroup := shown.GroupName != "" && shown.GroupName != next.GroupName
 	held := shown.State != "" && shown.State != v1alpha1.ResourceOffline
 	hidesHolder := otherGroup && held && next.State == v1alpha1.ResourceOffline
-	return next.Epoch != 0 && !hidesHolder
+	hasLeft := otherGroup || snapshot.Moving(r) && snapshot.Released(shown)
+	return next.Epoch != 0 && !hidesHolder && (groupRuns || !hasLeft)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
-	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // forget drops what was said of a resource that is gone.
@@ -104,8 +103,7 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 	}
 	epoch := p.StatusEpoch(&report, before)
 	status := ResourceStatus(&report.Resources[at], report.Group.Name, p.cfg.NodeName, epoch, p.specOf(&report, object, &shown), p.cfg.Boot, before)
-	movedOn := object.Status.GroupName != "" && object.Status.GroupName != report.Group.Name || snapshot.Released(&object.Status) && snapshot.Moving(object)
-	if report.Running == 0 && movedOn || !mayReplace(&object.Status, &status) {
+	if !mayReplace(object, &status, report.Running != 0) {
 		return nil
 	}
 	status.Checkpoint = p.checkpointStatus(object, before.Checkpoint)

@@ -6,6 +6,27 @@ import (
 	"github.com/quorate/quorate/test/e2e/beside"
 )
 
+// Deleting the CRDs deletes every object, so the groups may stop. They return with their data. A group that another test had deleted in
+// the minute before would return too, so this test comes first.
+func TestRecoverFromDeletedCRDs(t *testing.T) {
+	o := newOperator(bed.BeginUnaudited(t, losesEtcd))
+	o.awaitCopy("ssh node-b quorate-agent backup")
+	before := o.Visited(beside.Shop)
+	const crds = `-f "$SAMPLES"/../../crd/bases`
+	o.run(0, "kubectl delete --timeout 90s "+crds)
+	o.run(0, "kubectl create "+crds+" && kubectl wait --for condition=Established "+crds)
+	for _, host := range bed.Hosts {
+		o.Must(bed.StopProcess(o.Ctx, host, "manager"))
+		o.Must(bed.StartProcess(o.Ctx, host, "manager"))
+	}
+	o.run(0, "ssh node-b quorate-agent backup --previous | kubectl quorate restore --timeout 90s -", "has its identity back")
+	if after := o.Served(beside.Shop, ""); after.Count <= before.Count {
+		t.Errorf("the counter went from %d to %d", before.Count, after.Count)
+	}
+	o.Served(beside.News, "")
+	o.retry("kubectl quorate status")
+}
+
 // The hosts have a journal when the new API server arrives: a failover, a command on a host and a cold start.
 func TestRecoverAfterDecisions(t *testing.T) {
 	o := newOperator(bed.BeginUnaudited(t, losesEtcd))
@@ -58,26 +79,6 @@ func TestServerSideApplyAfterRecovery(t *testing.T) {
 		t.Errorf("the removed field has stayed: %v", classes)
 	}
 	o.run(0, "kubectl delete rg applied -n demo")
-}
-
-// Deleting the CRDs deletes every object, so the groups may stop. They return with their data.
-func TestRecoverFromDeletedCRDs(t *testing.T) {
-	o := newOperator(bed.BeginUnaudited(t, losesEtcd))
-	o.awaitCopy("ssh node-b quorate-agent backup")
-	before := o.Visited(beside.Shop)
-	const crds = `-f "$SAMPLES"/../../crd/bases`
-	o.run(0, "kubectl delete --timeout 90s "+crds)
-	o.run(0, "kubectl create "+crds+" && kubectl wait --for condition=Established "+crds)
-	for _, host := range bed.Hosts {
-		o.Must(bed.StopProcess(o.Ctx, host, "manager"))
-		o.Must(bed.StartProcess(o.Ctx, host, "manager"))
-	}
-	o.run(0, "ssh node-b quorate-agent backup --previous | kubectl quorate restore --timeout 90s -", "has its identity back")
-	if after := o.Served(beside.Shop, ""); after.Count <= before.Count {
-		t.Errorf("the counter went from %d to %d", before.Count, after.Count)
-	}
-	o.Served(beside.News, "")
-	o.retry("kubectl quorate status")
 }
 
 // replaceStoppedAPI brings the API server back empty. The lab wipes only a running one, so no manager may record the journal meanwhile.
