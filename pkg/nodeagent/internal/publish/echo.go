@@ -112,8 +112,8 @@ func (p *Publisher) ObjectChanged(obj kube.Object) {
 		}
 		_, here := p.members[key]
 		p.mu.Unlock()
-		if here && o.Status.OriginalUID != "" && o.Status.State == "" {
-			p.resources.Add(key) // the object was recovered without a status
+		if here && o.Status.OriginalUID != "" && (o.Status.State == "" || !wrote) {
+			p.resources.Add(key) // the object was recovered without this node's status
 		}
 		if wrote {
 			p.resources.AddAfter(key, echoTimeout)
