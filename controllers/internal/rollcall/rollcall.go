@@ -190,7 +190,8 @@ func (c *Call) doubt(o *snapshot.Objects, inherited bool) *model.Doubt {
 // loses a group only by releasing it (O1), so no other node can have been given this group.
 func (c *Call) ownerConfirms(o *snapshot.Objects, g *v1alpha1.ResourceGroup, epochs reportedEpochs) bool {
 	a := g.Status.Assignment
-	if a == nil || a.Node == "" {
+	// An agent omits a stored epoch that the floor already shows, so its silence then confirms nothing.
+	if a == nil || a.Node == "" || g.Status.EpochFloor > a.Epoch {
 		return false
 	}
 	owner := o.Node(a.Node)

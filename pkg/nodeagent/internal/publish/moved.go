@@ -59,7 +59,8 @@ func (p *Publisher) without(r *v1alpha1.Resource) *monitor.GroupReport {
 // had it, or a later owner, and all before it are proven harmless.
 func (p *Publisher) speaksFor(r *v1alpha1.Resource, old *state.Applied) bool {
 	if r.Status.Node == p.cfg.NodeName {
-		return int64(old.Epoch) >= r.Status.Epoch
+		// Its own status may only say that it was waiting for those proofs.
+		return int64(old.Epoch) >= r.Status.Epoch && len(old.Desired.Unproven) == 0
 	}
 	return old.Run && int64(old.Epoch) > r.Status.Epoch && len(old.Desired.Unproven) == 0
 }

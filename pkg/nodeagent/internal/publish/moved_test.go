@@ -57,6 +57,12 @@ func TestMovedIsLetGo(t *testing.T) {
 				{Group: old, Report: lifecycle.Report{Running: 7}},
 			}, func(r *v1alpha1.Resource) { r.Status.Node = "node-b" }, v1alpha1.ResourceOffline, nil,
 		},
+		"its own status, an earlier owner may be alive": {
+			[]monitor.GroupReport{{Group: old, Report: lifecycle.Report{Running: 5}}}, nil, v1alpha1.ResourceOnline,
+			func(a *state.Applied) {
+				a.Desired.Unproven = []model.Owner{{Node: "node-b", ID: 2, Generation: 1, Epoch: 4}}
+			},
+		},
 		"a later owner, an earlier one may be alive": {
 			[]monitor.GroupReport{{Group: old, Report: lifecycle.Report{Running: 7}}}, func(r *v1alpha1.Resource) { r.Status.Node = "node-b" },
 			v1alpha1.ResourceOnline, func(a *state.Applied) {
