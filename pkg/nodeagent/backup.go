@@ -46,7 +46,7 @@ func Backup(ctx context.Context, stateDir string, from BackupSource) ([]byte, er
 		source = "the witness"
 		raw, err = member.ReadWitnessState(ctx, settings)
 	case BackupOfPrevious:
-		source += " (previous copy)"
+		source += " (previous Cluster)" // scripts match this text, so it stands for deletions too
 		raw, saved, err = readPrevious(path + journal.PreviousSuffix)
 	default:
 		raw, err = os.ReadFile(path)

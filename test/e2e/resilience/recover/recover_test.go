@@ -205,7 +205,7 @@ func TestRecoverOfflineGroups(t *testing.T) {
 	o.run(0, `kubectl apply -f "$SAMPLES"/10-nodes.yaml`)
 	o.retry("kubectl get qnode -o jsonpath='{.items[*].status.agent.nodeID}' | grep '[0-9] [0-9]'")
 	o.run(0, `kubectl apply -f "$SAMPLES"/00-cluster.yaml`)
-	o.retry("ssh node-a quorate-agent backup | grep 'previous copy'")
+	o.retry("ssh node-a quorate-agent backup | grep 'previous Cluster'")
 	o.run(0, "kubectl quorate recover --host node-a", "ResourceGroup demo/shop")
 	o.run(0, "kubectl quorate online rg/shop -n demo --yes && kubectl quorate online rg/news -n demo --yes")
 	o.Served(beside.Shop, "")
