@@ -74,5 +74,6 @@ var (
 	NewReporter      = publish.NewReporter
 	NewProblems      = state.NewProblems
 	MembershipConfig = state.MembershipConfig
+	SettingsEqual    = state.SettingsEqual
 	SettingsFrom     = state.SettingsFrom
 )
