@@ -48,7 +48,7 @@ func form(o *snapshot.Objects, st *v1alpha1.ClusterStatus, now time.Time, newID 
 // votingNodes counts the configured voting nodes, and tells when the youngest of them was declared.
 func votingNodes(o *snapshot.Objects) (count int, youngest time.Time) {
 	for _, n := range o.Nodes {
-		if n.DeletionTimestamp != nil || n.Spec.Votes != nil && *n.Spec.Votes == 0 {
+		if !snapshot.MayVote(n) {
 			continue
 		}
 		count++

@@ -26,9 +26,13 @@ func Newest(copies ...*Copy) *Copy {
 	}
 	out.Groups = slices.Clone(out.Groups)
 	out.Nodes = slices.Clone(out.Nodes)
+	at := make(map[string]int, len(out.Groups))
+	for i, g := range out.Groups {
+		at[g.Identity()] = i
+	}
 	for _, c := range copies {
 		out.wishesOf(c)
-		out.assignmentsOf(c)
+		out.assignmentsOf(c, at)
 	}
 	for _, c := range copies {
 		out.KeepEpochs(c)
@@ -36,12 +40,8 @@ func Newest(copies ...*Copy) *Copy {
 	return &out
 }
 
-// assignmentsOf takes the status of each group for which the other copy has a later assignment.
-func (c *Copy) assignmentsOf(other *Copy) {
-	at := make(map[string]int, len(c.Groups))
-	for i, g := range c.Groups {
-		at[g.Identity()] = i
-	}
+// assignmentsOf takes the status of each group for which the other copy has a later assignment. at indexes c.Groups by identity.
+func (c *Copy) assignmentsOf(other *Copy, at map[string]int) {
 	for _, g := range other.Groups {
 		i, found := at[g.Identity()]
 		if !found || !newer(g.Status.Assignment, c.Groups[i].Status.Assignment) {

@@ -177,3 +177,8 @@ func powerFencing(n *v1alpha1.Node, nodes []*v1alpha1.Node) bool {
 		})
 	})
 }
+
+// MayVote reports whether a Node is configured with a vote and is not being deleted.
+func MayVote(n *v1alpha1.Node) bool {
+	return n.DeletionTimestamp == nil && (n.Spec.Votes == nil || *n.Spec.Votes != 0)
+}

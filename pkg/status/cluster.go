@@ -136,7 +136,7 @@ func nodeNames(o *snapshot.Objects, ids []int32) string {
 func FormationVoters(o *snapshot.Objects) (ready []int32, needed int) {
 	voting := 0
 	for _, n := range o.Nodes {
-		if n.DeletionTimestamp != nil || n.Spec.Votes != nil && *n.Spec.Votes == 0 {
+		if !snapshot.MayVote(n) {
 			continue
 		}
 		voting++

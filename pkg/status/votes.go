@@ -99,7 +99,7 @@ func failuresLeft(o *snapshot.Objects, view *model.View) int32 {
 		}
 		voting := slices.DeleteFunc(slices.Clone(view.Members), func(m model.ViewMember) bool {
 			n := o.NodeByID(int32(m.ID))
-			return n == nil || n.DeletionTimestamp != nil || n.Spec.Votes != nil && *n.Spec.Votes == 0
+			return n == nil || !snapshot.MayVote(n)
 		})
 		return max(0, int32(len(voting))-last)
 	}

@@ -17,9 +17,6 @@ type ref struct{ kind, name string }
 
 var clusterRef = ref{"Cluster", clusterName}
 
-// sortedLists are objects by kind.
-type sortedLists = map[string][]client.Object
-
 // api is the API server: objects with resourceVersions, and watches. An object that is in it is never changed, only replaced.
 type api struct {
 	c       *Cluster

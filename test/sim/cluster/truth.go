@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/overview"
@@ -43,7 +44,7 @@ func (k *checker) health(down string) {
 }
 
 func (s *api) all() *snapshot.Objects {
-	now := &cache{objects: s.objects, sorted: sortedLists{}}
+	now := &cache{objects: s.objects, sorted: map[string][]client.Object{}}
 	o := &snapshot.Objects{
 		Name: clusterName, Nodes: listOf[*v1alpha1.Node](now, "Node"), Groups: listOf[*v1alpha1.ResourceGroup](now, "ResourceGroup"),
 		Resources: listOf[*v1alpha1.Resource](now, "Resource"),

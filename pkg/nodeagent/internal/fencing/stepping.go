@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"time"
+
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 )
 
 // Stepped is a Fencer that a simulation drives, without goroutines or files.
@@ -34,13 +36,4 @@ func (s Stepped) Step(ctx context.Context) time.Duration { return s.pass(ctx) }
 func (s Stepped) StepLevels(ctx context.Context) time.Duration { return s.refreshLevels(ctx) }
 
 // Woken reports which of the two steps were requested since the last call.
-func (s Stepped) Woken() (step, levels bool) { return taken(s.wake), taken(s.recheck) }
-
-func taken(signal <-chan struct{}) bool {
-	select {
-	case <-signal:
-		return true
-	default:
-		return false
-	}
-}
+func (s Stepped) Woken() (step, levels bool) { return poll.Consume(s.wake), poll.Consume(s.recheck) }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -87,13 +88,7 @@ func (rec *Reconciler) WakeUp() {
 
 // Woken consumes the wake-ups of Run and of RunSelfFence. A simulation polls it instead of running those loops.
 func (rec *Reconciler) Woken() (pass, selfFence bool) {
-	if pass = len(rec.wake) > 0; pass {
-		<-rec.wake
-	}
-	if selfFence = len(rec.lost) > 0; selfFence {
-		<-rec.lost
-	}
-	return pass, selfFence
+	return poll.Consume(rec.wake), poll.Consume(rec.lost)
 }
 
 // requeueAfter requests another pass after d at the latest.

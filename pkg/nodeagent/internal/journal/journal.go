@@ -99,6 +99,8 @@ type loopState struct {
 	replay   replayWatch
 	// managerCheckAt is when watchManager may read the groups again.
 	managerCheckAt time.Duration
+	// selfCheckAt is the same for watchSelf; 0 while this node has no fault.
+	selfCheckAt time.Duration
 	// copyOutdated says that the API cache has changed during a session, which does not take such changes into its copy.
 	copyOutdated bool
 	// deletingUntil is when the last series of deletions counts as over.
@@ -106,8 +108,6 @@ type loopState struct {
 	// sawCluster says that the API cache had the Cluster when it was last read, and keptForLoss that it has vanished since the
 	// last copy.
 	sawCluster, keptForLoss bool
-	// selfCheckAt is the same for watchSelf; 0 while this node has no fault.
-	selfCheckAt time.Duration
 	// complained is the last logged reason why the heartbeats could not be changed.
 	complained string
 }

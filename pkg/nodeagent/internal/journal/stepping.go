@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 )
 
 // CopyInterval is how often WitnessStore.Run calls Renew.
@@ -25,7 +26,7 @@ func (FileCodec) Encode(s *autonomy.State) ([]byte, error) { return encodeJourna
 func (FileCodec) Decode(raw []byte) (*autonomy.State, error) { return decodeJournal(raw) }
 
 // Woken consumes a wake-up of Run. A simulation polls it, and calls Step instead of Run.
-func (j *Journal) Woken() bool { return consume(j.wake) }
+func (j *Journal) Woken() bool { return poll.Consume(j.wake) }
 
 // Machine returns the autonomy machine, for inspection between two steps.
 func (j *Journal) Machine() *autonomy.Machine { return j.loop.machine }
@@ -49,19 +50,10 @@ func (j *Journal) Submit(a autonomy.Ask) (reply func() *autonomy.Reply, withdraw
 }
 
 // Woken consumes a wake-up of Run. A simulation polls it, and calls PutJournal and Renew instead of Run.
-func (ws *WitnessStore) Woken() bool { return consume(ws.wake) }
+func (ws *WitnessStore) Woken() bool { return poll.Consume(ws.wake) }
 
 // PutJournal is what Run does after a wake-up.
 func (ws *WitnessStore) PutJournal(ctx context.Context) error { return ws.putJournal(ctx) }
 
 // Renew is what Run does every CopyInterval.
 func (ws *WitnessStore) Renew(ctx context.Context) error { return ws.renew(ctx) }
-
-func consume(wake chan struct{}) bool {
-	select {
-	case <-wake:
-		return true
-	default:
-		return false
-	}
-}
