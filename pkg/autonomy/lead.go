@@ -273,7 +273,7 @@ func (m *Machine) begin(now time.Duration) bool {
 	}
 	base, log := cmp.Or(replica.Newest(copies...), &replica.Copy{}), replica.MergeEntries(journals...)
 	known := base.Apply(log)
-	inDoubt := unconfirmed(base, known)
+	inDoubt := unconfirmed(base, known, log)
 	if len(inDoubt) > 0 && enforced(ruleJoined) && !l.all(func(o *member) bool { return o.report != nil }) {
 		return false
 	}

@@ -17,10 +17,20 @@ import (
 //
 // Such an entry may never have been committed. The other members of its view may then have returned to the API server without it,
 // and started an assignment that is older by view and by epoch. The entry does not list that owner (J18).
-func unconfirmed(base, known *replica.Copy) []*v1alpha1.ResourceGroup {
+//
+// It also returns the groups for which the journal has a superseded entry with a higher epoch. Replayed into a restored backup that
+// lacks the newer assignment, that entry would outrank the running owner.
+func unconfirmed(base, known *replica.Copy, log []replica.Entry) []*v1alpha1.ResourceGroup {
+	journaled := map[string]int64{}
+	for i := range log {
+		if st := log[i].Status; st != nil && st.Assignment != nil {
+			journaled[log[i].UID] = max(journaled[log[i].UID], st.Assignment.Epoch)
+		}
+	}
 	var groups []*v1alpha1.ResourceGroup
 	for i, g := range known.Groups {
-		if replica.EpochOf(g) != replica.EpochOf(base.Groups[i]) && !snapshot.Balanced(g) && enforced(ruleReissue) {
+		outranksCopies := journaled[g.Identity()] > replica.EpochOf(base.Groups[i])
+		if outranksCopies && !snapshot.Balanced(g) && enforced(ruleReissue) {
 			groups = append(groups, g)
 		}
 	}

@@ -27,6 +27,14 @@ func TestReplay(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	replayFile(t, path)
+}
+
+// TestRareSchedules replays sequences of faults that few seeds produce.
+func TestRareSchedules(t *testing.T) { replayFile(t, "testdata/regressions.txt") }
+
+func replayFile(t *testing.T, path string) {
+	t.Helper()
 	datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 		if d.Cmd != "run" {
 			d.Fatalf(t, "there is no command %q", d.Cmd)

@@ -37,7 +37,8 @@ func (e *Enroller) leaveIfEvicted(ctx context.Context, w *apicache.Reader) {
 		return
 	}
 	hasVote := s.Committed.HasVoter(s.Self.ID) || s.Tentative.HasVoter(s.Self.ID)
-	superfluous := !hasVote && !s.Pending && s.Settings.FunctionalLevel >= version.Level3
+	// A pending journal is no reason to stay. Every member has its committed entries, and a reporter without a Node blocks the replay.
+	superfluous := !hasVote && s.Settings.FunctionalLevel >= version.Level3
 	usurps := s.Settings.WitnessOnly && len(s.View.Members) == 1
 	if (superfluous || usurps) && e.cfg.Workloads.Fence(ctx, s.Settings.SelfFence) {
 		e.cfg.Log.Info("The Node was deleted; leaving the cluster")

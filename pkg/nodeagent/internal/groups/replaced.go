@@ -60,7 +60,8 @@ func (rec *Reconciler) aheadOfJournal(w *apicache.Reader, g *v1alpha1.ResourceGr
 	}
 	unknown := func(r lifecycle.ResourceReport) bool {
 		copied, err := w.Resource(kube.Key{Namespace: g.Namespace, Name: r.Name})
-		return err == nil && copied == nil && r.State != model.ResourceOffline
+		missing := copied == nil || copied.Identity() != r.UID // a recovery creates a resource before it restores its identity
+		return err == nil && missing && r.State != model.ResourceOffline
 	}
 	return slices.ContainsFunc(rec.cfg.Monitor.Named(g.Namespace, g.Name), func(report monitor.GroupReport) bool {
 		return slices.ContainsFunc(report.Resources, unknown)

@@ -56,7 +56,7 @@ func (j *Journal) strandsGroup(ctx context.Context, cannotStart bool) bool {
 	return slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool {
 		shown := snapshot.AgentReport(self, g.Identity())
 		refused := shown != nil && shown.FailoverWanted != nil && g.Status.State == v1alpha1.GroupFailed
-		return autonomy.WantsOwner(g) && !refused && (needsManager(report, shown, g) || cannotStart && awaitsStart(report, g))
+		return autonomy.WantsOwner(g) && !refused && (needsManager(report, shown, g) || cannotStart && awaitsStart(report, g, o))
 	})
 }
 
@@ -69,8 +69,14 @@ func needsManager(report *autonomy.Report, shown *v1alpha1.AgentGroup, g *v1alph
 	})
 }
 
-func awaitsStart(report *autonomy.Report, g *v1alpha1.ResourceGroup) bool {
+func awaitsStart(report *autonomy.Report, g *v1alpha1.ResourceGroup, o *snapshot.Objects) bool {
 	return slices.ContainsFunc(report.Resources, func(r autonomy.ResourceReport) bool {
-		return r.Status.GroupName == g.Name && r.Status.State == v1alpha1.ResourceOnlinePending
+		if r.Status.GroupName != g.Name || r.Status.State != v1alpha1.ResourceOnlinePending {
+			return false
+		}
+		inOtherNamespace := func(object *v1alpha1.Resource) bool {
+			return object.Identity() == r.UID && object.Namespace != g.Namespace
+		}
+		return !slices.ContainsFunc(o.Resources, inOtherNamespace)
 	})
 }
