@@ -1,5 +1,5 @@
 // Command kubectl-quorate is the operator's command line. On the PATH it runs as `kubectl quorate`; under the name
-// quoratectl it runs without kubectl.
+// quoratectl or quorate it runs without kubectl.
 //
 // This package only assembles the command tree. The commands are in the packages below internal/, none of which imports
 // another command package; they share internal/cli, internal/load and internal/await.
@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/regroup"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/rehearse"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/remove"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/roll"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/support"
 )
 
@@ -40,7 +41,7 @@ func command(name string, env *cli.Env) *cobra.Command {
 	root.AddCommand(slices.Concat(
 		inspect.Commands(env), check.Commands(env), support.Commands(env),
 		change.Commands(env), quorum.Commands(env), regroup.Commands(env), pacemaker.Commands(env), recovery.Commands(env),
-		create.Commands(env), remove.Commands(env), rehearse.Commands(env), console.Commands(env),
+		create.Commands(env), remove.Commands(env), rehearse.Commands(env), roll.Commands(env), console.Commands(env),
 	)...)
 	root.AddCommand(balancerCommand(env))
 	return root

@@ -22,8 +22,8 @@ const (
 // NewRoot returns the top-level command, with the global flags bound to env and no subcommands. name is the name under
 // which the binary was called.
 func NewRoot(name string, env *Env) *cobra.Command {
-	display := "kubectl quorate"
-	if name == "quoratectl" {
+	display := pluginName
+	if name == "quoratectl" || name == standaloneName {
 		display = name
 	}
 	root := &cobra.Command{
@@ -57,6 +57,9 @@ func AddGroups(c *cobra.Command) {
 // Execute runs the command line, prints its error, and returns the exit code.
 func Execute(ctx context.Context, root *cobra.Command) int {
 	explainArguments(root)
+	if root.Name() == standaloneName {
+		respellOutput(root)
+	}
 	err := root.ExecuteContext(ctx)
 	// A refused impersonation first hits API discovery, where client-go drops the server's message.
 	if user := root.Flag("as").Value.String(); user != "" && apierrors.IsForbidden(err) && apierrors.IsUnexpectedServerError(err) {

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/durable"
-	"github.com/quorate/quorate/internal/printable"
 )
 
 func backupCommand(env *cli.Env) *cobra.Command {
@@ -62,7 +61,7 @@ func save(c *cobra.Command, env *cli.Env, path string) error {
 		return err
 	}
 	if path == "-" {
-		_, err = printable.Unfiltered(c.OutOrStdout()).Write(raw)
+		_, err = cli.Unfiltered(c.OutOrStdout()).Write(raw)
 		return err
 	}
 	if err := mayReplace(path, file); err != nil {

@@ -1,0 +1,95 @@
+package roll
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+// annotation of the Cluster holds the record of an unfinished roll. Its presence is the lock. The lock never expires, because
+// a host may still be down or half patched when its roll dies.
+const annotation = "quorate.io/roll"
+
+const recordVersion = 1
+
+// phase is the step that a host has reached.
+type phase string
+
+const (
+	// draining: the command has not started, or has failed.
+	draining phase = "Draining"
+	// running: the command may have started, and its result is unknown.
+	running phase = "Running"
+	// returning: the command has succeeded.
+	returning phase = "Returning"
+)
+
+// record is the progress of a roll. It omits the command: that may contain a password, and whoever can edit the Cluster must not
+// be able to choose what runs on the operator's machine.
+type record struct {
+	Version int `json:"version"`
+	// Holder identifies the process that runs the roll. It is empty once that process has stopped.
+	Holder string `json:"holder,omitempty"`
+	// Reboot requires a new boot ID from each host.
+	Reboot bool `json:"reboot,omitempty"`
+	// Pending are the nodes that have not been started.
+	Pending []string `json:"pending,omitempty"`
+	Current *turn    `json:"current,omitempty"`
+}
+
+// turn is the progress of one host.
+type turn struct {
+	Node  string `json:"node"`
+	Phase phase  `json:"phase"`
+	// Availability is the node's spec.availability before the drain.
+	Availability v1alpha1.Availability `json:"availability"`
+	// BootID is the host's boot ID before the command.
+	BootID string `json:"bootID,omitempty"`
+	// Interrupted are the groups that may be down until the node has resumed.
+	Interrupted []string `json:"interrupted,omitempty"`
+}
+
+func decodeRecord(text string) (record, error) {
+	var r record
+	err := json.Unmarshal([]byte(text), &r)
+	switch {
+	case err != nil:
+	case r.Version != recordVersion:
+		err = fmt.Errorf("it has version %d, and this program reads version %d", r.Version, recordVersion)
+	case r.Current != nil && !r.Current.valid():
+		err = errors.New("the entry of the current node is incomplete")
+	default:
+		return r, nil
+	}
+	return record{}, fmt.Errorf("cannot read the Cluster's annotation %s: %w; remove it with `kubectl quorate roll --abort --force`", annotation, err)
+}
+
+func (t *turn) valid() bool {
+	started := slices.Contains([]phase{running, returning}, t.Phase) && t.BootID != ""
+	return t.Node != "" && t.Availability != "" && (t.Phase == draining || started)
+}
+
+// encode returns the annotation's value, which is empty if no work is left.
+func (r *record) encode() string {
+	if r.Current == nil && len(r.Pending) == 0 {
+		return ""
+	}
+	text, _ := json.Marshal(r) // cannot fail for these types
+	return string(text)
+}
+
+// remaining returns the nodes that are not done.
+func (r *record) remaining() []string {
+	if r.Current == nil {
+		return r.Pending
+	}
+	return append([]string{r.Current.Node}, r.Pending...)
+}
+
+func heldBy(text, holder string) bool {
+	r, err := decodeRecord(text)
+	return err == nil && r.Holder == holder
+}

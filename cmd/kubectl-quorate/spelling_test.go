@@ -1,0 +1,33 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+)
+
+func TestStandaloneSpelling(t *testing.T) {
+	run := func(args ...string) string {
+		var printed strings.Builder
+		c := command("quorate", frozenEnv())
+		c.SetArgs(args)
+		c.SetOut(&printed)
+		c.SetErr(&printed)
+		cli.Execute(t.Context(), c)
+		return printed.String()
+	}
+	lines := [][]string{{"--help"}, {"roll"}, {"drain"}}
+	for _, c := range command("quorate", frozenEnv()).Commands() {
+		lines = append(lines, []string{c.Name(), "--help"})
+	}
+	for _, args := range lines {
+		if got := run(args...); strings.Contains(got, "kubectl quorate") || !strings.Contains(got, "quorate ") {
+			t.Errorf("%q printed:\n%s", args, got)
+		}
+	}
+	const text = "see kubectl quorate status"
+	if got := run("create", "cluster", "x", "--client-network", "10.0.0.0/24", "--description", text, "--dry-run", "-o", "yaml"); !strings.Contains(got, text) {
+		t.Errorf("the user's text was changed:\n%s", got)
+	}
+}
