@@ -200,6 +200,9 @@ func (l *lead) aboutGroup(e *replica.Entry, c *replica.Copy, a *Ask) error {
 	case replica.VerbOnline:
 		change.To = string(v1alpha1.DesiredOnline)
 	case replica.VerbOffline:
+		if snapshot.IsControlPlane(g) {
+			return fmt.Errorf("%s runs the API server and cannot be taken offline: move it instead", g.Name)
+		}
 		change.To = string(v1alpha1.DesiredOffline)
 	default:
 		return fmt.Errorf("the coordinator does not support %q: check whether its agent runs another version", a.Verb)

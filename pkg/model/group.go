@@ -178,6 +178,8 @@ type Group struct {
 	PreferredFaultDomain string `json:",omitempty"`
 	// Affinity names the groups that this one runs with.
 	Affinity []Affinity `json:",omitempty"`
+	// ControlPlane marks the group that runs the cluster's own API server.
+	ControlPlane bool `json:",omitempty"`
 	// Promotable is true if the group has a promotable resource that is wanted online. Instances then has each possible owner.
 	Promotable bool       `json:",omitempty"`
 	Instances  []Instance `json:",omitempty"`

@@ -238,6 +238,9 @@ func (p *planner) drain(g *groupState) bool {
 // forced says that the group's node is drained by force: what no other node may take goes offline (A44).
 func (p *planner) forced(g *groupState) bool {
 	n := &p.nodes[g.owner]
+	if g.ControlPlane && !n.ShuttingDown {
+		return false
+	}
 	return n.Availability == model.Drained && n.ForceDrain
 }
 

@@ -36,6 +36,9 @@ func (p *planner) place(g *groupState) {
 	first, candidates := p.find(g, s)
 	p.noteCandidates(g.Key, candidates)
 	if first == nil {
+		first = p.lastResort(g)
+	}
+	if first == nil {
 		if !p.makeRoom(g, s) {
 			reason, message := nobody(candidates)
 			p.waits(g, reason, displacedText(g)+message)
@@ -233,6 +236,8 @@ func (p *planner) whyNode(g *groupState, n *nodeState, s search) string {
 	switch rule := p.decisiveRule(); {
 	case g.Assignment.Target == n.Name:
 		return "the previous owner has released the group; " + n.Name + " was chosen when the move began"
+	case len(p.scratch.order) == 0:
+		return "no node is eligible, and the control plane must run, so it starts on " + n.Name
 	case rule != "":
 		return n.Name + " " + rule
 	case len(p.scratch.order) == 1 && slices.ContainsFunc(g.leaders(), func(l leader) bool { return l.Required }):

@@ -148,7 +148,7 @@ func (p *planner) mayDecide() bool {
 	switch {
 	case p.s.View == nil || !p.s.View.Quorate:
 		p.noteUnplaced(model.ReasonNoQuorum, "no node reports quorum")
-	case p.s.Cluster.Maintenance:
+	case p.s.Cluster.Maintenance && !p.hasControlPlane():
 		p.noteUnplaced(model.ReasonMaintenance, "the cluster is in maintenance")
 	case p.s.Restored && !p.allReported():
 		p.noteUnplaced(model.ReasonWaitingForReports, "the API server was restored; waiting for every member to report the groups that it runs")
@@ -235,6 +235,10 @@ func (p *planner) stepOf(g *groupState) step {
 // frozen says that maintenance keeps Quorate's hands off the group.
 func (p *planner) frozen(g *groupState) bool {
 	switch {
+	case g.ControlPlane: // maintenance can only be ended through it
+		return false
+	case p.s.Cluster.Maintenance:
+		p.note(g.Key, model.ReasonMaintenance, "the cluster is in maintenance")
 	case g.Maintenance:
 		p.note(g.Key, model.ReasonMaintenance, "the group is in maintenance")
 	case g.owner >= 0 && p.nodes[g.owner].Maintenance:

@@ -39,6 +39,7 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		Failback:            failbackOf(&spec.Failback),
 		Requests:            amounts(spec.Requests),
 		Maintenance:         spec.Maintenance,
+		ControlPlane:        IsControlPlane(g),
 		Disks:               disksOf(resources),
 		Images:              imagesOf(resources),
 		ResourceCount:       len(resources),

@@ -53,6 +53,10 @@ func HasInstance(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, node
 	if g != nil {
 		g = AsLastAccepted(g)
 	}
+	if g != nil && IsControlPlane(g) {
+		// Its server stays pinned until its data is on the replicated disk, which needs both instances first.
+		resources = slices.DeleteFunc(slices.Clone(resources), func(r *v1alpha1.Resource) bool { return !r.Spec.Promotable() })
+	}
 	allowed := AllowedOwners(g, resources, []*v1alpha1.Node{node})
 	return allowed == nil || slices.Contains(allowed, node.Name)
 }

@@ -65,7 +65,7 @@ type groupContext struct {
 
 // frozen says that an operator wants nothing started or stopped.
 func (s *groupContext) frozen(g *v1alpha1.ResourceGroup) bool {
-	return g.Spec.Maintenance || s.cluster.Spec.Maintenance || s.node.Spec.Maintenance
+	return !snapshot.IsControlPlane(g) && (g.Spec.Maintenance || s.cluster.Spec.Maintenance || s.node.Spec.Maintenance)
 }
 
 // unaccepted names a resource whose present spec the manager has not found usable, or not looked at yet; "" when there is none.

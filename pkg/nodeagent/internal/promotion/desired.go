@@ -110,6 +110,7 @@ func desiredOf(w *apicache.Reader, r *v1alpha1.Resource, g *v1alpha1.ResourceGro
 		}
 		d.Config.Frozen = d.Config.Frozen || n.Name == self && n.Spec.Maintenance
 	}
+	d.Config.Frozen = d.Config.Frozen && !snapshot.IsControlPlane(g)
 	slices.Sort(d.Config.Peers)
 	// Replicas outlast the primary's stop, so that they stay in sync.
 	d.Config.Run = slices.Contains(d.Config.Peers, self) && (wanted(g, r) || r.Status.State == v1alpha1.ResourceOnline || r.Status.State == v1alpha1.ResourceOfflinePending)
