@@ -68,6 +68,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.AgentViewMemberApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AllowedResourceTypes"):
 		return &apiv1alpha1.AllowedResourceTypesApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ArbiterWitness"):
+		return &apiv1alpha1.ArbiterWitnessApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ArchiveStatus"):
 		return &apiv1alpha1.ArchiveStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Assignment"):

@@ -12,6 +12,7 @@ const (
 	DefaultHeartbeatInterval  = 250 * time.Millisecond
 	DefaultHeartbeatThreshold = 4
 	DefaultHeartbeatPort      = 3343
+	DefaultArbiterInterval    = 250 * time.Millisecond
 	DefaultSelfFenceTimeout   = time.Second
 	DefaultFailoverThreshold  = 6
 	DefaultFailoverPeriod     = 10 * time.Hour

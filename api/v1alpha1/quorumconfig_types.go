@@ -3,7 +3,7 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // QuorumMode selects which votes count toward quorum.
-// +kubebuilder:validation:Enum=NodeMajority;NodeAndDiskMajority;NodeAndFileShareMajority;NodeAndLeaseMajority;DiskOnly
+// +kubebuilder:validation:Enum=NodeMajority;NodeAndDiskMajority;NodeAndFileShareMajority;NodeAndLeaseMajority;NodeAndArbiterMajority;DiskOnly
 type QuorumMode string
 
 // Quorum modes. All but NodeMajority need a witness.
@@ -16,6 +16,8 @@ const (
 	QuorumNodeAndFileShareMajority QuorumMode = "NodeAndFileShareMajority"
 	// QuorumNodeAndLeaseMajority counts nodes and a Lease of another Kubernetes cluster.
 	QuorumNodeAndLeaseMajority QuorumMode = "NodeAndLeaseMajority"
+	// QuorumNodeAndArbiterMajority counts nodes and an arbiter.
+	QuorumNodeAndArbiterMajority QuorumMode = "NodeAndArbiterMajority"
 	// QuorumDiskOnly counts the disk witness only.
 	QuorumDiskOnly QuorumMode = "DiskOnly"
 )
@@ -24,6 +26,7 @@ const (
 // +kubebuilder:validation:XValidation:rule="!(self.mode in ['NodeAndDiskMajority', 'DiskOnly']) || (has(self.witness) && has(self.witness.disk))",message="witness.disk is needed for modes NodeAndDiskMajority and DiskOnly",fieldPath=".witness"
 // +kubebuilder:validation:XValidation:rule="self.mode != 'NodeAndFileShareMajority' || (has(self.witness) && has(self.witness.fileShare))",message="witness.fileShare is needed for mode NodeAndFileShareMajority",fieldPath=".witness"
 // +kubebuilder:validation:XValidation:rule="self.mode != 'NodeAndLeaseMajority' || (has(self.witness) && has(self.witness.lease))",message="witness.lease is needed for mode NodeAndLeaseMajority",fieldPath=".witness"
+// +kubebuilder:validation:XValidation:rule="self.mode != 'NodeAndArbiterMajority' || (has(self.witness) && has(self.witness.arbiter))",message="witness.arbiter is needed for mode NodeAndArbiterMajority",fieldPath=".witness"
 // +kubebuilder:validation:XValidation:rule="self.mode != 'NodeMajority' || !has(self.witness)",message="witness must not be set for mode NodeMajority",fieldPath=".witness"
 type QuorumConfigSpec struct {
 	// description is free-form text. Quorate does not interpret it.
@@ -52,7 +55,7 @@ type QuorumConfigSpec struct {
 }
 
 // Witness is a tie-breaking vote in addition to those of the nodes. Exactly one member is set.
-// +kubebuilder:validation:ExactlyOneOf=disk;fileShare;lease
+// +kubebuilder:validation:ExactlyOneOf=disk;fileShare;lease;arbiter
 type Witness struct {
 	// disk is a dedicated shared disk with SCSI-3 or NVMe persistent reservations. It must be at least 64 MiB, and blank when
 	// first used.
@@ -64,6 +67,41 @@ type Witness struct {
 	// lease is a Lease in another Kubernetes cluster that does not run on this cluster's nodes.
 	// +optional
 	Lease *LeaseWitness `json:"lease,omitempty"`
+	// arbiter is quorate-arbiter, or another server of its protocol, on a machine outside of the cluster. It needs functional level 3.
+	// +optional
+	Arbiter *ArbiterWitness `json:"arbiter,omitempty"`
+}
+
+// ArbiterWitness is a server of the arbiter protocol. `quorate-arbiter add` prints the URL, the fingerprint and the key.
+type ArbiterWitness struct {
+	// url is this cluster's address on the arbiter, such as https://192.0.2.9:3344/east.
+	// +required
+	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:Pattern=`^https://([-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[A-Za-z0-9][-A-Za-z0-9._]*)+$`
+	URL string `json:"url"`
+	// fingerprint is the SHA-256 hash of the arbiter's public key. If it is set, the certificate's issuer, names and dates are not
+	// checked. Otherwise each host verifies the certificate against its own trusted CAs.
+	// +optional
+	// +kubebuilder:validation:MaxLength=71
+	// +kubebuilder:validation:Pattern=`^sha256:[0-9a-f]{64}$`
+	Fingerprint string `json:"fingerprint,omitempty"`
+	// keySecretRef names the Secret with this cluster's key for the arbiter. Agents may always read quorate-system/quorate-arbiter.
+	// +required
+	KeySecretRef SecretReference `json:"keySecretRef"`
+	// keyName is the data key in that Secret. Use a new one for each arbiter, so that no key is sent to the wrong arbiter during a change.
+	// +required
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[-._a-zA-Z0-9]+$`
+	KeyName string `json:"keyName"`
+	// interval between polls of the arbiter, 100ms to 6s. It must be at least six times as long as one request takes. Failover
+	// from the node that holds the arbiter takes three to six intervals. After a change, the arbiter has no vote for several intervals.
+	// +optional
+	// +kubebuilder:default="250ms"
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('100ms') && duration(self) <= duration('6s')",message="interval must be from 100ms to 6s"
+	Interval *metav1.Duration `json:"interval,omitempty"`
 }
 
 // DiskWitness is a shared disk with persistent reservations.

@@ -831,6 +831,25 @@ var schemaYAML = typed.YAMLObject(`types:
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ApplicationOutput
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.ArbiterWitness
+  map:
+    fields:
+    - name: fingerprint
+      type:
+        scalar: string
+    - name: interval
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+      default: 250ms
+    - name: keyName
+      type:
+        scalar: string
+    - name: keySecretRef
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.SecretReference
+    - name: url
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ArchiveStatus
   map:
     fields:
@@ -3815,6 +3834,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.Witness
   map:
     fields:
+    - name: arbiter
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ArbiterWitness
     - name: disk
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.DiskWitness

@@ -14,6 +14,8 @@ type WitnessApplyConfiguration struct {
 	FileShare *FileShareWitnessApplyConfiguration `json:"fileShare,omitempty"`
 	// lease is a Lease in another Kubernetes cluster that does not run on this cluster's nodes.
 	Lease *LeaseWitnessApplyConfiguration `json:"lease,omitempty"`
+	// arbiter is quorate-arbiter, or another server of its protocol, on a machine outside of the cluster. It needs functional level 3.
+	Arbiter *ArbiterWitnessApplyConfiguration `json:"arbiter,omitempty"`
 }
 
 // WitnessApplyConfiguration constructs a declarative configuration of the Witness type for use with
@@ -43,5 +45,13 @@ func (b *WitnessApplyConfiguration) WithFileShare(value *FileShareWitnessApplyCo
 // If called multiple times, the Lease field is set to the value of the last call.
 func (b *WitnessApplyConfiguration) WithLease(value *LeaseWitnessApplyConfiguration) *WitnessApplyConfiguration {
 	b.Lease = value
+	return b
+}
+
+// WithArbiter sets the Arbiter field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Arbiter field is set to the value of the last call.
+func (b *WitnessApplyConfiguration) WithArbiter(value *ArbiterWitnessApplyConfiguration) *WitnessApplyConfiguration {
+	b.Arbiter = value
 	return b
 }

@@ -92,6 +92,7 @@ spec:
                 - NodeAndDiskMajority
                 - NodeAndFileShareMajority
                 - NodeAndLeaseMajority
+                - NodeAndArbiterMajority
                 - DiskOnly
                 type: string
               witness:
@@ -99,6 +100,66 @@ spec:
                   witness is a tie-breaking vote in addition to those of the nodes; mode determines which kind is required. It can be
                   changed while the cluster runs: the old witness counts until a vote record names the new one.
                 properties:
+                  arbiter:
+                    description: arbiter is quorate-arbiter, or another server of
+                      its protocol, on a machine outside of the cluster. It needs
+                      functional level 3.
+                    properties:
+                      fingerprint:
+                        description: |-
+                          fingerprint is the SHA-256 hash of the arbiter's public key. If it is set, the certificate's issuer, names and dates are not
+                          checked. Otherwise each host verifies the certificate against its own trusted CAs.
+                        maxLength: 71
+                        pattern: ^sha256:[0-9a-f]{64}$
+                        type: string
+                      interval:
+                        default: 250ms
+                        description: |-
+                          interval between polls of the arbiter, 100ms to 6s. It must be at least six times as long as one request takes. Failover
+                          from the node that holds the arbiter takes three to six intervals. After a change, the arbiter has no vote for several intervals.
+                        maxLength: 32
+                        pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                        type: string
+                        x-kubernetes-validations:
+                        - message: interval must be from 100ms to 6s
+                          rule: duration(self) >= duration('100ms') && duration(self)
+                            <= duration('6s')
+                      keyName:
+                        description: keyName is the data key in that Secret. Use a
+                          new one for each arbiter, so that no key is sent to the
+                          wrong arbiter during a change.
+                        maxLength: 253
+                        pattern: ^[-._a-zA-Z0-9]+$
+                        type: string
+                      keySecretRef:
+                        description: keySecretRef names the Secret with this cluster's
+                          key for the arbiter. Agents may always read quorate-system/quorate-arbiter.
+                        properties:
+                          name:
+                            description: name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          namespace:
+                            description: namespace of the Secret.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - namespace
+                        type: object
+                      url:
+                        description: url is this cluster's address on the arbiter,
+                          such as https://192.0.2.9:3344/east.
+                        maxLength: 512
+                        pattern: ^https://([-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[A-Za-z0-9][-A-Za-z0-9._]*)+$
+                        type: string
+                    required:
+                    - keyName
+                    - keySecretRef
+                    - url
+                    type: object
                   disk:
                     description: |-
                       disk is a dedicated shared disk with SCSI-3 or NVMe persistent reservations. It must be at least 64 MiB, and blank when
@@ -183,9 +244,9 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: exactly one of the fields in [disk fileShare lease] must
-                    be set
-                  rule: (has(self.disk)?1:0)+(has(self.fileShare)?1:0)+(has(self.lease)?1:0)
+                - message: exactly one of the fields in [disk fileShare lease arbiter]
+                    must be set
+                  rule: (has(self.disk)?1:0)+(has(self.fileShare)?1:0)+(has(self.lease)?1:0)+(has(self.arbiter)?1:0)
                     == 1
             required:
             - clusterName
@@ -202,6 +263,10 @@ spec:
             - fieldPath: .witness
               message: witness.lease is needed for mode NodeAndLeaseMajority
               rule: self.mode != 'NodeAndLeaseMajority' || (has(self.witness) && has(self.witness.lease))
+            - fieldPath: .witness
+              message: witness.arbiter is needed for mode NodeAndArbiterMajority
+              rule: self.mode != 'NodeAndArbiterMajority' || (has(self.witness) &&
+                has(self.witness.arbiter))
             - fieldPath: .witness
               message: witness must not be set for mode NodeMajority
               rule: self.mode != 'NodeMajority' || !has(self.witness)
