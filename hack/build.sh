@@ -12,7 +12,7 @@ mkdir -p "$built"
 go_build -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=${VERSION:-dev}" -o "$built/" "$@" ||
   fail "the build failed: see the messages above"
 for pair in agent:quorate-agent onhost:quorate-on-host manager:quorate-manager lab:quorate-lab visits:quorate-visits \
-  kubectl-quorate:kubectl-quorate; do
+  kubectl-quorate:kubectl-quorate quorate:quorate arbiter:quorate-arbiter; do
   [ -e "$built/${pair%:*}" ] || continue
   [ "$built/${pair%:*}" -ef "$BIN/${pair#*:}" ] || ln -f "$built/${pair%:*}" "$BIN/${pair#*:}"
 done

@@ -4,6 +4,7 @@
 #   hack/controlplane.sh helm      also helm
 #   hack/controlplane.sh kubelet   also kubelet, kube-scheduler and kube-controller-manager
 #   hack/controlplane.sh etcdutl   also etcdutl, which restores snapshots of etcd
+#   hack/controlplane.sh package   only bin/quorate-controlplane-GOARCH, which the quorate package ships; always from source
 # Several parts may be named. Packaged programs are used where possible; QUORATE_TOOLS=source builds all from source.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/packaged.sh"
@@ -15,6 +16,11 @@ for package in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
   flags="$flags -X $package.gitVersion=$version -X $package.gitMajor=1 -X $package.gitMinor=${minor%%.*}"
   flags="$flags -X $package.gitTreeState=clean -X $package.gitCommit=gomodule -X $package.buildDate=1970-01-01T00:00:00Z"
 done
+
+if [ "$*" = package ]; then
+  build_tool "$ROOT/hack/controlplane" ./standalone "quorate-controlplane-$(go env GOARCH)" "$flags"
+  exit
+fi
 
 # build PACKAGE BINARY COMPONENT...: one binary that is all of these components, by the name that it is called by.
 build() {

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Builds deb and rpm packages with nfpm. hack/deb.sh and hack/dist.sh source this file after hack/env.sh.
+# Builds deb and rpm packages with nfpm. hack/deb.sh, hack/packages.sh and hack/dist.sh source this file after hack/env.sh.
 
 # source_date: prints the time stamp for files in artifacts: that of the commit, not of the build.
 source_date() { echo "${SOURCE_DATE_EPOCH:-$(git -C "$ROOT" log -1 --format=%ct 2>/dev/null || date +%s)}"; }
@@ -29,6 +29,7 @@ build_nfpm() {
 
 # build_package NAME FORMAT VERSION ARCHITECTURE BINARY DIRECTORY: packages a binary as packaging/nfpm/NAME.yaml describes, and
 # prints the package's path. BINARY and DIRECTORY are absolute. COMPRESSION selects the compression of a deb.
+# For a package of several built files, BINARY is their directory.
 build_package() {
   local name="$1" format="$2" version architecture="$4" binary="$5" directory="$6" file
   version="$(package_version "$3")"
@@ -49,3 +50,35 @@ END
     fail "nfpm could not build $file: see above"
   echo "$directory/$file"
 }
+
+# third_party_licenses MODULE_DIR PACKAGE...: prints the licences and notices of the modules that the packages link.
+third_party_licenses() {
+  local module directory file
+  go -C "$1" list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Dir}}{{end}}{{end}}' "${@:2}" |
+    cat - <(echo "Go $(go env GOROOT)") | LC_ALL=C sort -u | while read -r module directory; do
+    for file in "$directory"/{LICEN[CS]E,[Ll]icense,COPYING,NOTICE}*; do
+      [ ! -f "$file" ] || printf '==== %s: %s\n\n%s\n\n' "$module" "${file##*/}" "$(<"$file")"
+    done
+  done
+}
+
+# build_standalone VERSION ARCHITECTURE WORK DIRECTORY FORMAT...: compiles into WORK, and writes the packages quorate and
+# quorate-arbiter to DIRECTORY. Both paths are absolute.
+build_standalone() (
+  version="$1" work="$3" directory="$4"
+  commands=(./cmd/{agent,manager,kubectl-quorate,quorate})
+  export CGO_ENABLED=0 GOOS=linux GOARCH="$2"
+  mkdir -p "$work"
+  "$ROOT/hack/controlplane.sh" package
+  go_build -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$version" -o "$work/" "${commands[@]}" ./cmd/arbiter ||
+    fail "cannot compile the programs of the quorate package for $GOARCH"
+  third_party_licenses "$ROOT" "${commands[@]}" >"$work/quorate.licenses"
+  third_party_licenses "$ROOT/hack/controlplane" ./standalone >>"$work/quorate.licenses"
+  third_party_licenses "$ROOT" ./cmd/arbiter >"$work/arbiter.licenses"
+  CONTROL_PLANE="$(realpath "$BIN/quorate-controlplane-$GOARCH")"
+  export CONTROL_PLANE
+  for format in "${@:5}"; do
+    build_package quorate "$format" "$version" "$GOARCH" "$work" "$directory" >/dev/null
+    build_package quorate-arbiter "$format" "$version" "$GOARCH" "$work" "$directory" >/dev/null
+  done
+)

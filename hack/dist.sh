@@ -63,8 +63,8 @@ check_machine() {
   if [ "$(id -u)" -ne 0 ]; then
     buildah --log-level error unshare true || fail "buildah cannot run without root here: enable unprivileged user namespaces"
   fi
-  check_space "$ROOT" $((300 + 250 * ${#platforms[@]}))
-  check_space "$(go env GOCACHE)" $((1024 * ${#platforms[@]}))
+  check_space "$ROOT" $((300 + 250 * ${#platforms[@]} + 400 * ${#linux[@]}))
+  check_space "$(go env GOCACHE)" $((1024 * ${#platforms[@]} + 2048 * ${#linux[@]}))
 }
 
 # check_space DIRECTORY MEBIBYTES
@@ -106,6 +106,8 @@ build_packages() {
     build_package quorate-agent "$format" "$version" "${1#*/}" "$work/image/$1/quorate-agent" "$out" >/dev/null
     build_package kubectl-quorate "$format" "$version" "${1#*/}" "$work/cli/$1/kubectl-quorate" "$out" >/dev/null
   done
+  # nfpm's xz would take many minutes for the control plane.
+  COMPRESSION=gzip build_standalone "$version" "${1#*/}" "$work/standalone/$1" "$out" deb rpm
 }
 
 krew_manifest() {
@@ -161,6 +163,8 @@ say "packaging the chart and install.yaml"
 build_chart
 build_manifest
 VERSION="$version" IMAGE="$image" PLATFORMS="$(IFS=, && echo "${linux[*]}")" hack/image.sh "$out/quorate-image_$version.tar" "$work/image"
+VERSION="$version" IMAGE="${image%:*}-arbiter:${image##*:}" PLATFORMS="$(IFS=, && echo "${linux[*]}")" \
+  hack/image.sh "$out/quorate-arbiter-image_$version.tar" "$work/arbiter-image" packaging/arbiter/Dockerfile arbiter
 for platform in "${platforms[@]}"; do build_cli "$platform"; done
 for platform in "${linux[@]}"; do build_packages "$platform"; done
 krew_manifest >"$out/quorate.yaml"

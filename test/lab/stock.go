@@ -41,13 +41,18 @@ func completeSystemd(o *Options) error {
 	if _, err := os.Stat(filepath.Join(o.HostRoot, "lib/systemd/systemd")); err != nil {
 		return fmt.Errorf("%w: build the hosts' root file system with make stock-host, or name another with --host-root", err)
 	}
-	if o.Package == "" {
+	return errors.Join(resolvePath("--package", &o.Package), resolvePath("--packages", &o.Packages))
+}
+
+// resolvePath checks that an optional path exists, and makes it absolute.
+func resolvePath(flag string, path *string) (err error) {
+	if *path == "" {
 		return nil
 	}
-	if _, err := os.Stat(o.Package); err != nil {
-		return fmt.Errorf("--package: %w", err)
+	if _, err := os.Stat(*path); err != nil {
+		return fmt.Errorf("%s: %w", flag, err)
 	}
-	o.Package, err = filepath.Abs(o.Package)
+	*path, err = filepath.Abs(*path)
 	return err
 }
 

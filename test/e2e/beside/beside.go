@@ -17,7 +17,13 @@ import (
 // Audit has the live audit look on from outside until the test ends; a violation that it finds fails the test.
 func Audit(t *testing.T, l *lab.Lab) {
 	t.Helper()
-	beside, err := auditor.Start(context.Background(), l, auditor.Options{})
+	AuditCluster(t, l, "demo")
+}
+
+// AuditCluster is Audit for a Cluster of another name.
+func AuditCluster(t *testing.T, l *lab.Lab, cluster string) {
+	t.Helper()
+	beside, err := auditor.Start(context.Background(), l, auditor.Options{Cluster: cluster})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func upCommand(f *flags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if !o.NoControlPlane {
+			if !o.WithDefaults().NoControlPlane {
 				fmt.Fprintf(out, "         export KUBECONFIG=%s\n", l.Kubeconfig())
 			}
 			return nil
@@ -52,6 +52,7 @@ func upCommand(f *flags) *cobra.Command {
 	fs.BoolVar(&o.Systemd, "systemd", false, "boot Debian with systemd on every host and install the agent from its package (needs make stock-host)")
 	fs.StringVar(&o.HostRoot, "host-root", "", "with --systemd: root file system of the hosts (default bin/stock-host of the checkout)")
 	fs.StringVar(&o.Package, "package", "", "with --systemd: the agent's Debian package (default: built from the agent in --bin-dir)")
+	fs.StringVar(&o.Packages, "packages", "", "boot bare Debian hosts, with no API server, that see this directory as /opt/packages (needs make stock-host)")
 	fs.IntVar(&o.Disks, "disks", 8, "number of shared disks: /array/disk-1.img, ...")
 	fs.Func("disk-size", "size of each shared disk, such as 512Mi (default 64Mi)", sizeInto(&o.DiskSize))
 	fs.Func("local-disk", "give each host a disk of this size, such as 4Gi, that loses unflushed writes in a power cut", sizeInto(&o.LocalDiskSize))

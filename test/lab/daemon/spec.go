@@ -38,7 +38,11 @@ func (d *Daemon) spec(h *hostState, bootID string) (host.Spec, error) {
 	if err := bind(filepath.Join(d.layout.Logs(), h.name), "/var/log", false); err != nil {
 		return spec, err
 	}
-	if err := bind(d.options.BinDir, binDir, true); err != nil {
+	software, target := d.options.BinDir, binDir
+	if h.node && d.options.Packages != "" {
+		software, target = d.options.Packages, protocol.PackagesDir
+	}
+	if err := bind(software, target, true); err != nil {
 		return spec, err
 	}
 	if h.server {

@@ -46,6 +46,7 @@ func (d *Daemon) provision(h *hostState) error {
 	return errors.Join(
 		stockhost.Configure(system.Root, stockhost.Config{
 			Name: h.name, HostsFile: network.HostsFile(d.numbers(), protocol.API), Number: h.number, Client: clientNumber,
+			ResetButton: systemdResetButton,
 		}),
 		os.MkdirAll(filepath.Join(system.Root, "/srv/quorate"), 0o755),
 		stockhost.MountDisk(filepath.Join(own, "disk")),

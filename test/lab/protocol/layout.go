@@ -23,6 +23,9 @@ const (
 // Namespace is where the lab puts the Secrets and Leases of the system.
 const Namespace = "quorate-system"
 
+// PackagesDir is where bare hosts see Options.Packages.
+const PackagesDir = "/opt/packages"
+
 // SampleNamespace is where samples live.
 const SampleNamespace = "demo"
 

@@ -47,6 +47,9 @@ type Options struct {
 	HostRoot string `json:"hostRoot,omitempty"`
 	// Package is the agent's Debian package; if empty, one is built from the agent in BinDir.
 	Package string `json:"package,omitempty"`
+	// Packages is a directory that the nodes see as /opt/packages. It makes them bare hosts: they boot systemd, and get neither
+	// an API server nor any program of Quorate from the lab.
+	Packages string `json:"packages,omitempty"`
 	// Disks is how many shared disks there are; 8 if zero.
 	Disks int `json:"disks"`
 	// DiskSize is the size of a shared disk in bytes; 64 MiB if zero.
@@ -63,6 +66,10 @@ type Options struct {
 func (o Options) WithDefaults() Options {
 	if o.Name == "" {
 		o.Name = DefaultName
+	}
+	if o.Packages != "" {
+		o.Systemd = true
+		o.NoControlPlane = true
 	}
 	if o.Hosts == 0 {
 		o.Hosts = 3

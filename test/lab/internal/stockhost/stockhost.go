@@ -31,6 +31,8 @@ type Config struct {
 	Name, HostsFile string
 	// Number is the last part of the host's addresses. Client is the number of the client host.
 	Number, Client int
+	// ResetButton replaces /proc/sysrq-trigger for an agent whose settings have no QUORATE_ARGS.
+	ResetButton string
 }
 
 // MountRoot mounts a writable overlay of the image on dir. The image is never modified.
@@ -65,6 +67,7 @@ func Configure(root string, c Config) error {
 		"etc/hosts":      c.HostsFile,
 		"etc/machine-id": strings.ReplaceAll(uuid.NewString(), "-", "") + "\n",
 	}
+	files["etc/systemd/system.conf.d/lab.conf"] = "[Manager]\nDefaultEnvironment=QUORATE_ARGS=--sysrq-trigger=" + c.ResetButton + "\n"
 	files["etc/systemd/journald.conf.d/lab.conf"] = "[Journal]\nForwardToSyslog=yes\n"
 	files["etc/tmpfiles.d/lab.conf"] = "d /var/log/nginx\n" // the lab replaces /var/log
 	for _, n := range network.Networks() {
