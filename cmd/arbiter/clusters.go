@@ -1,0 +1,99 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/internal/arbiter"
+	"github.com/quorate/quorate/internal/arbiter/server"
+)
+
+// inUseFor is how long after its last write a cluster counts as using the arbiter.
+const inUseFor = time.Minute
+
+func oneArgument(cmd *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return fmt.Errorf("usage: %s", cmd.UseLine())
+	}
+	return nil
+}
+
+func addCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "add NAME", Short: "Register a cluster, and print the command to run on it", Args: oneArgument}
+	address := cmd.Flags().String("address", "", "HOST or HOST:PORT at which the cluster reaches this machine (default: its main address)")
+	newKey := cmd.Flags().Bool("new-key", false, "replace the key of a registered cluster; the old key stops working at once")
+	return withDirectory(cmd, func(dir server.Directory, args []string) error {
+		name := args[0]
+		hostPort, err := advertised(*address)
+		if err != nil {
+			return err
+		}
+		identity, err := dir.Identity(cmd.Context())
+		if err != nil {
+			return err
+		}
+		key, err := dir.Add(name, *newKey)
+		if errors.Is(err, server.ErrExists) {
+			return fmt.Errorf("%s: %w; choose another name, or replace its key with --new-key", name, err)
+		} else if err != nil {
+			return err
+		}
+		url := "https://" + hostPort + "/" + name
+		if strings.Contains(url, "[") {
+			url = "'" + url + "'" // shells expand brackets
+		}
+		fmt.Fprintf(cmd.ErrOrStderr(), "Registered %s. Run this on one of its hosts; the key is shown only once:\n", name)
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "quorate witness arbiter %s --fingerprint %s --key %s\n", url, arbiter.Fingerprint(identity.Leaf), key)
+		return err
+	})
+}
+
+func listCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List the registered clusters", Args: cobra.NoArgs}
+	return withDirectory(cmd, func(dir server.Directory, _ []string) error {
+		clusters, err := dir.Clusters()
+		if err != nil {
+			return err
+		}
+		table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 3, ' ', 0)
+		fmt.Fprintln(table, "NAME\tLAST WRITE")
+		for _, c := range clusters {
+			last := "never"
+			if !c.LastWrite.IsZero() {
+				last = time.Since(c.LastWrite).Round(time.Second).String() + " ago"
+			}
+			fmt.Fprintf(table, "%s\t%s\n", c.Name, last)
+		}
+		return table.Flush()
+	})
+}
+
+func removeCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "remove NAME", Short: "Delete a cluster's key and data", Args: oneArgument}
+	force := cmd.Flags().Bool("force", false, "remove a cluster that has written within the last minute")
+	return withDirectory(cmd, func(dir server.Directory, args []string) error {
+		name := args[0]
+		clusters, err := dir.Clusters()
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(clusters, func(c server.Cluster) bool { return c.Name == name })
+		switch {
+		case i < 0:
+			return fmt.Errorf("no cluster %q is registered; see `quorate-arbiter list`", name)
+		case time.Since(clusters[i].LastWrite) < inUseFor && !*force:
+			return fmt.Errorf("%s has written within the last minute, and may need this vote; change its witness first, or use --force", name)
+		}
+		if err := dir.Remove(name); err != nil {
+			return err
+		}
+		fmt.Fprintf(cmd.OutOrStdout(), "Removed %s.\n", name)
+		return nil
+	})
+}
