@@ -24,6 +24,8 @@ manager:
   # Log level of the manager: debug, info, warn or error.
   # @schema {enum: [debug, info, warn, error]}
   logLevel: info
+  # Let packaged agents renew their client certificates. The manager may then approve any client certificate, which is as powerful as cluster-admin.
+  approveAgentRenewals: false
   # Additional flags for the manager (quorate-manager --help).
   # @schema {items: {type: string}}
   extraArgs: []

@@ -69,6 +69,10 @@ func command() *cobra.Command {
 		"name or address at which the API server calls the webhook (default: the name of its Service); can be repeated")
 	flags.StringVar(&opts.EnrolLabel, "enrol-label", v1alpha1.EnrolLabel, "label that enrols a Kubernetes node as a Node of the Cluster "+
 		"named by its value; if empty, no nodes are enrolled")
+	flags.StringVar(&opts.Credentials.PKIDir, "pki-dir", "", "in a standalone cluster, the directory with the list of trusted hosts; "+
+		"the manager then admits joining hosts and revokes evicted ones")
+	flags.BoolVar(&opts.Credentials.ApproveAgentRenewals, "approve-agent-renewals", false,
+		"approve the CertificateSigningRequests with which packaged agents renew their certificates")
 	cmd.AddCommand(checkCommand(&opts), releaseCommand(&opts), decisionsCommand(&opts))
 	return cmd
 }

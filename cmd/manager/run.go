@@ -12,6 +12,7 @@ import (
 	"time"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	certificatesv1 "k8s.io/api/certificates/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -73,7 +74,8 @@ type Options struct {
 	WebhookPort  int
 	WebhookNames []string
 	// EnrolLabel is the label that makes Kubernetes nodes Nodes; empty enrols none.
-	EnrolLabel string
+	EnrolLabel  string
+	Credentials controllers.CredentialOptions
 }
 
 // Run runs the manager until ctx ends. A manager that has lost its leadership starts anew in place: controllers cannot be stopped for
@@ -111,6 +113,9 @@ func Run(ctx context.Context, opts Options) error {
 		if err := controllers.SetupEnrolment(mgr, opts.EnrolLabel, precedence); err != nil {
 			return err
 		}
+	}
+	if err := controllers.SetupCredentials(mgr, opts.Node, opts.Credentials); err != nil {
+		return err
 	}
 	if err := serveWebhook(mgr, opts, reader, precedence); err != nil {
 		return err
@@ -177,12 +182,12 @@ func waitForAPI(ctx context.Context, cfg *rest.Config) error {
 }
 
 // newScheme knows the kinds that a manager reads or writes: our own and their definitions, Leases, the Events of what nodes decided by themselves, the
-// Services and EndpointSlices of names, and the webhook's configuration.
+// Services and EndpointSlices of names, certificate requests, and the webhook's configuration.
 func newScheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		v1alpha1.AddToScheme, coordinationv1.AddToScheme, eventsv1.AddToScheme, corev1.AddToScheme, discoveryv1.AddToScheme, admissionregistrationv1.AddToScheme,
-		apiextensionsv1.AddToScheme,
+		apiextensionsv1.AddToScheme, certificatesv1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			return nil, fmt.Errorf("registering kinds: %w", err)

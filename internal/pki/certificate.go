@@ -30,10 +30,6 @@ const (
 	// CheckInterval is how often certificates are checked for renewal.
 	CheckInterval = 10 * time.Second
 
-	// AgentUserPrefix and the node's name are an agent's user name.
-	AgentUserPrefix = "quorate:agent:"
-	// AgentGroup is the group of all agents.
-	AgentGroup = "quorate:agents"
 	// AdminGroup bypasses RBAC, so that no deleted role locks root out.
 	AdminGroup = "system:masters"
 	// ServerName is the name that hosts verify in the API server's certificate, whichever address they connect to.

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/util/cert"
+
+	"github.com/quorate/quorate/api/v1alpha1"
 )
 
 // RunDir is the usual ControlPlane.RunDir.
@@ -95,7 +97,7 @@ func (c ControlPlane) Ensure(ctx context.Context, now time.Time) error {
 	}
 	return errors.Join(
 		clusterCA.ensurePair(c.runFile(servingFile), c.servingTemplate(), lifetime, now),
-		ensureClient(managerName, "quorate:manager", "quorate:managers", lifetime),
+		ensureClient(managerName, v1alpha1.ManagerUser, v1alpha1.ManagerUserGroup, lifetime),
 		// The garbage collector must be able to delete anything. It reloads its certificate only every five minutes.
 		ensureClient(controllersName, "system:kube-controller-manager", AdminGroup, max(lifetime, time.Hour)),
 		UpdateMembers(ctx, c.Dir, func(m *Members) error { return m.Admit(c.Node, key.Public(), now) }),

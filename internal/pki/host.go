@@ -15,6 +15,7 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
 )
 
@@ -219,5 +220,6 @@ func (h Host) write(p Profile, now time.Time, force bool) error {
 		}
 		return k.write(path)
 	}
-	return errors.Join(writeFor(User(AgentUserPrefix+p.Node, AgentGroup), h.AgentKubeconfig()), writeFor(Admin(p.Node), h.AdminKubeconfig()))
+	agent := User(v1alpha1.AgentUserPrefix+p.Node, v1alpha1.AgentUserGroup)
+	return errors.Join(writeFor(agent, h.AgentKubeconfig()), writeFor(Admin(p.Node), h.AdminKubeconfig()))
 }

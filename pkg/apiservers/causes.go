@@ -34,9 +34,6 @@ func Reason(err error) string {
 	return v1alpha1.NodeReasonNoAPI
 }
 
-// ClientCertificate returns the certificate that new connections present, or nil if there is none or it cannot be read.
-func (s *Servers) ClientCertificate() *x509.Certificate { return ClientCertificate(s.config) }
-
 // ClientCertificate returns the client certificate of a configuration, or nil if it has none or it cannot be read.
 func ClientCertificate(config *rest.Config) *x509.Certificate {
 	data := config.CertData

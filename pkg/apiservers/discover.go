@@ -129,7 +129,7 @@ func (s *Servers) dialEndpoint(ctx context.Context, host string) (*server, error
 	config.Proxy = func(*http.Request) (*url.URL, error) { return s.first.transport.Proxy(&http.Request{URL: s.first.url}) }
 	u := *s.first.url
 	u.Host = host
-	one, err := newServer(config, &u, pingTimeout)
+	one, err := newServer(config, &u, pingTimeout, &s.certificate)
 	if err != nil {
 		return nil, err
 	}

@@ -37,6 +37,7 @@ func Load(kubeconfig string, more []string) (*Servers, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kubeconfig %s: %w", kubeconfig, err)
 	}
+	s.certificate.kubeconfig, s.certificate.initial = kubeconfig, s.ClientCertificate()
 	return s, nil
 }
 

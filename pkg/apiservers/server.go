@@ -28,13 +28,14 @@ type server struct {
 	probing *http.Transport
 }
 
-func newServer(config *rest.Config, u *url.URL, ping time.Duration) (*server, error) {
+func newServer(config *rest.Config, u *url.URL, ping time.Duration, certificate *certificateSource) (*server, error) {
 	c := rest.CopyConfig(config)
 	c.Host = u.Scheme + "://" + u.Host
 	tlsConfig, err := rest.TLSConfigFor(c)
 	if err != nil {
 		return nil, fmt.Errorf("loading the credentials for API server %s: %w", u.Host, err)
 	}
+	certificate.attach(tlsConfig)
 	dial := func(timeout time.Duration) connrotation.DialFunc {
 		if c.Dial != nil {
 			return c.Dial

@@ -43,6 +43,7 @@ type Servers struct {
 	// behindService says that first is the Service default/kubernetes, and that no other server was named.
 	behindService bool
 	pace          pace
+	certificate   certificateSource
 	// switched is told, in its own time, of each change.
 	mu       sync.Mutex
 	switched func(from, to string, why error)
@@ -80,7 +81,7 @@ func New(config *rest.Config, others []string) (*Servers, error) {
 	}
 	var all []*server
 	for _, u := range urls {
-		one, err := newServer(config, u, ping)
+		one, err := newServer(config, u, ping, &s.certificate)
 		if err != nil {
 			return nil, err
 		}
@@ -177,16 +178,22 @@ func (s *Servers) LogSwitches(log logr.Logger) {
 	})
 }
 
-// Run probes and discovers servers until ctx ends, and logs when another server is taken into use.
+// Run probes and discovers servers and reloads the client certificate until ctx ends. It logs each change.
 func (s *Servers) Run(ctx context.Context, log logr.Logger) {
 	s.LogSwitches(log)
 	go s.Discover(ctx, log)
 	ticker := time.NewTicker(ProbeInterval)
 	defer ticker.Stop()
+	reload := time.NewTicker(reloadInterval)
+	defer reload.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-reload.C:
+			if s.ReloadCertificate() {
+				log.Info("Loaded a new client certificate", "expires", s.ClientCertificate().NotAfter)
+			}
 		case <-ticker.C:
 			// That none is ready is no news here: every request says so.
 			_ = s.Check(ctx, ProbeTimeout)

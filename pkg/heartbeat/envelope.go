@@ -1,11 +1,10 @@
 package heartbeat
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 
+	"github.com/quorate/quorate/internal/keyid"
 	"github.com/quorate/quorate/pkg/model"
 )
 
@@ -43,11 +42,7 @@ func (v Versions) String() string {
 type KeyID uint32
 
 // KeyIDOf returns the id of a key.
-func KeyIDOf(key []byte) KeyID {
-	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte("quorate heartbeat key id"))
-	return KeyID(binary.BigEndian.Uint32(mac.Sum(nil)))
-}
+func KeyIDOf(key []byte) KeyID { return KeyID(keyid.Of(key)) }
 
 // Envelope is what every version can tell of a datagram, whether it understands the body or not.
 type Envelope struct {

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/diagnosis"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/netwatch"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/renewal"
 )
 
 // fullDiskInterval is how often the monitor's reports are searched for full disks.
@@ -51,11 +52,12 @@ func hostAddresses() ([]netip.Addr, error) {
 	return slices.Collect(maps.Keys(interfaces)), err
 }
 
-// diagnose runs the components of package diagnosis until ctx ends.
+// diagnose runs the components of package diagnosis, and the renewal of the client certificate, until ctx ends.
 func (a *agent) diagnose(ctx context.Context) {
 	var loops sync.WaitGroup
 	defer loops.Wait()
-	for _, loop := range []func(context.Context){a.api.identity.Run, a.api.certificates.Run, a.api.relay.Run} {
+	renewer := renewal.Renewer{Log: a.log.WithName("api"), Kubeconfig: a.opts.Kubeconfig, Servers: a.api.Servers(), Now: a.api.ServerTime}
+	for _, loop := range []func(context.Context){a.api.identity.Run, a.api.certificates.Run, a.api.relay.Run, renewer.Run} {
 		loops.Go(func() { loop(ctx) })
 	}
 	for tick.Sleep(ctx, tick.Until(fullDiskInterval)) == nil {

@@ -1,8 +1,10 @@
-{{/* What is added to a program's own arguments: the log level, unless it is the program's default, and extraArgs. Given manager or agent. */}}
+{{/* What is added to a program's own arguments: the log level, unless it is the program's default, approveAgentRenewals and extraArgs. Given manager or agent. */}}
 {{- define "quorate.arguments" -}}
 {{- $level := list -}}
 {{- if ne .logLevel "info" }}{{ $level = list (printf "--log-level=%s" .logLevel) }}{{ end -}}
-{{- concat $level .extraArgs | toJson -}}
+{{- $renewals := list -}}
+{{- if .approveAgentRenewals }}{{ $renewals = list "--approve-agent-renewals" }}{{ end -}}
+{{- concat $level $renewals .extraArgs | toJson -}}
 {{- end }}
 
 {{/* image.pullSecrets as a pod has them. */}}

@@ -44,6 +44,9 @@ func (c *Connection) LastError() state.APIError {
 // ClientCertificate returns the certificate that the agent presents, or nil.
 func (c *Connection) ClientCertificate() *x509.Certificate { return c.servers.ClientCertificate() }
 
+// Servers returns the API servers and the credentials for them.
+func (c *Connection) Servers() *apiservers.Servers { return c.servers }
+
 func (c *Connection) recordFault(err error, now time.Time) {
 	reason := apiservers.Reason(err)
 	if last := c.fault.Load(); last != nil && last.Reason == reason && now.Sub(last.at) < faultRefresh {
