@@ -88,6 +88,7 @@ edit() { # NAME: what becomes of the file
 	manager-deployment) manager ;;
 	manager-poddisruptionbudget) only .Values.manager.podDisruptionBudget.enabled ;;
 	manager-networkpolicy) only .Values.manager.networkPolicy.enabled ;;
+	renewal-rbac) only .Values.manager.approveAgentRenewals ;;
 	agent-daemonset) agent ;;
 	rbac-heartbeat_key) secrets '(list .Values.cluster.heartbeatKeySecret)' ;;
 	rbac-fencing_secrets) secrets '(.Values.cluster.fencingSecrets | default (list "none"))' ;;
@@ -100,7 +101,7 @@ edit() { # NAME: what becomes of the file
 	esac
 }
 
-for file in config/{rbac,admission,manager,agent,monitoring,webhook}/*.yaml; do
+for file in config/{rbac,admission,manager,agent,monitoring,webhook,renewal}/*.yaml; do
 	{ [ ! -e "$file" ] || [ "$(basename "$file")" = kustomization.yaml ]; } && continue
 	name="$(basename "$(dirname "$file")")-$(basename "$file" .yaml)"
 	{
