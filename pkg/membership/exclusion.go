@@ -114,11 +114,29 @@ func (m *Machine) blockers() []model.NodeID {
 	staying := m.fullyLinked(members, awaited)
 	if len(staying) == len(members) {
 		staying = except(members, awaited...)
+		if !m.keepsQuorum(staying) {
+			staying = except(members, m.mostAwaited(members, awaited)...)
+		}
 	}
 	if !m.keepsQuorum(staying) {
 		return nil
 	}
 	return except(members, staying...)
+}
+
+// mostAwaited returns the nodes that the most members wait for. A blocker may itself wait for a node that it holds up.
+func (m *Machine) mostAwaited(members, awaited []model.NodeID) []model.NodeID {
+	waiters := map[model.NodeID]int{}
+	most := 0
+	for _, id := range awaited {
+		for _, by := range members {
+			if m.complaintsOf(by).awaited.has(int(id)) {
+				waiters[id]++
+			}
+		}
+		most = max(most, waiters[id])
+	}
+	return slices.DeleteFunc(slices.Clone(awaited), func(id model.NodeID) bool { return waiters[id] < most })
 }
 
 // fullyLinked drops members until all connections among the rest work, or returns nil if that would cost the quorum. It drops first the
