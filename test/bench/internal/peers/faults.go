@@ -41,6 +41,9 @@ func (c *cluster) timeEvents(ctx context.Context, runs int, record func(event, t
 		}
 		record(plannedMove, took)
 	}
+	if q, ours := c.product.(*quorate); ours && c.configuration.name == quorateDefault {
+		return variants{cluster: c, quorate: q, client: client, record: record}.run(ctx, min(runs, maxVariantRuns))
+	}
 	return nil
 }
 

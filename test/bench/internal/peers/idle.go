@@ -33,6 +33,8 @@ type idleCosts struct {
 	daemons []cost
 	// agents are Quorate's agents alone.
 	agents []cost
+	// anonymous is the most memory that an agent has besides its files, in MB.
+	anonymous float64
 	// controlPlane is the sum of Quorate's managers, etcd and the API server.
 	controlPlane cost
 }
@@ -75,6 +77,7 @@ func (c *cluster) measureIdle(ctx context.Context, window time.Duration) (*idleC
 		}
 		if len(p.agent) > 0 {
 			costs.agents = append(costs.agents, used[1])
+			costs.anonymous = max(costs.anonymous, anonymousMegabytes(p.agent[0]))
 		}
 		costs.controlPlane.cpu += used[2].cpu
 		costs.controlPlane.megabytes += used[2].megabytes
@@ -129,6 +132,15 @@ func cpuTime(pids []int) (total time.Duration) {
 		}
 	}
 	return total
+}
+
+// anonymousMegabytes returns 0 for a process that has exited.
+func anonymousMegabytes(pid int) float64 {
+	status, _ := os.ReadFile(procFile(pid, "status"))
+	_, rest, _ := strings.Cut(string(status), "RssAnon:")
+	var kibibytes float64
+	_, _ = fmt.Sscan(rest, &kibibytes)
+	return kibibytes * 1024 / 1e6
 }
 
 // residentMegabytes counts each resident page of the processes once. A sum of RSS would charge Pacemaker for its libraries seven

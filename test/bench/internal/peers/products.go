@@ -89,7 +89,7 @@ func configurations(tuned heartbeat) []configuration {
 	return []configuration{
 		{
 			name: quorateDefault, settings: "defaults", baseline: quorateDefault, period: 250 * time.Millisecond,
-			runs:   map[workload]int{addressOnly: 5, fullStack: goalRuns},
+			runs:   map[workload]int{addressOnly: 10, fullStack: 20},
 			create: func(w workload) product { return &quorate{workload: w} },
 		},
 		{

@@ -81,5 +81,9 @@ func (q *quorate) settle(ctx context.Context) (owner string, err error) {
 }
 
 func (q *quorate) move(ctx context.Context, _ string) error {
-	return q.cluster.Annotate(ctx, group, v1alpha1.MoveToAnnotation, victim)
+	return q.moveTo(ctx, victim)
+}
+
+func (q *quorate) moveTo(ctx context.Context, host string) error {
+	return q.cluster.Annotate(ctx, group, v1alpha1.MoveToAnnotation, host)
 }

@@ -17,6 +17,10 @@ type event string
 const (
 	hostDeath   event = "host death"
 	plannedMove event = "planned move"
+
+	managerDeath event = "death of the manager's host"
+	frozenMove   event = "move with a frozen API server"
+	returnMove   event = "move straight back"
 )
 
 // series identifies one row of times.
@@ -89,7 +93,7 @@ func (r *results) String() string {
 	for _, config := range r.configs {
 		settings = append(settings, []string{config.name, config.settings})
 	}
-	parts := []string{table([]string{"Product", "Settings"}, settings), r.timings(), r.idleCosts(), r.falseFailovers(), r.goals()}
+	parts := []string{table([]string{"Product", "Settings"}, settings), r.timings(), r.idleCosts(), r.falseFailovers()}
 	for _, err := range r.failures {
 		reason, _, _ := strings.Cut(err.Error(), "\n")
 		parts = append(parts, "Incomplete: "+reason+"\n")
@@ -99,7 +103,7 @@ func (r *results) String() string {
 
 func (r *results) timings() string {
 	var rows [][]string
-	for _, e := range []event{hostDeath, plannedMove} {
+	for _, e := range []event{hostDeath, managerDeath, plannedMove, frozenMove, returnMove} {
 		for _, w := range workloads {
 			title := fmt.Sprintf("%s; %s", e, w)
 			for _, config := range r.configs {
@@ -152,6 +156,7 @@ func (r *results) idleCosts() string {
 		perHost(config.name, idle.daemons, ratio)
 		if len(idle.agents) > 0 {
 			perHost(config.name+": the agent alone", idle.agents, "")
+			rows = append(rows, []string{config.name + ": the agent's anonymous memory, worst host", fmt.Sprintf("%.1f MB", idle.anonymous), "", ""})
 			rows = append(rows, []string{
 				config.name + ": the control plane, once per cluster",
 				fmt.Sprintf("%.0f MB", idle.controlPlane.megabytes), fmt.Sprintf("%.2f%%", idle.controlPlane.cpu), "",

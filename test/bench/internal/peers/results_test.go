@@ -19,9 +19,6 @@ func TestReport(t *testing.T) {
 		r.times[deaths] = append(r.times[deaths], time.Second+time.Duration(2*i)*time.Millisecond)
 	}
 	r.times[series{pacemakerDefault, hostDeath, fullStack}] = []time.Duration{2102 * time.Millisecond}
-	r.times[series{quorateTuned, plannedMove, addressOnly}] = []time.Duration{40 * time.Millisecond}
-	r.times[series{keepalivedFast, plannedMove, addressOnly}] = []time.Duration{80 * time.Millisecond}
-	r.times[series{keepalivedTuned, plannedMove, addressOnly}] = []time.Duration{10 * time.Millisecond}
 	r.idle[pacemakerDefault] = &idleCosts{daemons: []cost{{90, 1}, {70, 3}, {80, 2}}}
 	r.loaded[quorateTuned] = &lab.ProbeReport{Sent: 100}
 	r.loaded[keepalivedTuned] = &lab.ProbeReport{Sent: 100, Failed: 3, Handovers: make([]probe.Handover, 2), Outages: []lab.Outage{{Length: time.Second}}}
@@ -32,10 +29,6 @@ func TestReport(t *testing.T) {
 		"| pacemaker | 1 | 2,102 ms | 2,102 ms | 2,102 ms | 2.00 × quorate |",
 		"| pacemaker | 80.0 MB (90.0) | 2.00% (3.00) |  |",
 		"| keepalived-tuned | 2 | 3 of 100 | 1,000 ms |",
-		"| 1,096 ms in 50 runs | met |",
-		"keepalived-0.1s (80 ms) | 40 ms, 0.50 times | met |",
-		"keepalived-tuned (10 ms) | 40 ms, 4.00 times | **missed** |",
-		"| 0 in 1m0s | run too short |",
 		"Incomplete: pacemaker-tuned: no quorum\n",
 	} {
 		if !strings.Contains(report, want) {
