@@ -41,6 +41,13 @@ const showDelay = 50 * time.Millisecond
 func Setup(
 	ctx context.Context, mgr ctrl.Manager, namespace string, keep func(*replay.Record), precedence *inventory.Precedence,
 ) (*inventory.Reader, error) {
+	return SetupOnHost(ctx, mgr, "", namespace, keep, precedence)
+}
+
+// SetupOnHost is Setup for a manager that knows the name of its host. When the agents lose that host, they decide without waiting.
+func SetupOnHost(
+	ctx context.Context, mgr ctrl.Manager, host, namespace string, keep func(*replay.Record), precedence *inventory.Precedence,
+) (*inventory.Reader, error) {
 	signs := inventory.NewSigns(namespace, clock.RealClock{})
 	if err := listen(ctx, mgr, signs); err != nil {
 		return nil, err
@@ -54,6 +61,7 @@ func Setup(
 	recorder := mgr.GetEventRecorder(chronicle.Name)
 	now := clock.RealClock{}
 	groups := &resourcegroup.Reconciler{Client: c, Inventory: reader, Recorder: recorder, Clock: now, Keep: keep, Past: chronicle.NewPast(c, instance()), Precedence: precedence}
+	groups.Host = host
 	nodes := &node.Reconciler{Client: c, Inventory: reader, Recorder: recorder, Clock: now}
 	clusters := &cluster.Reconciler{Client: c, Inventory: reader, Recorder: recorder, Clock: now, NewID: newID, Build: version.Own()}
 	quorum := &quorumconfig.Reconciler{Client: c, Inventory: reader, Recorder: recorder, Clock: now}

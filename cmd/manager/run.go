@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -105,7 +106,8 @@ func Run(ctx context.Context, opts Options) error {
 	if err != nil {
 		return err
 	}
-	reader, err := controllers.Setup(ctx, mgr, opts.Namespace, keeper(ctx, opts), precedence)
+	hostname, _ := os.Hostname() // without a name, the agents only wait a little longer
+	reader, err := controllers.SetupOnHost(ctx, mgr, cmp.Or(opts.Node, hostname), opts.Namespace, keeper(ctx, opts), precedence)
 	if err != nil {
 		return err
 	}

@@ -27,6 +27,9 @@ const afterConflict = 20 * time.Millisecond
 
 // Reconciler decides about all groups of a cluster.
 type Reconciler struct {
+	// Host is the name of the host that this manager runs on; empty if that is unknown.
+	Host string
+
 	Client    client.Client
 	Inventory *inventory.Reader
 	Recorder  events.EventRecorder

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"reflect"
+	"strings"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -51,7 +52,7 @@ func (r *Reconciler) callRoll(ctx context.Context, o *snapshot.Objects, now time
 	state := stored.(*roll)
 	r.endStaleCall(state, o, now)
 	if state.call == nil && rollcall.Supported(o) {
-		state.call, state.shown = rollcall.New(rand.Text(), o), false
+		state.call, state.shown = rollcall.New(o.RollCallToken(rand.Text(), r.Host), o), false
 	}
 	if state.call != nil && o.Cluster.Status.RollCall == state.call.Token() {
 		state.shown, state.pruned = true, false
@@ -91,6 +92,8 @@ func (r *Reconciler) endStaleCall(state *roll, o *snapshot.Objects, now time.Tim
 		}})
 	case state.call != nil && state.shown && o.Cluster.Status.RollCall != state.call.Token():
 		state.call, state.nextWrite = nil, now.Add(rivalPause)
+	case state.call != nil && !strings.HasSuffix(state.call.Token(), o.RollCallToken("", r.Host)):
+		state.call, state.nextWrite = nil, now // this manager's host has become a node
 	}
 }
 

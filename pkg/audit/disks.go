@@ -153,7 +153,7 @@ func epochAhead(s *scene) []suspicion {
 	var all []suspicion
 	s.eachDisk(func(g *groupScene, r *v1alpha1.Resource, d *Disk) {
 		for _, k := range d.Status.Keys {
-			if !s.ours(k) || k.Epoch() <= g.assigned.Epoch || g.assigned.Epoch == 0 {
+			if !s.ours(k) || k.Epoch() <= g.assigned.LastEpoch() || g.assigned.Epoch == 0 {
 				continue
 			}
 			all = append(all, s.suspect("S5", resourceObject(r), fmt.Sprint("ahead ", k, g.assigned.Epoch),

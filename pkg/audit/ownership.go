@@ -60,7 +60,7 @@ func agentsAhead(s *scene) []suspicion {
 	for _, g := range s.groups {
 		for _, n := range s.members() {
 			report := snapshot.AgentReport(n, g.Identity())
-			if report == nil || report.Epoch <= int64(g.assigned.Epoch) {
+			if report == nil || report.Epoch <= int64(g.assigned.LastEpoch()) {
 				continue
 			}
 			all = append(all, s.suspect("S5", g.object(), fmt.Sprint(n.Name, report.Epoch),

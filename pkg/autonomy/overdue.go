@@ -92,12 +92,25 @@ func (m *Machine) StepInAt() (time.Duration, bool) {
 		return n.notBefore, true
 	}
 	first, found := time.Duration(0), false
-	for _, deadline := range n.deadlines {
+	noManager := len(n.deadlines) > 0 && m.managerIsGone()
+	for open, deadline := range n.deadlines {
+		if noManager && open.kind == ownerLost {
+			deadline = 0
+		}
 		if !found || deadline < first {
 			first, found = deadline, true
 		}
 	}
 	return max(first, n.notBefore), found
+}
+
+// managerIsGone reports whether it is useless to wait for the manager: its host has left the view, or no member could read its decision.
+func (m *Machine) managerIsGone() bool {
+	if !m.sawAPI {
+		return false // the connection may still be coming up
+	}
+	host := snapshot.ManagerNode(m.needs.copy.Cluster)
+	return !m.anyReaches() || host != 0 && !m.st.View.Has(host)
 }
 
 // StepIn opens a session, or asks the coordinator for one, if a decision is overdue (J12). It reports whether it did. The caller
@@ -235,6 +248,7 @@ func failoverNeed(a *v1alpha1.Assignment, here *v1alpha1.AgentGroup, st *members
 	kind := unassigned
 	for _, o := range a.Unproven {
 		switch former := memberOf(o.NodeID, o.Generation); {
+		case o.Epoch > a.Epoch: // the successor of a hand-over has nothing to stop
 		case former == st.Self && here.Released >= a.Epoch:
 			return unassigned
 		case slices.Contains(st.View.Members, former):

@@ -28,6 +28,8 @@ type Cluster struct {
 	// RequireFencing refuses groups that nothing can fence on the old owner (rule O14).
 	RequireFencing bool
 	Maintenance    bool
+	// HandOver says that all agents can complete a planned move among themselves (O49).
+	HandOver bool `json:",omitempty"`
 }
 
 // Role says where groups go first.

@@ -216,6 +216,7 @@ func (g *group) instance(r *resource, serial uint64) *resourcetype.Instance {
 	inst.CgroupRoot, inst.RunDir = m.opts.CgroupRoot, m.opts.RunDir
 	inst.Log = about(m.opts.Log, "resource", record.Resource.String(), "type", record.Type)
 	uid := record.Resource.UID
+	inst.TakenOver = slices.ContainsFunc(g.desired.Resources, func(d ResourceDesired) bool { return d.Resource.UID == uid && d.TakenOver })
 	inst.Provisioned = slices.ContainsFunc(g.desired.Resources, func(d ResourceDesired) bool { return d.Resource.UID == uid && d.Provisioned })
 	timing := g.machine.Timing(uid)
 	inst.PendingTimeout, inst.IsAliveInterval = timing.Pending, timing.IsAlive

@@ -108,6 +108,8 @@ type ResourceDesired struct {
 	Containers map[string]netip.Addr `json:"containers,omitempty"`
 	// Checkpoints is nil if the Spec has none.
 	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
+	// TakenOver is resourcetype.Instance's.
+	TakenOver bool `json:"takenOver,omitempty"`
 	// Provisioned is the Resource's status.provisioned.
 	Provisioned bool `json:"provisioned,omitempty"`
 	// NeverOnline and Unsupported are lifecycle.Resource's.

@@ -100,7 +100,13 @@ type groupsObserver struct {
 }
 
 func (o *groupsObserver) Reconciling(count int) time.Duration { return o.gc.Observe(count, time.Now()) }
-func (o *groupsObserver) Reconciled()                         { o.a.nodeChanged() }
+
+func (o *groupsObserver) Reconciled() {
+	if o.a.groups.HandingOver() {
+		o.a.links.WakeUp()
+	}
+	o.a.nodeChanged()
+}
 
 func (o *groupsObserver) GenerationBegan(present []monitor.GroupReport) {
 	o.a.publisher.GenerationBegan(present)

@@ -83,10 +83,14 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 	})
 	resetHost := Stuck(watchdog.Host{Trigger: a.opts.SysRqTrigger}, a.log)
 	a.stuck = groups.NewStuckWatcher(groups.StuckConfig{Problems: a.problems, ResetHost: resetHost, CanReset: a.opts.SysRqTrigger != "", Boot: a.boot})
+	handOvers := a.links.Channel(groups.HandOverChannel, peerlink.ChannelConfig{
+		Needed:    func() bool { return a.groups.HandingOver() },
+		OnMessage: func(from model.NodeID, key string, data []byte) { a.groups.ReceiveHandOver(from, key, data) },
+	})
 	a.groups.Reconciler = groups.New(groups.Config{
 		Log: a.log.WithName("groups"), NodeName: node, Cluster: cluster, Problems: a.problems, Evacuation: &a.evacuation,
 		Clock: systemClock{}, Membership: a.member, Lease: a.lease, Guardian: guardian, Monitor: &a.monitor, Enroller: a.enroller,
-		Assignments: &a.gate, Observer: &groupsObserver{a: a},
+		Assignments: &a.gate, Observer: &groupsObserver{a: a}, SendHandOver: handOvers.Send,
 		Objects: a.cachedObjects, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: resetHost,
 	})
 	a.initBlackout(now)

@@ -46,7 +46,7 @@ func (p *planner) failback(g *groupState) {
 		p.result.Groups[g.Key] = note
 		return
 	}
-	a, ok := p.withdrawal(g, n, model.ReasonFailback)
+	a, ok := p.plannedWithdrawal(g, n, model.ReasonFailback)
 	if !ok {
 		return
 	}

@@ -215,7 +215,7 @@ func (p *planner) drain(g *groupState) bool {
 		p.note(g.Key, model.ReasonAgentDisconnected, "the group must leave "+owner.Name+", but the agent there cannot reach the API server")
 		return false
 	}
-	a, ok := p.withdrawal(g, target, reason)
+	a, ok := p.plannedWithdrawal(g, target, reason)
 	if !ok {
 		return false
 	}
@@ -287,7 +287,7 @@ func (p *planner) move(g *groupState) {
 	case !owner.Connected:
 		p.stays(g, model.ReasonAgentDisconnected, "the move is waiting: the agent of "+owner.Name+" cannot reach the API server")
 	default:
-		a, ok := p.withdrawal(g, target, model.ReasonMove)
+		a, ok := p.plannedWithdrawal(g, target, model.ReasonMove)
 		if !ok {
 			return
 		}

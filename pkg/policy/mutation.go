@@ -11,6 +11,10 @@ const (
 	RuleReleased Rule = "O1 released" // a report without a running epoch is no release
 	RuleNamesake Rule = "O11"         // a group waits until a deleted group of the same name has stopped
 
+	RuleHandOver    Rule = "O49"              // a planned move names its successor
+	RuleSuccessor   Rule = "O49 successor"    // a successor needs a proof like any owner
+	RuleFormerOwner Rule = "O49 former owner" // the former owner must still release the group when the successor is lost
+
 	RuleOutranked Rule = "O7" // a running owner's or member's epoch is raised above its resources' statuses
 
 	RuleRollCall     Rule = "O24" // decisions wait for the members that have not answered the roll call

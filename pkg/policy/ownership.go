@@ -131,7 +131,7 @@ func ownerOf(r *model.OwnerReport) model.Owner {
 func stranger(g *model.Group, r *model.OwnerReport) bool {
 	a := &g.Assignment
 	switch {
-	case r.Running == 0:
+	case r.Running == 0 || startedBySuccessor(g, r):
 		return false
 	case r.Running > a.Epoch:
 		return true
@@ -141,7 +141,7 @@ func stranger(g *model.Group, r *model.OwnerReport) bool {
 
 // knownEpoch is the highest epoch that anybody knows of for the group (rule O7).
 func knownEpoch(g *model.Group) model.Epoch {
-	e := max(g.Assignment.Epoch, g.EpochFloor)
+	e := max(g.Assignment.LastEpoch(), g.EpochFloor)
 	for i := range g.Reports {
 		r := &g.Reports[i]
 		e = max(e, r.Running, r.Released, r.Floor, r.Proven)
@@ -154,7 +154,7 @@ func knownEpoch(g *model.Group) model.Epoch {
 
 // nextEpoch returns the epoch of the next assignment, or false, with a note, when there is none left (rule O7: it never wraps).
 func (p *planner) nextEpoch(g *groupState) (model.Epoch, bool) {
-	e := knownEpoch(g.Group)
+	e := max(knownEpoch(g.Group), p.erasedReservation(g.Group))
 	if e >= model.MaxEpoch {
 		p.note(g.Key, model.ReasonEpochExhausted, "the group's epochs are exhausted; delete the group and recreate it on new disks")
 		return 0, false

@@ -15,6 +15,9 @@ func (p *planner) place(g *groupState) {
 	case g.Mode == model.ModeLoadBalanced:
 		p.placeMembers(g)
 		return
+	case handingOver(g.Group):
+		p.continueHandOver(g)
+		return
 	case g.Invalid != "":
 		p.waits(g, model.ReasonInvalid, g.Invalid)
 		return
@@ -185,7 +188,7 @@ func (p *planner) searchFor(g *groupState) (search, Decision) {
 
 // lastOwner is the owner that a withdrawn group leaves, as far as the list still has it: the latest that is alive, else the latest.
 func (p *planner) lastOwner(g *groupState) string {
-	list := g.Assignment.Unproven
+	list := slices.DeleteFunc(slices.Clone(g.Assignment.Unproven), func(o model.Owner) bool { return o.Node == g.Assignment.Target })
 	for i := len(list) - 1; i >= 0; i-- {
 		if p.alive(list[i]) {
 			return list[i].Node

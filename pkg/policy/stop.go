@@ -44,7 +44,7 @@ func (p *planner) providerStops(g *groupState, seen map[int]bool) bool {
 func (p *planner) stopStep() {
 	for _, i := range p.todo[stepStop] {
 		g := &p.groups[i]
-		if g.owner < 0 {
+		if g.owner < 0 && !handingOver(g.Group) {
 			p.stopped(g)
 			continue
 		}

@@ -288,7 +288,7 @@ func (e *Entry) assignedOver(shown *v1alpha1.ResourceGroupStatus) *v1alpha1.Reso
 		return nil // a later entry of the same view, written already
 	}
 	raised := e.StatusOver(shown).DeepCopy()
-	raised.Assignment.Epoch = theirs.Epoch + 1
+	raised.Assignment.Epoch = int64(max(snapshot.Assignment(ours).LastEpoch(), snapshot.Assignment(theirs).LastEpoch())) + 1
 	raised.Assignment.Unproven = unite(ours, theirs)
 	return raised
 }

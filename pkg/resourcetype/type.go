@@ -207,6 +207,8 @@ type Instance struct {
 	Containers map[string]netip.Addr
 	// Provisioned is the Resource's status.provisioned: its storage has held data, and must not be created again.
 	Provisioned bool `json:",omitempty"`
+	// TakenOver says that another node had the resource online with this Spec, and has just handed it over.
+	TakenOver bool `json:"-"`
 	// ProviderFailed is there for Offline alone: something has failed without which the resource serves nobody, and is not started again before this
 	// one has stopped. Whoever waits for clients to leave does not wait then.
 	ProviderFailed bool `json:",omitempty"`

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // Options are what the objects do not say themselves.
@@ -107,6 +108,7 @@ func clusterOf(o *Objects) model.Cluster {
 	cluster := model.Cluster{Name: o.Name}
 	if o.Cluster != nil {
 		spec := &o.Cluster.Spec
+		cluster.HandOver = o.Cluster.Status.FunctionalLevel >= version.Level3
 		cluster.AntiAffinityRequired = spec.AntiAffinity == v1alpha1.AntiAffinityRequired
 		cluster.RequiredClasses = model.Classes(spec.RequiredAntiAffinityClasses...)
 		cluster.Preempt = spec.Preemption == v1alpha1.PreemptionLowerPriority

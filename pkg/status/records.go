@@ -132,7 +132,7 @@ func recordMove(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 		record.To, record.Outcome = d.Assignment.Node, v1alpha1.MoveCompleted
 	}
 	// The second step of a move belongs to the record that the first one began.
-	if last := st.LastMove; d.Kind == policy.Assign && last != nil && last.Outcome == v1alpha1.MovePending {
+	if last := st.LastMove; continuesMove(d, f.Group.Status.Assignment) && last != nil && last.Outcome == v1alpha1.MovePending {
 		record.Token, record.Time = last.Token, last.Time
 		if record.From == "" {
 			record.From = last.From
@@ -145,6 +145,11 @@ func recordMove(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 		useToken(st, record.Token)
 	}
 	st.LastMove = record
+}
+
+// continuesMove reports whether the decision can be a later step of a move: the assignment, or the cancellation of a hand-over.
+func continuesMove(d *policy.Decision, before *v1alpha1.Assignment) bool {
+	return d.Kind == policy.Assign || d.Move == nil && snapshot.Assignment(before).Successor() != nil
 }
 
 func outcome(o policy.Outcome) v1alpha1.MoveOutcome {

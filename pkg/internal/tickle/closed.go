@@ -17,7 +17,7 @@ const (
 		1<<unix.BPF_TCP_TIME_WAIT
 	// scanReuse is how long one scan serves all addresses that start.
 	scanReuse = 500 * time.Millisecond
-	// closedTimeout is how long a starting address waits for the scan, and for the destruction.
+	// closedTimeout is how long tickle ACKs wait for the destruction.
 	closedTimeout = 100 * time.Millisecond
 )
 
@@ -119,12 +119,18 @@ type Leftovers struct {
 // Of returns the closed sockets of an address. Call it before adding the address. Sockets with undelivered data are included only if
 // the address may have been on another host.
 func (s *Scan) Of(ip netip.Addr, moved bool) Leftovers {
-	return Leftovers{scan: s, ip: ip, moved: moved, late: !closesInTime(s.done)}
+	l := Leftovers{scan: s, ip: ip, moved: moved}
+	select {
+	case <-s.done:
+	default:
+		l.late = true
+	}
+	return l
 }
 
-// Destroy removes the sockets as far as the kernel supports it, in the background if that takes long. Call it once the address passes
-// traffic, so that a client that has missed its FIN gets a reset.
-func (l Leftovers) Destroy() {
+// Destroy removes the sockets in the background, as far as the kernel supports it. Call it once the address passes traffic, so that
+// a client that has missed its FIN gets a reset. The result waits briefly for the end.
+func (l Leftovers) Destroy() (wait func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -132,23 +138,19 @@ func (l Leftovers) Destroy() {
 			_ = s.destroy() // the socket may have expired
 		}
 	}()
-	closesInTime(done)
+	return func() {
+		select {
+		case <-done:
+		case <-time.After(closedTimeout):
+		}
+	}
 }
 
 // sockets waits for the search, and returns what to destroy.
 func (l Leftovers) sockets(destroysOrphans func() bool) []socket {
 	<-l.scan.done
 	return slices.DeleteFunc(slices.Clone(l.scan.found[l.ip]), func(s socket) bool {
-		abandoned := l.moved && (!l.late || s.heard.Before(l.scan.began))
-		return s.unacknowledged > 1 && !abandoned || s.unacknowledged > 0 && !destroysOrphans()
+		mayBeNew := l.late && !s.heard.Before(l.scan.began)
+		return s.unacknowledged > 1 && !l.moved || s.unacknowledged > 0 && (mayBeNew || !destroysOrphans())
 	})
-}
-
-func closesInTime(done <-chan struct{}) bool {
-	select {
-	case <-done:
-		return true
-	case <-time.After(closedTimeout):
-		return false
-	}
 }

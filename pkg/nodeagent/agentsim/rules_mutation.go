@@ -17,6 +17,12 @@ const (
 	RuleFeed     = journal.RuleFeed
 	RuleShown    = journal.RuleShown
 	RuleLastView = journal.RuleLastView
+
+	RuleReady        = groups.RuleReady
+	RuleStopFirst    = groups.RuleStopFirst
+	RuleAwaitRelease = groups.RuleAwaitRelease
+	RuleExactRelease = groups.RuleExactRelease
+	RuleOnlyRelease  = groups.RuleOnlyRelease
 )
 
 // The rule that the mutation check has switched off in each component; empty for none.

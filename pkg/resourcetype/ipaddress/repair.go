@@ -35,6 +35,8 @@ type held struct {
 	gateway netip.Addr
 	// restored is when the address was restored; zero once the host's own address has been seen since.
 	restored time.Time
+	// awaitLeftovers waits until the closed sockets of an earlier stay are destroyed; nil for an adopted address.
+	awaitLeftovers func()
 }
 
 // OnRepair sets the function that is told of each restored address or route. Call it before any other method.

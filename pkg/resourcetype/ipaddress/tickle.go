@@ -24,6 +24,9 @@ func (t *Type) Maintain(_ context.Context, inst *resourcetype.Instance) error {
 	}
 	var spec v1alpha1.ResourceSpec
 	wanted := json.Unmarshal(inst.Spec, &spec) == nil && spec.IPAddress != nil && spec.IPAddress.TickleACKs
+	if wanted && h.awaitLeftovers != nil {
+		h.awaitLeftovers() // such a socket would swallow the client's answer to a tickle
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	switch ip := h.record.Address.Addr(); {

@@ -131,29 +131,42 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := inst.MayStart(); err != nil {
 		return fmt.Errorf("adding %s: %w", ip, err)
 	}
+	h := &held{record: r, covered: at.covered, gateway: more.gateway}
 	if err = more.prepare(at, want); err == nil {
-		err = t.bringUp(ctx, inst, at, want)
+		err = t.bringUp(ctx, inst, at, h)
 	}
 	if err != nil {
 		return errors.Join(err, t.Terminate(context.WithoutCancel(ctx), inst))
 	}
-	t.hold(inst, &held{record: r, covered: at.covered, gateway: more.gateway})
+	t.hold(inst, h)
 	return nil
 }
 
-func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at place, want netip.Prefix) error {
-	ip, ifi := want.Addr(), interfaceOf(at.link)
-	scan := t.closed.Scan() // it runs during the duplicate check
-	var a *Announcer
-	if hasWire(ifi) {
-		v, err := ownVoice()
-		if err != nil {
-			return err
-		}
-		a = &Announcer{voice: v, ifi: ifi, ip: ip, mac: ifi.HardwareAddr, timing: t.timing}
+// prepareAnnouncer checks that no other machine has the address. It returns nil for an interface without a link layer.
+func (t *Type) prepareAnnouncer(ctx context.Context, inst *resourcetype.Instance, ifi *net.Interface, ip netip.Addr) (*Announcer, error) {
+	if !hasWire(ifi) {
+		return nil, nil
+	}
+	v, err := ownVoice()
+	if err != nil {
+		return nil, err
+	}
+	// An address that the cluster served a moment ago was checked when it first came online, and its clients are waiting.
+	if takenOver := inst.TakenOver && t.mayHaveMoved(inst, ip); !takenOver {
 		if err := t.ears.check(ctx, ifi, ip, t.timing); err != nil {
-			return unmetIfConflict(err)
+			return nil, unmetIfConflict(err)
 		}
+	}
+	return &Announcer{voice: v, ifi: ifi, ip: ip, mac: ifi.HardwareAddr, timing: t.timing}, nil
+}
+
+func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at place, h *held) error {
+	want := h.record.Address
+	ip := want.Addr()
+	scan := t.closed.Scan()
+	a, err := t.prepareAnnouncer(ctx, inst, interfaceOf(at.link), ip)
+	if err != nil {
+		return err
 	}
 	leftovers := scan.Of(ip, t.mayHaveMoved(inst, ip))
 	if t.tickler != nil {
@@ -175,7 +188,7 @@ func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at plac
 	if err := t.waitUntilServed(ctx, ip); err != nil {
 		return err
 	}
-	leftovers.Destroy()
+	h.awaitLeftovers = leftovers.Destroy()
 	if a == nil {
 		return nil
 	}

@@ -151,7 +151,8 @@ func hostAddressesLost(s *scene) {
 
 func addressInUse(s *scene) {
 	s.Host(lab.Client).Run("ip addr add " + shop.Address + "/32 dev lan0")
-	s.Must(s.Cluster.Annotate(s.Ctx, shop.Group, v1alpha1.MoveToAnnotation, "node-c"))
+	s.Kubectl("quorate", "offline", shop.Group, "-n", "demo", "--yes")
+	s.Kubectl("quorate", "online", shop.Group, "-n", "demo", "--yes", "--wait=false")
 	s.shows("status", "AddressInUse")
 	s.Host(lab.Client).Run("ip addr del " + shop.Address + "/32 dev lan0")
 	s.returns()

@@ -10,6 +10,9 @@ import (
 // Layout is the cluster of a directed scenario. Its hosts guard addresses and have no watchdog or SysRq, so no reset hides a
 // violation. Its disks enforce reservations. Failover groups start offline, and prefer the nodes with the highest ids.
 type Layout struct {
+	// managerHost names the node that runs the managers, if any.
+	managerHost string
+
 	nodes    int
 	autonomy bool
 	// witness adds a witness with slow writes, and fixes the votes.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -174,6 +175,7 @@ func (m *manager) beginTerm() {
 	m.lead = true
 	m.groups = &resourcegroup.Reconciler{
 		Client: api, Inventory: &inventory.Reader{Client: api, Liveness: m}, Recorder: discard{}, Clock: worldClock{c: m.c}, ParallelWrites: 1,
+		Host: m.c.managerHost(),
 	}
 	m.enqueue()
 }
@@ -255,4 +257,12 @@ func (m *manager) requeue(r reconcile.Reconciler, after time.Duration) {
 			m.reconcile(r)
 		}
 	})
+}
+
+// managerHost is the host that the managers claim to run on. They do not die with it, so they also race the hosts that step in (J12).
+func (c *Cluster) managerHost() string {
+	if c.opts.Layout != nil {
+		return c.opts.Layout.managerHost
+	}
+	return fmt.Sprint("n", c.opts.Seed%5)
 }

@@ -57,6 +57,9 @@ type diskRecord struct {
 
 // node is a host: what outlives its agent.
 type node struct {
+	// lastHandOver is the last message of a hand-over that the node has sent.
+	lastHandOver []byte
+
 	// writesRefused makes this host's writes to the API server fail.
 	writesRefused bool
 	// slowStops makes its processes take seconds to stop.

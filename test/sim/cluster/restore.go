@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // start records that a node started a group at an epoch.
@@ -32,7 +33,7 @@ func (k *checker) started(inst *instance) {
 func (k *checker) apiEpoch(uid string) model.Epoch {
 	for _, o := range k.c.api.objects {
 		if g, ok := o.(*v1alpha1.ResourceGroup); ok && g.Identity() == uid && g.Status.Assignment != nil {
-			return model.Epoch(g.Status.Assignment.Epoch)
+			return snapshot.Assignment(g.Status.Assignment).LastEpoch()
 		}
 	}
 	return 0

@@ -58,9 +58,10 @@ func joinsUnannouncedSession(fault sim.DiskFault) scenario {
 		s.powerOn(alone)
 		s.await("a report from "+alone.name, func() bool { return s.leader.cache.node(alone.name).Status.Agent.Generation > 1 })
 		s.inject("apicut", alone)
-		s.awaitView(alone)
+		s.await("quorum", func() bool { return alone.agent.snapshot.Acting })
 		alone.stateDisk = fault // membership has already written what it needs
 		s.require(!alone.inSession(), "script", "the session began before the disk failed")
+		s.awaitView(alone)
 		s.pass(2 * time.Second)
 		s.powerOn(owner)
 		s.awaitOnline(owner)
@@ -145,6 +146,7 @@ var appliedJustBeforeJoining = scenario{layout: autonomous(4), script: func(s *s
 	s.requestMove(owner)
 	s.awaitAssigned(owner)
 	s.api.setDown(true)
+	s.n(1).meshBlocked = true // no session opens yet
 	s.inject("powerout", s.n(4))
 	s.awaitView(s.nodes[:3]...)
 	s.awaitAPILoss()
@@ -152,6 +154,8 @@ var appliedJustBeforeJoining = scenario{layout: autonomous(4), script: func(s *s
 		owner.cache.take(r, s.api.objects[r])
 		s.pass(5 * time.Millisecond)
 	}
+	s.n(1).meshBlocked = false
+	s.n(1).agent.after(0, s.n(1).agent.journal.WakeUp)
 	s.awaitOnline(owner)
 	s.pass(3 * time.Second)
 }}

@@ -30,6 +30,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 		uid = g.Identity()
 	}
 	if err := rec.forgetOthers(ctx, w, key, uid); err != nil || uid == "" {
+		rec.forgetHandOver(key)
 		return err
 	}
 	s := rec.cfg.Membership.Snapshot()
@@ -39,7 +40,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 	before, known := rec.Applied(uid)
 	running, present := rec.loop.running[uid]
 	known = known || present
-	a := snapshot.AssignmentFor(g, rec.cfg.NodeName)
+	a := rec.duringHandOver(w, g, snapshot.AssignmentFor(g, rec.cfg.NodeName), s)
 	switch rec.duringShutdown(key, judge(a, s, rec.loop.since.number, known, running)) {
 	case lifecycle.VerdictRun:
 		if rec.waitsForNamesake(key, uid) || rec.aheadOfJournal(w, g, a) {
@@ -91,6 +92,7 @@ func (rec *Reconciler) runGroup(w *apicache.Reader, g *v1alpha1.ResourceGroup, a
 	for _, r := range around.resources {
 		generations[r.Identity()] = r.Generation
 	}
+	markTakenOver(&d, &before.Desired, rec.justOnline(key), generations)
 	if err := rec.apply(d, key, generations); err != nil {
 		return err
 	}

@@ -32,6 +32,10 @@ type Reconciler struct {
 	// fencing is held while everything is being stopped.
 	fencing sync.Locker
 
+	// handingOver says that loop.handOvers is not empty, for other goroutines.
+	handingOver atomic.Bool
+	inbox       inbox
+
 	shared sharedState
 	loop   loopState
 }
@@ -59,6 +63,8 @@ type loopState struct {
 	waiting map[kube.Key]bool
 	// deferred are the UIDs of the groups whose starts wait for a deleted group of the same name.
 	deferred map[kube.Key]string
+	// handOvers are those in which this node takes part.
+	handOvers map[kube.Key]*openHandOver
 	// view is the last one reported to the monitor.
 	view model.ViewID
 	// again is the delay until the next pass; 0 if none was requested.
@@ -72,7 +78,7 @@ func New(cfg Config) *Reconciler {
 	return &Reconciler{
 		cfg: cfg, fencing: cmp.Or[sync.Locker](cfg.FenceLock, &sync.Mutex{}), wake: make(chan struct{}, 1), lost: make(chan struct{}, 1),
 		shared: sharedState{dirty: map[kube.Key]bool{}, known: map[string]state.Applied{}, specs: map[specKey]int64{}},
-		loop:   loopState{waiting: map[kube.Key]bool{}, deferred: map[kube.Key]string{}},
+		loop:   loopState{waiting: map[kube.Key]bool{}, deferred: map[kube.Key]string{}, handOvers: map[kube.Key]*openHandOver{}},
 	}
 }
 
@@ -132,6 +138,7 @@ func (rec *Reconciler) pass(ctx context.Context) {
 	w := rec.cfg.Objects()
 	rec.evacuate(w)
 	rec.reconcileGroups(ctx, w != nil && rec.enrol(ctx, w))
+	rec.scheduleHandOvers()
 	rec.reportView(ctx)
 	// The monitor knows neither leftovers nor, before the first generation, what an earlier agent left running (O11).
 	if !rec.loop.leftover && rec.complete.Load() != 0 {
@@ -144,6 +151,7 @@ func (rec *Reconciler) pass(ctx context.Context) {
 func (rec *Reconciler) reconcileGroups(ctx context.Context, usable bool) {
 	all, dirty := rec.takeDirty()
 	rec.resumeDeferred(dirty)
+	rec.resumeHandOvers(dirty)
 	// What the API shows is asked for only now: after it was out of reach it may come from another cache since this pass began, which has touched
 	// all groups, and the one before shows none of what happened meanwhile.
 	var api *apicache.Reader

@@ -8,4 +8,10 @@ const (
 	ruleLease rule = "O8" // the lease is checked immediately before each start
 	// ruleActing counts the self-fence wait from when the node first acts in a view, not from its installation.
 	ruleActing rule = "O4"
+
+	ruleReady        rule = "O49 ready"      // the owner serves until the successor is ready
+	ruleStopFirst    rule = "O49 stop first" // the release follows the stop
+	ruleAwaitRelease rule = "O49 await"      // the successor applies nothing before the release
+	ruleExactRelease rule = "O49 exact"      // a release counts only for the hand-over that it names
+	ruleOnlyRelease  rule = "O49 only"       // the former owner's death is no release
 )

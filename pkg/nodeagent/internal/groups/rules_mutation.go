@@ -7,6 +7,12 @@ const (
 	RuleStop   = ruleStop
 	RuleLease  = ruleLease
 	RuleActing = ruleActing
+
+	RuleReady        = ruleReady
+	RuleStopFirst    = ruleStopFirst
+	RuleAwaitRelease = ruleAwaitRelease
+	RuleExactRelease = ruleExactRelease
+	RuleOnlyRelease  = ruleOnlyRelease
 )
 
 // Disabled is the rule that the mutation check has switched off; empty for none.

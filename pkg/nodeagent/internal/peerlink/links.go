@@ -41,10 +41,21 @@ type Links struct {
 	cfg      Config
 	current  atomic.Pointer[mesh.Mesh]
 	channels map[string]ChannelConfig
+	wake     chan struct{}
 }
 
 // New returns links that drop all messages until Run has connected them.
-func New(cfg Config) *Links { return &Links{cfg: cfg, channels: map[string]ChannelConfig{}} }
+func New(cfg Config) *Links {
+	return &Links{cfg: cfg, channels: map[string]ChannelConfig{}, wake: make(chan struct{}, 1)}
+}
+
+// WakeUp has Run check at once whether connections have become necessary. It never blocks.
+func (l *Links) WakeUp() {
+	select {
+	case l.wake <- struct{}{}:
+	default:
+	}
+}
 
 // meshKey identifies the node and cluster of a mesh. The zero value means that no mesh is needed.
 type meshKey struct {
@@ -94,6 +105,7 @@ func (l *Links) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
+		case <-l.wake:
 		}
 	}
 }

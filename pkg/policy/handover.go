@@ -1,0 +1,111 @@
+package policy
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pkg/model"
+)
+
+// plannedWithdrawal begins a planned move. If the target needs nothing but the owner's release, it reserves the next epoch for the
+// target, and the two hosts complete the move without another decision (O49).
+func (p *planner) plannedWithdrawal(g *groupState, target *nodeState, reason model.Reason) (model.Assignment, bool) {
+	a, ok := p.withdrawal(g, target, reason)
+	if !ok || !p.s.Cluster.HandOver || !enforced(RuleHandOver) {
+		return a, ok
+	}
+	onlyOwner := len(a.Unproven) == 1 && a.Unproven[0].ID == g.Assignment.ID
+	mayStart := g.Invalid == "" && g.Namesake == "" && p.providersStay(g)
+	if onlyOwner && mayStart && a.Epoch < model.MaxEpoch-1 {
+		a.Unproven = append(a.Unproven, model.Owner{Node: target.Name, ID: target.ID, Generation: target.life, Epoch: a.Epoch + 1})
+	}
+	return a, true
+}
+
+// providersStay reports whether all groups that this one depends on serve, and none of them may be about to move.
+func (p *planner) providersStay(g *groupState) bool {
+	return p.missingProvider(g) == "" && !slices.ContainsFunc(g.DependsOn, func(key model.GroupKey) bool {
+		provider := &p.groups[p.byKey[key]]
+		return provider.decided || provider.step != stepNone
+	})
+}
+
+// handingOver reports whether the group's withdrawal names a successor.
+func handingOver(g *model.Group) bool { return g.Assignment.Successor() != nil }
+
+// continueHandOver records, awaits or cancels a hand-over. No other placement may replace one, because the successor can start at
+// any moment.
+func (p *planner) continueHandOver(g *groupState) {
+	former, next := &g.Assignment.Unproven[0], *g.Assignment.Successor()
+	target, exists := p.byID[next.ID]
+	switch {
+	case !exists || !p.alive(next) || p.proven(g.Group, next):
+		p.cancelHandOver(g, next.Node+" has left the view or given the group up")
+	case p.proven(g.Group, *former):
+		p.confirmHandOver(g, &p.nodes[target])
+	case g.Move != nil:
+		p.cancelHandOver(g, "an operator requested another move")
+	case p.target(g) == nil || g.Invalid != "" || p.missingProvider(g) != "":
+		p.cancelHandOver(g, next.Node+" can no longer start the group")
+	case p.alive(*former):
+		p.note(g.Key, model.ReasonWaitingForStop, p.stoppingText(g, former))
+	default:
+		p.confirmHandOver(g, &p.nodes[target])
+	}
+}
+
+// confirmHandOver assigns the group to the successor, which may already run it.
+func (p *planner) confirmHandOver(g *groupState, target *nodeState) {
+	s, d := p.searchFor(g)
+	_, candidates := p.find(g, s)
+	p.noteCandidates(g.Key, candidates)
+	a, ok := p.assignment(g, target, d.Reason)
+	if !ok {
+		return
+	}
+	// The reserved epoch stands for a start that needs no proof. Any other start gets an epoch of its own.
+	reserved := g.Assignment.LastEpoch()
+	asReserved := len(a.Unproven) == 0 && a.View == g.Assignment.View && knownEpoch(g.Group) == reserved
+	if asReserved {
+		a.Epoch = reserved
+	}
+	if d.Reason == model.ReasonMove {
+		d.Move = &MoveOutcome{Target: target.Name, Outcome: MoveDone}
+	}
+	d.Kind, d.Assignment, d.Note = Assign, a, p.whyNode(g, target, s)
+	p.decide(g, d)
+}
+
+// cancelHandOver withdraws the group from both hosts. The ordinary second step of a move follows.
+func (p *planner) cancelHandOver(g *groupState, why string) {
+	a, ok := p.withdrawal(g, nil, g.Assignment.Reason)
+	if !ok {
+		return
+	}
+	a.Target = g.Assignment.Target
+	a.Unproven = slices.DeleteFunc(a.Unproven, func(o model.Owner) bool {
+		return o.Node == a.Target && !enforced(RuleSuccessor) || o.Node != a.Target && !enforced(RuleFormerOwner)
+	})
+	g.next = p.destination(g)
+	p.decide(g, Decision{Kind: Withdraw, Reason: a.Reason, Assignment: a, From: p.lastOwner(g), Note: "the hand-over was cancelled: " + why})
+}
+
+// startedBySuccessor reports whether the report shows the start that the hand-over allows.
+func startedBySuccessor(g *model.Group, r *model.OwnerReport) bool {
+	next := g.Assignment.Successor()
+	return next != nil && next.ID == r.ID && next.Generation == r.Generation && next.Epoch == r.Running
+}
+
+// erasedReservation returns the highest epoch that a hand-over may have reserved before a restore erased it, or 0. Agents report only
+// the withdrawal's own epoch.
+func (p *planner) erasedReservation(g *model.Group) (reserved model.Epoch) {
+	if !p.s.Cluster.HandOver {
+		return 0
+	}
+	for i := range g.Reports {
+		r := &g.Reports[i]
+		if seen := max(r.Released, r.Floor); seen > max(g.Assignment.LastEpoch(), r.Running) {
+			reserved = max(reserved, seen+1)
+		}
+	}
+	return reserved
+}

@@ -1,0 +1,83 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+)
+
+func handOverScenario(groups []groupShape, script func(*stage)) scenario {
+	return scenario{layout: Layout{nodes: 3, groups: groups}, script: script}
+}
+
+// beginMove requests a move from node 3, whose stops are slow, and returns when the manager has decided.
+func (s *stage) beginMove(to *node) {
+	s.n(3).slowStops = true
+	s.requestMove(to)
+	s.await("the withdrawal", func() bool { return s.assignment().Node == "" })
+}
+
+var handOvers = map[string]scenario{
+	"without the API": handOverScenario(withDisk, func(s *stage) {
+		s.beginMove(s.n(2))
+		s.awaitOperation(s.n(3))
+		apiDown(s.Cluster, Fault{For: lasting})
+		s.pass(5 * time.Second)
+		s.require(s.n(2).runs("g0-app") != nil, "O49", "the move needs the API server after the decision")
+	}),
+	"late successor": handOverScenario(bareProcess, func(s *stage) {
+		s.n(2).cache.lag = 600 * time.Millisecond
+		s.requestMove(s.n(2))
+		s.pass(500 * time.Millisecond)
+		s.require(s.n(3).runs("g0-app") != nil, "O49", "the owner stops before the successor is ready")
+		s.awaitOnline(s.n(2))
+	}),
+	"slow stop": handOverScenario(bareProcess, func(s *stage) {
+		s.beginMove(s.n(2))
+		s.awaitOnline(s.n(2))
+	}),
+	"blocked mesh": handOverScenario(withDisk, func(s *stage) {
+		s.n(2).meshBlocked = true
+		s.moveTo(s.n(2))
+	}),
+	"repeated release": handOverScenario(bareProcess, func(s *stage) {
+		s.moveTo(s.n(2))
+		release := s.n(3).lastHandOver
+		s.pass(time.Second)
+		s.moveTo(s.n(3))
+		s.pass(time.Second)
+		s.stallWatches(s.n(3))
+		s.beginMove(s.n(2))
+		s.pass(100 * time.Millisecond)
+		s.n(2).agent.after(0, func() { s.n(2).agent.reconciler.ReceiveHandOver(3, "", release) })
+		s.pass(time.Second)
+	}),
+	"former owner lost": handOverScenario(bareProcess, func(s *stage) {
+		s.stallWatches(s.n(3))
+		s.beginMove(s.n(2))
+		s.pass(100 * time.Millisecond)
+		s.stallWatches(s.n(2))
+		s.lose(s.n(3))
+		s.pass(3 * time.Second)
+	}),
+	"successor lost before the release": handOverScenario(bareProcess, func(s *stage) {
+		s.stallWatches(s.n(3))
+		s.beginMove(s.n(2))
+		s.pause(s.n(3))
+		s.lose(s.n(2))
+		s.pass(5 * time.Second)
+	}),
+	"successor lost after its start": handOverScenario(bareProcess, func(s *stage) {
+		s.n(2).writesRefused, s.n(3).writesRefused = true, true
+		s.moveTo(s.n(2))
+		s.lose(s.n(2))
+		s.await("the cancellation", func() bool { return s.assignment().Epoch > 2 })
+		s.n(3).writesRefused = false
+		s.pass(5 * time.Second)
+	}),
+}
+
+func TestHandOver(t *testing.T) {
+	for name, sc := range handOvers {
+		t.Run(name, sc.test)
+	}
+}
