@@ -146,17 +146,20 @@ var appliedJustBeforeJoining = scenario{layout: autonomous(4), script: func(s *s
 	s.requestMove(owner)
 	s.awaitAssigned(owner)
 	s.api.setDown(true)
-	s.n(1).meshBlocked = true // no session opens yet
+	s.n(3).meshBlocked = true // no session opens yet
 	s.inject("powerout", s.n(4))
 	s.awaitView(s.nodes[:3]...)
 	s.awaitAPILoss()
+	s.pass(time.Second)                                                      // each request for a session refreshes the report, and the requests back off
 	for _, r := range []ref{{"Node", owner.name}, {"ResourceGroup", "g0"}} { // the first event triggers the periodic copy
 		owner.cache.take(r, s.api.objects[r])
-		s.pass(5 * time.Millisecond)
+		owner.agent.after(0, owner.agent.journal.WakeUp)
+		s.pass(20 * time.Millisecond)
 	}
-	s.n(1).meshBlocked = false
-	s.n(1).agent.after(0, s.n(1).agent.journal.WakeUp)
 	s.awaitOnline(owner)
+	s.pass(100 * time.Millisecond) // the start completes
+	s.n(3).meshBlocked = false
+	s.n(1).agent.after(0, s.n(1).agent.journal.WakeUp)
 	s.pass(3 * time.Second)
 }}
 
