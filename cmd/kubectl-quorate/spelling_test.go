@@ -26,6 +26,9 @@ func TestStandaloneSpelling(t *testing.T) {
 			t.Errorf("%q printed:\n%s", args, got)
 		}
 	}
+	if got := run("status", "--help"); !strings.Contains(got, "  quorate kubectl get quorate -A") {
+		t.Errorf("kubectl is not run through quorate:\n%s", got)
+	}
 	const text = "see kubectl quorate status"
 	if got := run("create", "cluster", "x", "--client-network", "10.0.0.0/24", "--description", text, "--dry-run", "-o", "yaml"); !strings.Contains(got, text) {
 		t.Errorf("the user's text was changed:\n%s", got)

@@ -22,7 +22,7 @@ func TestRoll(t *testing.T) {
 		s.Kubectl("quorate", "resume", nodeB)
 	})
 	s.run("reboots", nodeA, oneMove, func(s *scene) {
-		cmd := s.QuorateCommand("roll", "--settle", "1s", "--reboot", "--", "echo", "patched", "{node}")
+		cmd := s.QuorateCommand("roll", "--settle", "1s", "--nodes", "node-b,node-a", "--reboot", "--", "echo", "patched", "{node}")
 		out, err := cmd.StdoutPipe()
 		s.Must(err)
 		cmd.Stderr = cmd.Stdout
@@ -56,7 +56,7 @@ func (s *scene) rebootLate(host string) {
 
 func (s *scene) roll(line string, wantCode int, want string) {
 	s.Helper()
-	if out, code := s.TryQuorate(strings.Fields("roll --settle 1s " + line)...); code != wantCode || !strings.Contains(out, want) {
+	if out, code := s.TryQuorate(strings.Fields("roll --settle 1s --nodes node-b,node-a " + line)...); code != wantCode || !strings.Contains(out, want) {
 		s.Fatalf("roll %s: exit code %d, want %d and %q:\n%s", line, code, wantCode, want, out)
 	}
 }

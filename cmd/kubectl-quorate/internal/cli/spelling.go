@@ -2,6 +2,7 @@ package cli
 
 import (
 	"io"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,6 +17,9 @@ const (
 	// standaloneName is the name under which the `quorate` command of a standalone cluster runs this program.
 	standaloneName = "quorate"
 )
+
+// kubectlCommand matches the start of a kubectl command line. A standalone host has kubectl only as `quorate kubectl`.
+var kubectlCommand = regexp.MustCompile(`(?:\bquorate )?\b(kubectl (?:-n|annotate|apply|create|delete|describe|edit|get|kustomize|label|patch) )`)
 
 // PrintsData is the annotation of a command whose standard output is the user's data, and must not be respelled.
 const PrintsData = "prints-data"
@@ -36,7 +40,8 @@ func respell(out io.Writer, text string) string {
 	if _, respells := out.(respeller); !respells {
 		return text
 	}
-	return strings.ReplaceAll(text, pluginName, standaloneName)
+	text = strings.ReplaceAll(text, pluginName, standaloneName)
+	return kubectlCommand.ReplaceAllString(text, standaloneName+" $1")
 }
 
 // Unfiltered returns the stream behind a command's output, for archives, child processes and our own escape sequences.

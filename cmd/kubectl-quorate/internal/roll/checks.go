@@ -128,7 +128,7 @@ func impactOf(o *snapshot.Objects, n *v1alpha1.Node, now time.Time) (impact, err
 	}
 	result := impact{interrupted: slices.Sorted(maps.Keys(causes)), downtime: blockedCommits(o, n.Name)}
 	for _, group := range result.interrupted {
-		if g := findGroup(o, group); g != nil && runsAPI(g) {
+		if g := findGroup(o, group); g != nil && snapshot.IsControlPlane(g) {
 			result.warnings = append(result.warnings, "the API server cannot leave "+n.Name+", and is unavailable while that host is down")
 		} else {
 			result.downtime = append(result.downtime, fmt.Sprintf("%s cannot run without %s: %s", group, n.Name, causes[group]))
@@ -167,11 +167,6 @@ func blockedCommits(o *snapshot.Objects, node string) []string {
 	return problems
 }
 
-// runsAPI reports whether the group is the control plane of a standalone cluster.
-func runsAPI(g *v1alpha1.ResourceGroup) bool {
-	return g.Namespace == v1alpha1.SystemNamespace && snapshot.CoreOf(g) == ""
-}
-
 // apiHostLast moves the host of the API server to the end. server is the host part of the API server's URL.
 func apiHostLast(o *snapshot.Objects, nodes []string, server string) []string {
 	var first, last []string
@@ -186,8 +181,10 @@ func apiHostLast(o *snapshot.Objects, nodes []string, server string) []string {
 }
 
 func hostsAPI(o *snapshot.Objects, n *v1alpha1.Node, server string) bool {
-	if i := slices.IndexFunc(o.Groups, runsAPI); i >= 0 {
-		return snapshot.Holds(o.Groups[i], n.Name)
+	for _, g := range o.Groups {
+		if snapshot.IsControlPlane(g) {
+			return snapshot.Holds(g, n.Name)
+		}
 	}
 	return n.HostNameOrDefault() == server || slices.ContainsFunc(n.Spec.Addresses, func(a v1alpha1.NodeAddress) bool { return a.Address == server })
 }

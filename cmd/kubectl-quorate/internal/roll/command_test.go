@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/clitest"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 func TestBadInput(t *testing.T) {
@@ -72,4 +73,16 @@ func FuzzRecord(f *testing.F) {
 			t.Errorf("%s became %s, %v", r.encode(), again.encode(), err)
 		}
 	})
+}
+
+func TestAPIHostIsLast(t *testing.T) {
+	s, nodes := newScene(t), []string{first, second, third}
+	if got := apiHostLast(s.Objects, nodes, second); !reflect.DeepEqual(got, []string{first, third, second}) {
+		t.Errorf("with a server on %s: %q", second, got)
+	}
+	g := s.Groups[0]
+	g.Namespace, g.Labels = v1alpha1.SystemNamespace, map[string]string{snapshot.ControlPlaneLabel: s.Objects.Name}
+	if got := apiHostLast(s.Objects, nodes, second); !reflect.DeepEqual(got, []string{second, third, first}) {
+		t.Errorf("with the control plane on %s: %q", first, got)
+	}
 }
