@@ -32,7 +32,7 @@ func createdManifests(t *testing.T) []string {
 func TestCreatedManifestsPassLint(t *testing.T) {
 	var additions []string
 	for _, path := range createdManifests(t) {
-		if filepath.Base(path) == "quorum.yaml" { // it replaces an object of the cluster
+		if name := filepath.Base(path); name == "quorum.yaml" || name == "fencing.yaml" { // it replaces an object of the cluster
 			look(t, 0, "lint "+path, "errors: 0")
 		} else {
 			additions = append(additions, path)
@@ -63,7 +63,7 @@ func apiServerAcceptsCreatedManifests(t *testing.T, w *controllertest.World) {
 
 // createsAnApplication is part of TestLook.
 func createsAnApplication(t *testing.T, w *controllertest.World) {
-	const line = "create application wiki -n look --preferred-owners look-c --command /bin/wiki"
+	const line = "create application wiki -n look --preferred-owners look-c --command /bin/wiki --hold 100ms"
 	look(t, 0, line+" --dry-run=server", "The API server would accept the change")
 	if got := clitest.RunWhileSettling(t, w, create.Commands, line); got.Code != 0 || !strings.Contains(got.Printed, "Online on look-c") {
 		t.Fatalf("exit code %d:\n%s", got.Code, got.Printed)

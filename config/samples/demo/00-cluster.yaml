@@ -21,11 +21,11 @@ spec:
   allowedResourceTypes:
   - name: web
     namespaces: [demo]
-    types: [LoopbackDisk, IPAddress, NetworkLoadBalancer, NetworkName, FileShare, GenericApplication, OCF, Container, PostgreSQL]
+    types: [LoopbackDisk, ReplicatedDisk, IPAddress, NetworkLoadBalancer, NetworkName, FileShare, GenericApplication, GenericService, OCF, Container, PostgreSQL]
     mountRoots: [/srv/quorate]
     mountOptions: [nosuid, nodev, noexec, noatime, ro, sync]
     exclusivePaths: true
-    devices: ["/array/disk-*.img"]
+    devices: ["/array/disk-*.img", "/dev/disk/by-partlabel/quorate-*"]
 ---
 apiVersion: quorate.io/v1alpha1
 kind: QuorumConfig

@@ -68,8 +68,8 @@ func (d *draft) virtualIP(field string, networks []v1alpha1.ClusterNetwork) stri
 		d.fail(field, "%q is not an IPv4 or IPv6 address", text)
 	case network.Name == "":
 		d.fail(field, "%s is outside the networks that serve clients: %s", address, strings.Join(describeNetworks(networks), ", "))
-	case subnet.Bits() < address.BitLen()-1 && (address == subnet.Masked().Addr() || address.Is4() && !subnet.Contains(address.Next())):
-		d.fail(field, "%s is the network or broadcast address of %s: choose an address between them", address, subnet)
+	case isReserved(address, subnet):
+		d.fail(field, reservedAddress, address, subnet)
 	case err != nil:
 		return netip.PrefixFrom(address, subnet.Bits()).String()
 	default:
@@ -78,13 +78,21 @@ func (d *draft) virtualIP(field string, networks []v1alpha1.ClusterNetwork) stri
 	return text
 }
 
-func (d *draft) addAddress() {
+const reservedAddress = "%s is the network or broadcast address of %s: choose an address between them"
+
+func isReserved(address netip.Addr, subnet netip.Prefix) bool {
+	pointToPoint := subnet.Bits() >= address.BitLen()-1
+	broadcast := address.Is4() && !subnet.Contains(address.Next())
+	return !pointToPoint && (address == subnet.Masked().Addr() || broadcast)
+}
+
+func (d *draft) addAddress(needs ...*v1alpha1.Resource) {
 	if d.get("address") == "" {
 		return
 	}
 	ip := d.addResource("ip", v1alpha1.TypeIPAddress, v1alpha1.ResourceParameters{IPAddress: &v1alpha1.IPAddress{
 		Address: d.virtualIP("address", d.clientNetworks()), Network: d.get("network"),
-	}})
+	}}, needs...)
 	if d.get("network-name") == "" {
 		return
 	}

@@ -39,8 +39,8 @@ func balancerWizard() *Wizard {
 		Kind: "load-balancer", Title: "Load balancer", build: buildBalancer,
 		Summary: "One virtual IP that all hosts serve at once, each with its own copy of a program.",
 		Examples: []string{
-			"front -n demo --address 10.77.2.130 --ports 8091 -- /usr/local/bin/server --listen :8091",
-			"web -n demo --address 10.77.2.131 --ports 80,443 --image docker.io/library/nginx:1.29 --dry-run -o yaml",
+			"front --address 10.77.2.130 --ports 8091 -- /usr/bin/python3 -m http.server 8091 -d /usr/share/doc",
+			"web --address 10.77.2.131 --ports 80,443 --image docker.io/library/nginx:1.29 --dry-run -o yaml",
 		},
 		Sections: []Section{
 			groupSection("my-balancer", v1alpha1.GroupModeLoadBalanced),

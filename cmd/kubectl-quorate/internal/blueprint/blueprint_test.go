@@ -80,15 +80,19 @@ func fill(t testing.TB, o *snapshot.Objects, line string) *Form {
 
 // valid has input without errors for each wizard.
 var valid = map[string]string{
-	"cluster":        "cluster name=prod client-network=192.168.7.0/24 node=a=192.168.7.11 allow-namespace=shop",
-	"node":           "node name=node-d address=10.77.1.14",
-	"quorum":         "quorum",
-	"virtual-server": "virtual-server name=x namespace=demo address=10.77.2.150",
-	"application":    "application name=x namespace=demo command=/bin/x",
-	"service":        "service name=x namespace=demo unit=nginx",
-	"container":      "container name=x namespace=demo image=nginx",
-	"file-share":     "file-share name=x namespace=demo address=10.77.2.150 disk=/array/disk-3.img",
-	"load-balancer":  "load-balancer name=x namespace=demo address=10.77.2.150 ports=80 command=/bin/x",
+	"cluster":         "cluster name=prod client-network=192.168.7.0/24 node=a=192.168.7.11 allow-namespace=shop",
+	"node":            "node name=node-d address=10.77.1.14",
+	"quorum":          "quorum",
+	"virtual-server":  "virtual-server name=x namespace=demo address=10.77.2.150",
+	"application":     "application name=x namespace=demo command=/bin/x",
+	"service":         "service name=x namespace=demo unit=nginx",
+	"container":       "container name=x namespace=demo image=nginx",
+	"file-share":      "file-share name=x namespace=demo address=10.77.2.150 disk=/array/disk-3.img",
+	"load-balancer":   "load-balancer name=x namespace=demo address=10.77.2.150 ports=80 command=/bin/x",
+	"postgresql":      "postgresql name=x namespace=demo address=10.77.2.150 pg-version=15",
+	"replicated-disk": "replicated-disk name=x namespace=demo replica-nodes=node-a,node-b disk=" + localDisk,
+	"fencing":         "fencing name=node-a driver=fence_ipmilan",
+	"ocf":             "ocf name=x namespace=demo agent=heartbeat/Dummy",
 }
 
 // change returns the valid form of a wizard with some values replaced.
@@ -111,8 +115,8 @@ func TestEachErrorBelongsToItsField(t *testing.T) {
 		{"cluster node=node-a=192.168.7.12", "node", "Node node-a already exists"},
 		{"cluster address=192.168.7.11", "address", "is the address of Node a"},
 		{"cluster allow-type=Disk", "allow-type", "Unsupported value"},
-		{"cluster mount-root=srv", "mount-root", "should match"},
-		{"cluster watchdog=watchdog0", "watchdog", "should match"},
+		{"cluster mount-root=srv", "mount-root", "absolute path"},
+		{"cluster watchdog=watchdog0", "watchdog", "below /dev"},
 		{"node name=node-a", "name", "already exists"},
 		{"node address=10.77.9.1", "address", "none of the cluster's networks"},
 		{"node address=10.77.3.14", "address", "carries heartbeats"},
@@ -160,7 +164,7 @@ func TestEachErrorBelongsToItsField(t *testing.T) {
 		{"file-share mount-path=/srv/quorate/shop/x", "mount-path", "shop"},
 		{"file-share mount-options=errors=panic", "mount-options", "does not allow the mount option"},
 		{"file-share path=/tmp/x", "path", "below the mount path"},
-		{"file-share share-name=a:b", "share-name", "should match"},
+		{"file-share share-name=a:b", "share-name", "without any of"},
 		{"file-share protocol=NFS clients=10.0.0.0/99", "clients", "10.0.0.0/99"},
 		{"application command=bin/x", "command", "absolute path"},
 		{`application command="/bin/x 'a"`, "command", "close the quotation"},
@@ -170,7 +174,24 @@ func TestEachErrorBelongsToItsField(t *testing.T) {
 		{"application memory=-1", "memory", "not a positive quantity"},
 		{"service unit=x.timer", "unit", "must be a service"},
 		{"container image=NGINX:", "image", "not an image name"},
-		{"container disk=/array/disk-3.img data-path=data", "data-path", "should match"},
+		{"container disk=/array/disk-3.img data-path=data", "data-path", "absolute path"},
+		{"cluster node=b=192.168.7.255", "node", "broadcast"},
+		{"file-share fs-type=xfs format-size=64Mi", "format-size", "at least 300Mi"},
+		{"virtual-server network-name=www.example.org", "network-name", "without its domain"},
+		{"quorum witness-path=nas:/export/witness", "witness-path", "mounts the share"},
+		{"application health-port=80 health-path=healthz", "health-path", "begins with /"},
+		{"postgresql pg-version=9", "pg-version", "13"},
+		{"postgresql data-dir=/etc/db", "data-dir", "mountRoots"},
+		{"postgresql parameter=fsync=off", "parameter", "fsync"},
+		{"postgresql replica-nodes=node-a,node-x", "replica-nodes", "not a choice"},
+		{"replicated-disk replica-nodes=node-a", "replica-nodes", "exactly two"},
+		{"replicated-disk disk=" + blankDisk, "disk", "several hosts share"},
+		{"service disk-type=ReplicatedDisk disk=" + localDisk, "replica-nodes", "required"},
+		{"fencing name=node-x", "name", "not a choice"},
+		{"fencing driver=fence_scsi", "driver", "cuts off storage"},
+		{"fencing parameter=action=reboot", "parameter", "action"},
+		{"fencing level=99", "level", "99"},
+		{"ocf agent=Dummy", "agent", "PROVIDER/AGENT"},
 		{"load-balancer ports=80-", "ports", "neither a port nor a range"},
 		{"load-balancer ports=,", "ports", "no items"},
 		{"load-balancer ports=90-80", "ports", "endPort must not be below"},
@@ -239,6 +260,7 @@ func TestAMisplacedPasswordIsNotRepeated(t *testing.T) {
 	o := cluster(t)
 	for _, line := range []string{
 		"file-share users-secret=", "container pull-secret=", "application secret-env=PIN=", "application env=", "cluster heartbeat-secret=", "quorum lease-secret=",
+		"postgresql password-secret=", "fencing secret=", "fencing parameter=password=", "ocf parameter=",
 	} {
 		result := change(t, o, line+password).Build()
 		if all := fmt.Sprint(result.Errors, result.Preparations, string(result.YAML)); len(result.Errors) != 1 || strings.Contains(all, password) {
@@ -337,6 +359,40 @@ func BenchmarkBuild(b *testing.B) {
 	for b.Loop() {
 		if errs := form.Build().Errors; len(errs) > 0 {
 			b.Fatal(errs)
+		}
+	}
+}
+
+func TestNoErrorShowsARegularExpression(t *testing.T) {
+	o, seen := cluster(t), map[string]bool{}
+	for _, line := range []string{
+		"cluster lease-secret=s", "node", "quorum", "service", "postgresql", "replicated-disk", "fencing", "ocf", "load-balancer", "application health-port=80",
+		"container disk=/array/disk-3.img", "file-share dns-server=ns1 dns-zone=example.org", "file-share protocol=NFS",
+	} {
+		base := change(t, o, line)
+		for field := range base.Fields() {
+			if seen[field.Hint] || !base.Applies(field) {
+				continue
+			}
+			seen[field.Hint] = true
+			for _, p := range change(t, o, line+" "+field.Name+"='?A :=b'").Build().Errors {
+				if strings.Contains(p.Message, "should match") {
+					t.Errorf("%s: %+v", base.Kind, p)
+				}
+			}
+		}
+	}
+}
+
+func TestASecondReplicatedResourceGetsOtherNumbers(t *testing.T) {
+	for kind, want := range map[string]string{"postgresql": "port: 5434", "replicated-disk": "port: 7790"} {
+		o := cluster(t)
+		added := change(t, o, kind).Build().defaulted
+		o.Groups, o.Resources = append(o.Groups, added.Groups...), append(o.Resources, added.Resources...)
+		form := change(t, o, kind+" name=y address=10.77.2.151")
+		form.values["disk"] = []string{blankDisk}
+		if result := form.Build(); len(result.Errors) > 0 || !strings.Contains(string(result.YAML), want) {
+			t.Errorf("%v\n%s", result.Errors, result.YAML)
 		}
 	}
 }

@@ -70,11 +70,12 @@ func allowFields() []Field {
 		Hint: "The namespaces that may run workloads. Anyone who can create Resources in them can run programs as root on the hosts.",
 	}, {
 		Name: "allow-type", Label: "Resource types", Type: Words, When: withNamespace, paths: []string{entry + "types"}, required: always,
-		Hint:     "The resource types that these namespaces may use. The default is every type that a wizard creates.",
-		fallback: fixed("PhysicalDisk, LoopbackDisk, IPAddress, NetworkName, FileShare, GenericApplication, GenericService, Container, NetworkLoadBalancer"),
+		Hint: "The resource types that these namespaces may use. The default is every type that a wizard creates.",
+		fallback: fixed("PhysicalDisk, LoopbackDisk, ReplicatedDisk, IPAddress, NetworkName, FileShare, GenericApplication, GenericService, " +
+			"Container, NetworkLoadBalancer, PostgreSQL, OCF"),
 	}, {
 		Name: "allow-device", Label: "Devices", Type: Words, When: withNamespace, paths: []string{entry + "devices"},
-		Hint: "Patterns for the devices and backing files that disks may use.", fallback: fixed("/dev/disk/by-id/wwn-*"),
+		Hint: "Patterns for the devices and backing files that disks may use.", fallback: fixed("/dev/disk/by-id/wwn-*, /dev/disk/by-partlabel/quorate-*"),
 	}, {
 		Name: "mount-root", Label: "Mount roots", Type: Words, When: withNamespace, paths: []string{entry + "mountRoots"},
 		Hint: "The directories below which disks may be mounted.", fallback: fixed(defaultMountRoot),

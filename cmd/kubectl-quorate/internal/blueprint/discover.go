@@ -24,14 +24,14 @@ func (f *Form) clusterSpec() *v1alpha1.ClusterSpec {
 	return &f.objects.Cluster.Spec
 }
 
-// allowedNamespaces returns the namespaces that allowedResourceTypes names explicitly.
+// allowedNamespaces returns the workload namespaces that allowedResourceTypes names explicitly.
 func (f *Form) allowedNamespaces() []string {
 	var names []string
 	for _, entry := range f.clusterSpec().AllowedResourceTypes {
 		names = append(names, entry.Namespaces...)
 	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "*" })
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "*" || name == v1alpha1.SystemNamespace })
 }
 
 // allowed collects a list from the entries of allowedResourceTypes that allow one of the types in the form's namespace.

@@ -15,17 +15,20 @@ import (
 const (
 	physical = string(v1alpha1.TypePhysicalDisk)
 	loopback = string(v1alpha1.TypeLoopbackDisk)
+
+	// minXFSSize is the smallest file system that mkfs.xfs creates.
+	minXFSSize = 300 << 20
 )
 
 var fileSystems = []string{"ext4", "xfs"}
 
 func diskPaths(field string) []string {
-	return []string{"spec.physicalDisk." + field, "spec.loopbackDisk." + field}
+	return []string{"spec.physicalDisk." + field, "spec.loopbackDisk." + field, "spec.replicatedDisk." + field}
 }
 
 // allowedForDisk collects a list from the entries of allowedResourceTypes that allow the form's disk.
 func (f *Form) allowedForDisk(list func(*v1alpha1.AllowedResourceTypes) []string) []string {
-	if t := f.get("disk-type"); t != "" {
+	if t := f.diskType(); t != "" {
 		return allowed(f, list, v1alpha1.ResourceType(t))
 	}
 	return allowed(f, list, v1alpha1.TypePhysicalDisk, v1alpha1.TypeLoopbackDisk)
@@ -35,20 +38,23 @@ func (f *Form) mountRoots() []string {
 	return f.allowedForDisk(func(e *v1alpha1.AllowedResourceTypes) []string { return e.MountRoots })
 }
 
+func allowedDevices(f *Form) string {
+	return listing("The Cluster allows", f.allowedForDisk(func(e *v1alpha1.AllowedResourceTypes) []string { return e.Devices }))
+}
+
 func diskSection(required func(*Form) bool) Section {
 	withDisk := given("disk", "with a disk")
-	return Section{Title: "Storage", Fields: []Field{{
+	return Section{Title: "Storage", Fields: append([]Field{{
 		Name: "disk", Label: "Shared disk", required: required,
 		Hint:     "A device, or a file on shared storage, that has the same path on every host. It moves with the group.",
 		discover: func(f *Form) []Choice { return f.diskChoices(fileSystems...) },
-		detail: func(f *Form) string {
-			return listing("The Cluster allows", f.allowedForDisk(func(e *v1alpha1.AllowedResourceTypes) []string { return e.Devices }))
-		},
-		paths: []string{"spec.physicalDisk", "spec.loopbackDisk", "spec.witness.disk"},
+		detail:   allowedDevices,
+		paths:    []string{"spec.physicalDisk", "spec.loopbackDisk", "spec.replicatedDisk", "spec.witness.disk"},
 	}, {
-		Name: "disk-type", Label: "Disk type", When: withDisk, Type: OneOf, Hint: "A PhysicalDisk is a device, and a LoopbackDisk is a file.",
+		Name: "disk-type", Label: "Disk type", When: withDisk, Type: OneOf,
+		Hint:        "A PhysicalDisk is a shared device, and a LoopbackDisk a shared file. A ReplicatedDisk mirrors local devices of two hosts.",
 		defaultText: "PhysicalDisk below /dev, otherwise LoopbackDisk",
-		discover:    func(*Form) []Choice { return plainChoices(physical, loopback) },
+		discover:    func(*Form) []Choice { return plainChoices(physical, loopback, replicated) },
 		fallback: func(f *Form) string {
 			if strings.HasPrefix(f.get("disk"), "/dev/") {
 				return physical
@@ -77,7 +83,7 @@ func diskSection(required func(*Form) bool) Section {
 	}, {
 		Name: "mount-options", Label: "Mount options", When: withDisk, Type: Words, Hint: "The options with which the disk is mounted.",
 		defaultText: "nosuid, nodev and those that the Cluster requires", fallback: defaultMountOptions, paths: diskPaths("options"),
-	}}}
+	}}, drbdFields()...)}
 }
 
 // defaultMountOptions returns the options that the Cluster requires, and the recommended ones that it allows.
@@ -104,13 +110,18 @@ func (d *draft) addDisk() {
 	device, fsType, mountPath, options := d.get("disk"), d.get("fs-type"), d.get("mount-path"), d.words("mount-options")
 	switch {
 	case device == "":
-	case d.get("disk-type") == physical:
+	case d.diskType() == replicated:
+		d.addReplicatedDisk()
+	case d.diskType() == physical:
 		d.checkDevice(device, fsType)
 		d.addResource("disk", v1alpha1.TypePhysicalDisk, v1alpha1.ResourceParameters{PhysicalDisk: &v1alpha1.PhysicalDisk{
 			Device: device, FSType: fsType, MountPath: mountPath, Options: options,
 		}})
 	default:
 		size := d.quantity("format-size")
+		if size != nil && fsType == "xfs" && size.CmpInt64(minXFSSize) < 0 {
+			d.fail("format-size", "XFS needs at least 300Mi: give a larger size, or use ext4")
+		}
 		if size == nil {
 			d.prepare("The file " + device + " must already hold an " + fsType + " file system. To have a blank file formatted, give a format size.")
 		}

@@ -146,7 +146,23 @@ func (d *draft) command() []string {
 	if err != nil {
 		d.fail(CommandField, "%s: close the quotation, or escape the character with a backslash", strings.ToLower(err.Error()))
 	}
+	if strings.ContainsFunc(first(words), unicode.IsSpace) {
+		d.warn(CommandField, "the program's path %q contains a space: if it includes arguments, remove the quotes around it", words[0])
+	}
 	return words
+}
+
+// parameters parses the field "parameter". It never repeats a line in an error, because the line may hold a password.
+func (d *draft) parameters() []v1alpha1.NameValue {
+	var list []v1alpha1.NameValue
+	for i, line := range d.lines("parameter") {
+		if name, value, found := strings.Cut(line, "="); found {
+			list = append(list, v1alpha1.NameValue{Name: strings.TrimSpace(name), Value: value})
+		} else {
+			d.fail("parameter", "entry %d is not of the form NAME=VALUE", i+1)
+		}
+	}
+	return list
 }
 
 // secretName checks the name of a Secret. It neither returns nor repeats an invalid name, which may be a password.

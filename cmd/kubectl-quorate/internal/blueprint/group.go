@@ -150,7 +150,7 @@ func virtualServerWizard() *Wizard {
 	return &Wizard{
 		Kind: "virtual-server", Title: "Virtual server", build: (*draft).addServer,
 		Summary:  "A group with a virtual IP, a name and optionally a disk, to which you add workloads later.",
-		Examples: []string{"intranet -n demo --address 10.77.2.150", "orders -n demo --address 10.77.2.151 --disk /array/disk-3.img --dry-run -o yaml"},
+		Examples: []string{"intranet --address 10.77.2.150", "orders --address 10.77.2.151 --disk /array/disk-3.img --dry-run -o yaml"},
 		Sections: []Section{groupSection("my-server", v1alpha1.GroupModeFailover), addressSection(always, true), diskSection(nil), dnsSection(), placementSection()},
 	}
 }

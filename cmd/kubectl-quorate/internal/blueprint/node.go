@@ -100,10 +100,13 @@ func (d *draft) nodeAddresses(field string, texts []string, networks []v1alpha1.
 			d.fail(field, "%q is not an IP address without a prefix length", text)
 			continue
 		}
-		network, _ := networkOf(networks, address)
+		network, subnet := networkOf(networks, address)
 		if network.Name == "" {
 			d.fail(field, "%s is in none of the cluster's networks: %s", address, strings.Join(describeNetworks(networks), ", "))
 			continue
+		}
+		if isReserved(address, subnet) {
+			d.fail(field, reservedAddress, address, subnet)
 		}
 		for _, other := range others {
 			if slices.ContainsFunc(other.Spec.Addresses, func(a v1alpha1.NodeAddress) bool { return hostPart(a.Address) == address }) {

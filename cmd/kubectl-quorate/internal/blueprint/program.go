@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/distribution/reference"
-	"github.com/kballard/go-shellquote"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -28,7 +27,7 @@ func commandField() Field {
 func unitField() Field {
 	return Field{
 		Name: "unit", Label: "systemd unit", Example: "nginx.service", required: always, paths: []string{"spec.genericService"},
-		Hint: "The systemd service. It must be installed, and disabled, on every host.",
+		Hint: "The systemd service. It must be installed on every host.",
 	}
 }
 
@@ -70,8 +69,8 @@ func applicationWizard() *Wizard {
 		Kind: "application", Title: "Application",
 		Summary: "A program that runs on one host at a time, with its disk and address.",
 		Examples: []string{
-			"wiki -n demo --address 10.77.2.152 --disk /array/disk-3.img --health-port 80 -- /usr/local/bin/wiki --data /srv/quorate/wiki",
-			"reports -n demo --group shop --dry-run -o yaml -- /usr/local/bin/reports",
+			"wiki --address 10.77.2.152 --disk /array/disk-3.img --format-size 64Mi --health-port 8000 -- /usr/bin/python3 -m http.server -d /srv/quorate/wiki",
+			"reports --group shop --dry-run -o yaml -- /usr/local/bin/reports",
 		},
 		Sections: []Section{
 			groupSection("my-application", v1alpha1.GroupModeFailover), {Title: "Program", Fields: []Field{commandField()}},
@@ -92,7 +91,7 @@ func serviceWizard() *Wizard {
 	return &Wizard{
 		Kind: "service", Title: "systemd service",
 		Summary:  "A systemd unit that runs on one host at a time, with its disk and address.",
-		Examples: []string{"front -n demo --unit nginx.service --address 10.77.2.153 --health-port 80 --health-path /"},
+		Examples: []string{"front --unit nginx.service --address 10.77.2.153 --health-port 80 --health-path /"},
 		Sections: []Section{
 			groupSection("my-service", v1alpha1.GroupModeFailover), {Title: "Service", Fields: []Field{unitField()}},
 			addressSection(nil, false), diskSection(nil), healthSection(), dnsSection(), placementSection(),
@@ -118,7 +117,7 @@ func containerWizard() *Wizard {
 		Kind: "container", Title: "Container",
 		Summary: "A container that runs on one host at a time, with its disk and address.",
 		Examples: []string{
-			"sessions -n demo --image docker.io/valkey/valkey:8 --address 10.77.2.154 --disk /array/disk-3.img --health-port 6379",
+			"sessions --image docker.io/valkey/valkey:8 --address 10.77.2.154 --disk /array/disk-3.img --format-size 64Mi --health-port 6379",
 		},
 		Sections: []Section{
 			groupSection("my-container", v1alpha1.GroupModeFailover), {Title: "Container", Fields: []Field{imageField(), command}},
@@ -150,12 +149,14 @@ func (d *draft) addApplication() {
 	d.addResource("app", v1alpha1.TypeGenericApplication, v1alpha1.ResourceParameters{GenericApplication: app}, d.foundation()...)
 }
 
+var unitSuffixes = []string{".service", ".socket", ".target", ".timer", ".path", ".mount", ".automount", ".swap", ".device", ".slice", ".scope"}
+
 func (d *draft) addService() {
 	unit := d.get("unit")
-	if unit != "" && path.Ext(unit) == "" {
+	if unit != "" && !slices.Contains(unitSuffixes, path.Ext(unit)) {
 		unit += ".service"
 	}
-	d.prepare("Install the service on every host, and disable it there, so that only Quorate starts it.", shellquote.Join("systemctl", "disable", "--now", "--", unit))
+	d.prepare("Install " + unit + " on every host. If it is running, Quorate restarts it on the group's owner and stops it on the other hosts.")
 	r := d.addResource("service", v1alpha1.TypeGenericService, v1alpha1.ResourceParameters{GenericService: &v1alpha1.GenericService{Unit: unit}}, d.foundation()...)
 	if probe := d.probe(); probe != nil {
 		r.Spec.Health = &v1alpha1.Health{LooksAlive: probe}

@@ -19,7 +19,8 @@ func related(o, added *snapshot.Objects) *snapshot.Objects {
 		keep[snapshot.GroupKeyOf(r)] = true
 	}
 	for _, r := range o.Resources {
-		if wanted.collideWith(r) {
+		// Replicated resources compete for ports and device numbers. A cluster has few of them.
+		if wanted.collideWith(r) || replicationPort(&r.Spec) != 0 {
 			keep[snapshot.GroupKeyOf(r)] = true
 		}
 	}

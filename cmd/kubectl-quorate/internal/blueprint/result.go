@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -24,6 +23,8 @@ type Result struct {
 	YAML []byte
 
 	Errors, Warnings []Problem
+	// NotAllowed is true if an edit of the Cluster's allowedResourceTypes would fix an error.
+	NotAllowed bool
 	// Preparations are what the user has to do before the objects can work.
 	Preparations []Instruction
 	// Usage tells how clients reach the result. Its Text may be empty.
@@ -56,6 +57,7 @@ func (f *Form) Build() *Result {
 	}
 	d.checkFields()
 	f.build(d)
+	d.warnOfUnstableDevices()
 	d.Name = f.objects.Name
 	if f.Field(NameField) != nil {
 		d.Name = f.name()
@@ -91,17 +93,33 @@ func (r *Result) encode() error {
 }
 
 // Edits returns the existing object that the form changes, or nil if it only creates objects.
-func (f *Form) Edits() *v1alpha1.QuorumConfig {
-	if f.Kind != quorumKind {
-		return nil
+func (f *Form) Edits() client.Object {
+	for _, object := range f.Editable() {
+		if f.Field(NameField) == nil || object.GetName() == f.get(NameField) {
+			return object
+		}
 	}
-	return f.objects.Quorum
+	return nil
+}
+
+// Editable returns the objects that the wizard could change, whatever the user enters.
+func (f *Form) Editable() []client.Object {
+	var objects []client.Object
+	switch {
+	case f.Kind == quorumKind && f.objects.Quorum != nil:
+		objects = append(objects, f.objects.Quorum)
+	case f.Kind == fencingKind:
+		for _, n := range f.objects.Nodes {
+			objects = append(objects, n)
+		}
+	}
+	return objects
 }
 
 // Plan returns the change that applies a result without errors.
 func (f *Form) Plan(r *Result) *operation.Plan {
 	if existing := f.Edits(); existing != nil {
-		return operation.Edit(existing, r.defaulted.Quorum)
+		return operation.Edit(existing, operation.Find(r.defaulted, existing))
 	}
 	objects := make([]client.Object, len(r.Objects))
 	for i, object := range r.Objects {

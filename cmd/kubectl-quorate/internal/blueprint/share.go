@@ -25,8 +25,8 @@ func fileShareWizard() *Wizard {
 		Kind: "file-share", Title: "File share", build: buildShare,
 		Summary: "A directory on a shared disk that clients use over SMB or NFS.",
 		Examples: []string{
-			"sales -n demo --address 10.77.2.181 --disk /array/disk-4.img --format-size 64Mi",
-			"exports -n demo --group shop --protocol NFS --clients 10.77.2.0/24 --dry-run -o yaml",
+			"sales --address 10.77.2.181 --disk /array/disk-4.img --format-size 64Mi",
+			"exports --group shop --protocol NFS --clients 10.77.2.0/24 --dry-run -o yaml",
 		},
 		Sections: []Section{
 			groupSection("my-share", v1alpha1.GroupModeFailover), addressSection(lacks(isAddress), true), diskSection(lacks(isMounted)),

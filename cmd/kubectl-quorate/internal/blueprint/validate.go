@@ -3,6 +3,7 @@ package blueprint
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -28,7 +29,7 @@ func (d *draft) validate() {
 			d.blame("", p.Object+": "+p.Field+": "+p.Message)
 			continue
 		}
-		d.blame(field, strings.Replace(p.Message, p.Field+" in body ", "", 1))
+		d.blame(field, explainPattern(d.Field(field), strings.Replace(p.Message, p.Field+" in body ", "", 1)))
 	}
 	existing := d.objects
 	if d.Standalone {
@@ -78,12 +79,17 @@ func (d *draft) checkNames() {
 	}
 }
 
+var listIndex = regexp.MustCompile(`\[\d+\]`)
+
 // fieldFor returns the field that sets an API field, or "".
 func (d *draft) fieldFor(apiPath string) (name string) {
 	longest := 0
 	for field := range d.Fields() {
 		for _, prefix := range field.paths {
 			rest, found := strings.CutPrefix(apiPath, prefix)
+			if strings.Contains(prefix, "[]") {
+				rest, found = strings.CutPrefix(listIndex.ReplaceAllString(apiPath, "[]"), prefix)
+			}
 			if found && (rest == "" || rest[0] == '.' || rest[0] == '[') && len(prefix) > longest && d.Applies(field) {
 				name, longest = field.Name, len(prefix)
 			}
@@ -118,16 +124,21 @@ func (d *draft) addFinding(f validation.Finding) {
 	}
 }
 
+// allowList names the setting that refuses the workload, and notes the refusal in the result.
 func (d *draft) allowList() string {
-	return fmt.Sprintf("the Cluster's spec.allowedResourceTypes with `kubectl edit clusters.quorate.io %s`", d.objects.Name)
+	d.NotAllowed = true
+	return "the Cluster's spec.allowedResourceTypes"
 }
 
 // refuseTypes says which entry of allowedResourceTypes would allow the types.
 func (d *draft) refuseTypes(types []string) {
 	namespace, list := d.namespace(), strings.Join(types, ", ")
 	entry := fmt.Sprintf("name: %.63s, namespaces: [%s], types: [%s]", namespace+"-"+d.name(), namespace, list)
-	if slices.Contains(types, d.get("disk-type")) {
+	if slices.Contains(types, d.diskType()) {
 		entry += fmt.Sprintf(", devices: [%q], mountRoots: [%q], requiredMountOptions: [nosuid, nodev]", d.get("disk"), path.Dir(d.get("mount-path")))
+	}
+	if dir := d.get("data-dir"); dir != "" {
+		entry += fmt.Sprintf(", mountRoots: [%q]", path.Dir(dir))
 	}
 	d.fail(NamespaceField, "Cluster %s does not allow %s in namespace %s. Choose another namespace, or add `{%s}` to %s",
 		d.objects.Name, list, namespace, entry, d.allowList())

@@ -81,7 +81,7 @@ type Field struct {
 	discover    func(*Form) []Choice
 	// detail describes what the cluster offers or allows.
 	detail func(*Form) string
-	// paths are the API fields whose errors belong to this field. The longest matching path wins.
+	// paths are the API fields whose errors belong to this field. The longest matching path wins. [] matches any index.
 	paths []string
 }
 
@@ -99,8 +99,9 @@ type Condition struct {
 func All() []*Wizard { return wizards }
 
 var wizards = []*Wizard{
-	clusterWizard(), nodeWizard(), quorumWizard(),
+	clusterWizard(), nodeWizard(), quorumWizard(), fencingWizard(),
 	virtualServerWizard(), applicationWizard(), serviceWizard(), containerWizard(), fileShareWizard(), balancerWizard(),
+	postgreSQLWizard(), replicatedDiskWizard(), ocfWizard(),
 }
 
 // Find returns the wizard of a kind, or nil.

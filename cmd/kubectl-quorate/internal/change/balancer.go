@@ -46,7 +46,7 @@ The command waits until the traffic is rebalanced.
 func memberCommand(env *cli.Env, verb string, c *cobra.Command) *cobra.Command {
 	s := &runner{Source: load.Source{Env: env}}
 	c.Use = verb + " NAME NODE[/CONTAINER]"
-	c.Example = fmt.Sprintf("  kubectl quorate nlb %[1]s front-share node-b -n demo\n  kubectl quorate nlb %[1]s front-share node-b/web-2 -n demo --timeout 10s", verb)
+	c.Example = fmt.Sprintf("  kubectl quorate nlb %[1]s front-share node-b -n demo\n  kubectl quorate nlb %[1]s duo-share node-b/duo-2 -n demo --timeout 10s", verb)
 	c = s.command(c, 2, func(o *snapshot.Objects, args []string) (*operation.Plan, error) {
 		r, err := s.balancer(o, args[0])
 		if err != nil {

@@ -43,7 +43,7 @@ Exit codes:
   1  invalid input
   2  the request failed, or the resource is not online in time`,
 		Example: `  kubectl quorate fail res/shop-ip -n demo
-  kubectl quorate fail res/web -n demo --node node-b`,
+  kubectl quorate fail res/front-app -n demo --node node-b`,
 		Args: cobra.ExactArgs(1),
 		ValidArgsFunction: func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			return load.CompleteResources(c, env, args)

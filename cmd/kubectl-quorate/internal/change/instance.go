@@ -38,8 +38,8 @@ diverged copy of PostgreSQL.
 
 It requires the verb force-promotion on the Resource. An Event records your user name.
 ` + lossHelp,
-		Example: `  kubectl quorate promote orders-db --node node-b -n demo --dry-run
-  kubectl quorate promote orders-db --node node-b -n demo --accept-data-loss`,
+		Example: `  kubectl quorate promote bookings-db --node node-b -n demo --dry-run
+  kubectl quorate promote bookings-db --node node-b -n demo --accept-data-loss`,
 	}
 	return instanceCommand(env, c, func(s *runner, o *snapshot.Objects, res *v1alpha1.Resource, node string) (*operation.Plan, error) {
 		return operation.Promote(o, res, node, s.userName(c), s.Now())
@@ -56,7 +56,7 @@ when that data is gone; "status" shows the progress of the new copy.
 
 It requires the verb discard-data on the Resource.
 ` + lossHelp,
-		Example: "  kubectl quorate reinitialize orders-db --node node-a -n demo --accept-data-loss",
+		Example: "  kubectl quorate reinitialize bookings-db --node node-a -n demo --accept-data-loss",
 	}, func(_ *runner, o *snapshot.Objects, res *v1alpha1.Resource, node string) (*operation.Plan, error) {
 		return operation.Reinitialize(o, res, node)
 	})

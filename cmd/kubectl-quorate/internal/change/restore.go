@@ -26,8 +26,8 @@ former data until you delete it.
 
 It requires the verb force-promotion on the Resource.
 ` + lossHelp,
-		Example: `  kubectl quorate restore-database orders-db --to "2026-05-01 14:00:00+02" -n demo --accept-data-loss
-  kubectl quorate restore-database orders-db --to latest --node node-b -n demo --accept-data-loss`,
+		Example: `  kubectl quorate restore-database bookings-db --to "2026-05-01 14:00:00+02" -n demo --accept-data-loss
+  kubectl quorate restore-database bookings-db --to latest --node node-b -n demo --accept-data-loss`,
 	}
 	s := &runner{Source: load.Source{Env: env}, losesData: true, timeout: 24 * time.Hour}
 	var node, to string

@@ -32,12 +32,12 @@ Exit codes:
 // options are the flags of one subcommand.
 type options struct {
 	load.Source
-	wizard    *blueprint.Wizard
-	values    blueprint.Values
-	output    cli.Output
-	dryRun    string
-	yes, wait bool
-	timeout   time.Duration
+	wizard        *blueprint.Wizard
+	values        blueprint.Values
+	output        cli.Output
+	dryRun        string
+	yes, wait     bool
+	timeout, hold time.Duration
 }
 
 // Commands returns the command `create`.
@@ -48,7 +48,7 @@ func Commands(env *cli.Env) []*cobra.Command {
 		GroupID: cli.GroupChange,
 		Short:   "Create a cluster, a node or a workload, or print its manifests",
 		Long:    "Creates the objects for a cluster, a node or a workload, as the wizards of the web console do.\n\n" + commonHelp,
-		Example: `  kubectl quorate create file-share sales -n demo --address 10.77.2.181 --disk /array/disk-4.img
+		Example: `  kubectl quorate create file-share sales --address 10.77.2.181 --disk /array/disk-4.img --format-size 64Mi
   kubectl quorate create cluster prod --client-network 192.168.7.0/24 --dry-run -o yaml`,
 		// The flags that follow a misspelt kind are unknown, and their error would hide the misspelling.
 		FParseErrWhitelist: cobra.FParseErrWhitelist{UnknownFlags: true},
@@ -90,6 +90,9 @@ func kindCommand(env *cli.Env, w *blueprint.Wizard) *cobra.Command {
 	f.Lookup("dry-run").NoOptDefVal = cli.DryRunClient
 	f.BoolVar(&o.wait, "wait", true, "wait until the change has taken effect")
 	f.DurationVar(&o.timeout, "timeout", 2*time.Minute, "maximum time to wait")
+	if w.Field(blueprint.NamespaceField) != nil {
+		f.DurationVar(&o.hold, "hold", 5*time.Second, "how long the new resources must stay online")
+	}
 	o.output.AddFlag(c)
 	_ = c.RegisterFlagCompletionFunc("dry-run", cobra.FixedCompletions([]string{cli.DryRunClient, cli.DryRunServer}, cobra.ShellCompDirectiveNoFileComp))
 	return c
@@ -132,6 +135,9 @@ func (o *options) readArguments(c *cobra.Command, args []string) error {
 func (o *options) checkFlags() error {
 	if err := errors.Join(cli.CheckDryRun(o.dryRun), cli.CheckTimeout(o.timeout), o.output.Check()); err != nil {
 		return err
+	}
+	if o.hold < 0 {
+		return errors.New("flag --hold must not be negative")
 	}
 	if !o.Live() && o.dryRun != cli.DryRunClient {
 		return fmt.Errorf("flag -f requires --dry-run=%s: the command cannot change your files; add -o yaml to print the new manifests", cli.DryRunClient)

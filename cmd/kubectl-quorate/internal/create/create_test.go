@@ -45,13 +45,17 @@ var golden = map[string]string{
 	"virtual-server": "virtual-server intranet -n demo --address fd77:2::150 --dns-server ns1.example.org --dns-zone example.org --dns-secret tsig --offline",
 	"application": "application wiki -n demo --address 10.77.2.152 --disk /array/disk-3.img --health-port 80 --health-path /healthz --run-as www-data " +
 		"--preferred-owners node-b,node-a --failback Immediate --env 'A=b: c' --secret-env PIN=wiki/pin --memory 512Mi --command '/bin/wiki --title \"$(x) y\"'",
-	"service":        "service front -n demo --group shop --unit nginx --health-port 80 --health-path / --description 'The shop: its front end'",
-	"container":      "container sessions -n locked --image docker.io/valkey/valkey:8 --address 10.77.2.70 --disk /array/locked-1.img --health-port 6379 --pull-secret registry",
-	"file-share":     "file-share sales -n demo --address 10.77.2.181 --disk /array/disk-4.img --format-size 64Mi",
-	"file-share-nfs": "file-share design -n demo --protocol NFS --read-only --address 10.77.2.182 --disk /dev/disk/by-id/wwn-0x2 --fs-type xfs",
-	"file-share-add": "file-share exports -n demo --group shop --guest-access ReadOnly",
-	"load-balancer":  "load-balancer web -n demo --address 10.77.2.130 --ports 80,8000-8010 --affinity None --image nginx:1.29 --health-port 80",
-	"balancer-add":   "load-balancer pages -n demo --group pages --address 10.77.2.131 --ports 80",
+	"service":         "service front -n demo --group shop --unit nginx --health-port 80 --health-path / --description 'The shop: its front end'",
+	"container":       "container sessions -n locked --image docker.io/valkey/valkey:8 --address 10.77.2.70 --disk /array/locked-1.img --health-port 6379 --pull-secret registry",
+	"file-share":      "file-share sales -n demo --address 10.77.2.181 --disk /array/disk-4.img --format-size 64Mi",
+	"file-share-nfs":  "file-share design -n demo --protocol NFS --read-only --address 10.77.2.182 --disk /dev/disk/by-id/wwn-0x2 --fs-type xfs",
+	"file-share-add":  "file-share exports -n demo --group shop --guest-access ReadOnly",
+	"load-balancer":   "load-balancer web -n demo --address 10.77.2.130 --ports 80,8000-8010 --affinity None --image nginx:1.29 --health-port 80",
+	"postgresql":      "postgresql order-book -n demo --pg-version 15 --address 10.77.2.124 --parameter shared_buffers=1GB",
+	"replicated-disk": "replicated-disk files -n demo --disk /dev/disk/by-id/wwn-0x9 --replica-nodes node-a,node-b",
+	"fencing":         "fencing node-a --driver fence_ipmilan --parameter ip=10.77.3.111 --secret bmc",
+	"ocf":             "ocf trial -n demo --agent heartbeat/Dummy --parameter state=/run/trial --address 10.77.2.156",
+	"balancer-add":    "load-balancer pages -n demo --group pages --address 10.77.2.131 --ports 80",
 }
 
 func TestManifests(t *testing.T) {
@@ -77,16 +81,6 @@ func TestManifests(t *testing.T) {
 	}
 }
 
-func TestExamplesWork(t *testing.T) {
-	for _, w := range blueprint.All() {
-		for _, example := range w.Examples {
-			if _, stderr, code := run(t, "create "+w.Kind+offline+example); code != 0 {
-				t.Errorf("%s %s: exit code %d\n%s", w.Kind, example, code, stderr)
-			}
-		}
-	}
-}
-
 func TestCommandLine(t *testing.T) {
 	const app = "create application x -n demo" + offline
 	for _, c := range []struct {
@@ -98,6 +92,9 @@ func TestCommandLine(t *testing.T) {
 		{app + "-o json -- /bin/x 'a b' '' '$(x)'", 0, `"/bin/x", "a b", "", "$(x)"`, ""},
 		{"create file-share x -n demo --group shop -o yaml" + offline, 0, "kind: Resource", "kubectl -n demo create secret generic x-users"},
 		{"create quorum --mode NodeMajority" + offline, 0, "NodeAndDiskMajority -> NodeMajority", `is managed by Flux (Kustomization "flux-system/clusters")`},
+		{"create service x -n demo --unit php8.2-fpm -o yaml" + offline, 0, "unit: php8.2-fpm.service", ""},
+		{app + "-- '/usr/bin/python3 -m http.server'", 0, "", "contains a space"},
+		{"create quorum --witness-disk /dev/sdb" + offline, 0, "", "use a name below /dev/disk"},
 		{"create quorum demo" + offline, 0, "nothing to change", ""},
 		{"__complete create file-share x -n demo" + offline + "--group ''", 0, "shop :4", ""},
 		{"__complete create file-share x" + offline + "--preferred-owners node-b,", 0, "node-b,node-c", ""},

@@ -28,6 +28,9 @@ func (o *options) run(c *cobra.Command, args []string) error {
 	form := o.fill(objects)
 	result := form.Build()
 	if err := inputErrors(form, result); err != nil {
+		if result.NotAllowed && o.Live() {
+			err = fmt.Errorf("%w\nto change what is allowed: kubectl edit clusters.quorate.io %s", err, objects.Name)
+		}
 		return cli.BadInput(err)
 	}
 	plan := form.Plan(result)
@@ -71,6 +74,9 @@ func (o *options) execute(c *cobra.Command, plan *operation.Plan, result *bluepr
 	api, err := o.Client()
 	if err == nil {
 		err = plan.Await(c.Context(), api, out, o.timeout)
+	}
+	if err == nil {
+		err = plan.Hold(c.Context(), api, out, o.hold)
 	}
 	if err == nil && result.Usage.Text != "" {
 		_, err = io.WriteString(out, "\n"+instruction("", result.Usage))

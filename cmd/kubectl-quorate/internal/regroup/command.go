@@ -47,8 +47,8 @@ Exit codes:
   0  the resources are online; with --wait=false, moved; with --dry-run, movable
   1  invalid input, or the change was not confirmed
   2  the move failed, or the resources are not online in time`,
-		Example: `  kubectl quorate regroup res/shop-disk -n demo --to archive --dry-run
-  kubectl quorate regroup res/shop-disk -n demo --to archive --yes`,
+		Example: `  kubectl quorate regroup res/shop-disk -n demo --to news --dry-run
+  kubectl quorate regroup res/shop-disk -n demo --to news --yes`,
 		Args: cli.RangeArgs(1, 1),
 		ValidArgsFunction: func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			return load.CompleteResources(c, env, args)

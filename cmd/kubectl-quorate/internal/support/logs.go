@@ -58,7 +58,7 @@ agent does not run as a pod, prints the command that reads the log on the host.
 
 A bare name is a node, a group or a resource, in that order. Write rg/NAME or res/NAME to choose.`,
 		Example: `  kubectl quorate logs shop -n demo
-  kubectl quorate logs res/shop-app -n demo --node node-a --tail 20
+  kubectl quorate logs res/shop-web -n demo --node node-a --tail 20
   kubectl quorate logs --since 10m
   kubectl quorate logs node-a --follow`,
 		Args:              cobra.MaximumNArgs(1),

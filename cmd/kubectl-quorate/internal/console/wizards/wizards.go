@@ -74,10 +74,14 @@ func (s *session) CSRF() string { return s.request.CSRF }
 
 // Heading returns the title of the wizard's pages.
 func (s *session) Heading() string {
-	if s.Edits() != nil {
-		return "Change the quorum"
+	title := s.Title
+	if rest := title[1:]; rest == strings.ToLower(rest) { // names such as PostgreSQL keep their capitals
+		title = strings.ToLower(title)
 	}
-	return "New " + strings.ToLower(s.Title[:1]) + s.Title[1:]
+	if len(s.Editable()) > 0 {
+		return "Change the " + title
+	}
+	return "New " + title
 }
 
 // step turns a page of a wizard into a handler.
@@ -120,13 +124,16 @@ func valuesOf(wizard *blueprint.Wizard, input url.Values) blueprint.Values {
 	return values
 }
 
-// fingerprint identifies the spec of the edited object. A resourceVersion would also change with its status.
+// fingerprint identifies the specs that the wizard could edit. A resourceVersion would also change with the status.
 func (s *session) fingerprint() string {
-	object := s.Edits()
-	if object == nil {
+	var specs []byte
+	for _, object := range s.Editable() {
+		specs = fmt.Appendf(specs, "%s%s", object.GetUID(), operation.SpecJSON(object))
+	}
+	if specs == nil {
 		return ""
 	}
-	return fmt.Sprintf("%x", sha256.Sum256(append([]byte(object.UID), operation.SpecJSON(object)...)))
+	return fmt.Sprintf("%x", sha256.Sum256(specs))
 }
 
 // whenValid returns to the form, with all that was typed, if there are errors or the edited object has changed.
@@ -212,6 +219,7 @@ type tile struct {
 var icons = map[string]string{
 	"cluster": "overview", "node": "nodes", "quorum": "quorum", "virtual-server": "networks", "application": "activity",
 	"service": "events", "container": "groups", "file-share": "shares", "load-balancer": "balancers",
+	"fencing": "lock", "postgresql": "disks", "replicated-disk": "disks", "ocf": "activity",
 }
 
 func indexPage(r *web.Request) (*web.Page, error) {

@@ -225,3 +225,26 @@ func TestReviewLeadsBackToTheForm(t *testing.T) {
 	}
 	b.Get(form.Action).Want(t, http.StatusOK, "Still needed: Name")
 }
+
+func TestFencingKeepsOtherLevels(t *testing.T) {
+	source := simulate(t)
+	b := serve(t, web.Options{Source: source})
+	review := func(level string) webtest.Response {
+		form := hidden(b.Get("/create/fencing"))
+		form["name"], form["driver"], form["level"] = []string{"node-b"}, []string{"fence_ipmilan"}, []string{level}
+		return b.Post("/create/fencing/review", form)
+	}
+	for _, level := range []string{"2", "1"} {
+		b.Post("/create/fencing/apply", hidden(review(level))).Want(t, http.StatusOK)
+	}
+	review("1").Want(t, http.StatusUnprocessableEntity, "already has level 1")
+	if spec := objects(source).Node("node-b").Spec; len(spec.Fencing) != 2 || len(spec.Addresses) == 0 {
+		t.Errorf("got %+v", spec)
+	}
+}
+
+func TestARefusedTypeLinksToTheEditor(t *testing.T) {
+	b := serve(t, web.Options{Source: simulate(t)})
+	wantHTML(t, b.Get("/create/service?name=x&unit=nginx&namespace=other"), `href="/edit/cluster"`)
+	b.Get("/edit/cluster").Want(t, http.StatusOK)
+}

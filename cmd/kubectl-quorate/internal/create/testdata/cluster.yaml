@@ -9,6 +9,7 @@ spec:
   allowedResourceTypes:
   - devices:
     - /dev/disk/by-id/wwn-*
+    - /dev/disk/by-partlabel/quorate-*
     exclusivePaths: true
     mountOptions:
     - dirsync
@@ -27,6 +28,7 @@ spec:
     types:
     - PhysicalDisk
     - LoopbackDisk
+    - ReplicatedDisk
     - IPAddress
     - NetworkName
     - FileShare
@@ -34,6 +36,8 @@ spec:
     - GenericService
     - Container
     - NetworkLoadBalancer
+    - PostgreSQL
+    - OCF
   autonomy: Enabled
   heartbeat:
     keySecretRef:
