@@ -82,6 +82,9 @@ func (s *subject) firstInUse(ctx context.Context, names []string) (*systemd.Unit
 
 // autostartWarning says what else starts the unit, and how to change that. It returns "" if nothing does, or if that is harmless.
 func (s *subject) autostartWarning(ctx context.Context, u *systemd.Unit) (string, error) {
+	if s.isGuardedAtBoot(u) {
+		return "", nil
+	}
 	switch u.File {
 	case "enabled":
 		return fmt.Sprintf("%s is enabled, although the cluster decides where it runs: run systemctl disable %s", u.Name, u.Name), nil

@@ -127,6 +127,11 @@ func isGuarded(u *systemd.Unit) bool {
 	return slices.ContainsFunc(u.DropIns, func(path string) bool { return filepath.Base(path) == guardName })
 }
 
+// isGuardedAtBoot reports whether the unit's guard survives a reboot, so that being enabled has no effect.
+func (t *Type) isGuardedAtBoot(u *systemd.Unit) bool {
+	return slices.Contains(u.DropIns, filepath.Join(t.guards.persistent, u.Name+".d", guardName))
+}
+
 func (t *Type) permitPath(unit string) string { return filepath.Join(t.dropIns, unit+".d", permitName) }
 
 // grantPermit lets the unit start on this node. The drop-in's directory exists.

@@ -204,3 +204,18 @@ func TestCheck(t *testing.T) {
 		t.Errorf("without parameters: %+v", found)
 	}
 }
+
+func TestOnlyAPersistentGuardExcusesAnEnabledUnit(t *testing.T) {
+	f := newFake(t, t.TempDir())
+	typ := f.typ()
+	s, err := typ.subject(instance(t, "web.service"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for dir, warns := range map[string]bool{typ.guards.persistent: false, typ.dropIns: true} {
+		u := &systemd.Unit{Name: "web.service", File: "enabled", DropIns: []string{dir + "/web.service.d/" + guardName}}
+		if warning, err := s.autostartWarning(t.Context(), u); err != nil || (warning != "") != warns {
+			t.Errorf("with a guard in %s: %q, %v", dir, warning, err)
+		}
+	}
+}

@@ -90,7 +90,6 @@ func (s *service) survivesAdministration(c *e2etest.Test) {
 	})
 	s.inPlace(c, "crash of an enabled unit", 1, func(c *e2etest.Test, owner, _ string) {
 		c.RunOnAll(`systemctl enable "$1"`, s.unit)
-		s.awaitProblem(c, owner, v1alpha1.ProblemUnitEnabled)
 		c.Host(owner).Run(`systemctl kill --signal=KILL "$1"`, s.unit)
 	})
 	s.inPlace(c, "reboot of the standby", 0, func(c *e2etest.Test, _, standby string) {

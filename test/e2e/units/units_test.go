@@ -1,12 +1,13 @@
 package units
 
 import (
+	"context"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -28,6 +29,39 @@ func create(c *e2etest.Test, file string) {
 	c.Create(string(manifests))
 }
 
+// TestWizard makes a freshly installed nginx highly available with one command.
+func TestWizard(t *testing.T) {
+	c := bed.Begin(t)
+	c.RunOnAll("systemctl enable --now nginx")
+	c.Kubectl(strings.Fields("quorate create service web --unit nginx --address 10.77.2.180 --health-port 80 --preferred-owners node-b")...)
+	c.Defer(func(c *e2etest.Test) {
+		c.Kubectl("quorate", "delete", "rg/web", "--cascade", "--yes")
+		for _, host := range c.Hosts {
+			c.Host(host).Eventually("systemctl start nginx; systemctl is-active nginx") // the guard is gone
+		}
+	})
+	s := &service{name: "web", unit: "nginx.service", process: "nginx", request: "curl -fsS -m 3 http://10.77.2.180/ | grep -q nginx"}
+	s.awaitServed(c)
+	c.Await("no node warns of nginx", func(context.Context) (bool, string, error) {
+		status, code := c.TryQuorate("status")
+		return code < 2 && !strings.Contains(status, "nginx"), status, nil
+	})
+	c.PowerCut("node-b")
+	c.Host("node-a").Eventually(s.request)
+	c.AwaitOnline("web", "node-a")
+	c.Rejoin("node-b")
+	s.awaitServed(c)
+}
+
+func TestWizardNoticesAnEarlyExit(t *testing.T) {
+	c := bed.Begin(t)
+	out, code := c.TryQuorate("create", "application", "brief", "--", "/bin/sleep", "3")
+	if code != 2 || !strings.Contains(out, "stopped or restarted within 5s") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+	c.Kubectl("quorate", "delete", "rg/brief", "--cascade", "--yes")
+}
+
 func TestNginx(t *testing.T) {
 	c := bed.Begin(t)
 	c.RunOnAll("systemctl enable --now nginx") // as the installation of the package leaves it
@@ -37,7 +71,6 @@ func TestNginx(t *testing.T) {
 		request: "curl -fsS -m 3 http://10.77.2.181/ | grep -q nginx",
 	}
 	s.awaitServed(c)
-	s.awaitProblem(c, s.standby(c), v1alpha1.ProblemStrayCopyStopped)
 	c.RunOnAll("systemctl disable nginx")
 	s.survivesAdministration(c)
 	s.inPlace(c, "reinstallation of an enabled unit", 0, s.reinstall) // only then does the package start it on the standby

@@ -24,6 +24,9 @@ type record struct {
 	// running describes a copy that still runs. stopped describes the last one that was stopped, at stoppedAt.
 	running, stopped string
 	stoppedAt        time.Time
+	// inherited is set from the creation of the resource until the node is first without a copy. Such a copy is older than the
+	// resource, as when a package has started its service, so stopping it is no cause for a warning.
+	inherited bool
 }
 
 // update changes the record of a target, and reports whether that changed what is reported.
@@ -61,7 +64,11 @@ func (w *Watcher) isRunning(t *target) bool {
 }
 
 func (w *Watcher) setRunning(t *target, message string) {
-	if w.update(t, func(r *record) { r.running = message }) {
+	changed := w.update(t, func(r *record) {
+		r.running = message
+		r.inherited = r.inherited && message != ""
+	})
+	if changed {
 		w.publish()
 	}
 }
@@ -69,7 +76,12 @@ func (w *Watcher) setRunning(t *target, message string) {
 func (w *Watcher) setStopped(t *target, found string) {
 	now := time.Now()
 	message := found + " outside Quorate's control; the agent stopped it at " + now.UTC().Format(time.RFC3339)
-	w.update(t, func(r *record) { r.running, r.stopped, r.stoppedAt = "", message, now })
+	w.update(t, func(r *record) {
+		if !r.inherited {
+			r.stopped, r.stoppedAt = message, now
+		}
+		r.running, r.inherited = "", false
+	})
 	w.publish()
 }
 

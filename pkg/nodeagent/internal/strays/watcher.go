@@ -75,6 +75,9 @@ func New(cfg Config) *Watcher {
 // ObjectChanged notes a change; nil stands for all objects. A change that may allow a start by hand takes effect at once.
 func (w *Watcher) ObjectChanged(obj kube.Object) {
 	w.stale.Store(true)
+	if resource, ok := obj.(*v1alpha1.Resource); ok && !resource.Status.Provisioned {
+		w.update(&target{resource: resource}, func(r *record) { r.inherited = true })
+	}
 	urgent := false
 	switch o := obj.(type) {
 	case *v1alpha1.Cluster:

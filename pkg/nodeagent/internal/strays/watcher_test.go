@@ -271,3 +271,21 @@ func TestOtherManager(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyFromBeforeTheResourceLeavesNoWarning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := run(t, func(*world) {})
+		created := w.resources[0].DeepCopy()
+		created.Status.Provisioned = false
+		w.watcher.ObjectChanged(created)
+		if got := w.after(2 * interval); got != "" || w.running["web"] {
+			t.Errorf("running %v, problems %q", w.running["web"], got)
+		}
+		w.mu.Lock()
+		w.running["web"] = true
+		w.mu.Unlock()
+		if got := w.after(2 * interval); !strings.Contains(got, "StrayCopyStopped") {
+			t.Errorf("a later copy is reported as %q", got)
+		}
+	})
+}
