@@ -80,7 +80,7 @@ func installOnKubelets(t *testing.T, r release, m method) {
 	if out := s.run(t, "kubectl get crd -o name"); out != "" {
 		t.Fatalf("the lab has installed CRDs: %s", out)
 	}
-	s.run(t, "kubectl label node --all quorate.io/agent-; kubectl create namespace shop")
+	s.run(t, "kubectl label node --all quorate.io/agent-")
 	s.installCLI(t, r.version)
 	s.run(t, guide(t, "Without a registry", "sh"))
 	m.install(t, s)
@@ -89,9 +89,20 @@ func installOnKubelets(t *testing.T, r release, m method) {
 	var err error
 	bed.Cluster, err = observe.New(bed.Kubeconfig(), "shop")
 	must(t, err)
-	must(t, bed.Start(t.Context(), failOver(t, bed, s, r.version)))
+	must(t, bed.Cluster.WaitNodes(t.Context(), timeout, v1alpha1.NodeUp, bed.Hosts...))
+	s.runWithClient(t, "Start a service")
+	lost := failOver(t, bed, s, r.version)
+	s.runWithClient(t, "Fail it over")
+	must(t, bed.Start(t.Context(), lost))
 	must(t, bed.Cluster.WaitNodes(t.Context(), timeout, v1alpha1.NodeUp, bed.Hosts...))
 	remove(t, s, m.removal)
+}
+
+// runWithClient runs a section of the guide with the lab's addresses, and with curl on the lab's client.
+func (s shell) runWithClient(t *testing.T, heading string) {
+	t.Helper()
+	script := replace(t, guide(t, heading, "sh"), "192.168.7.", "10.77.2.")
+	t.Log(s.run(t, replace(t, script, "curl ", "ssh "+lab.Client+" curl ")))
 }
 
 // remove deletes the objects as docs/how-to.md says, runs a removal section of the guide, and checks that nothing is left.
