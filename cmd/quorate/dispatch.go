@@ -1,0 +1,73 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/quorate/quorate/internal/pki"
+	"github.com/quorate/quorate/internal/standalone/server"
+)
+
+func dispatch(ctx context.Context, root *cobra.Command, args []string) error {
+	if isOwn(root, args) {
+		return root.ExecuteContext(ctx)
+	}
+	if len(args) == 0 || len(args) == 1 && slices.Contains([]string{"help", "--help", "-h"}, args[0]) {
+		root.Println("Commands for the hosts of a standalone cluster:")
+		for _, c := range root.Commands() {
+			root.Printf("  %-14s %s\n", c.Name(), c.Short)
+		}
+		root.Println()
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	return execClient(filepath.Join(filepath.Dir(self), "kubectl-quorate"), "quorate", args)
+}
+
+// isOwn reports whether the arguments run, explain or complete one of root's commands.
+func isOwn(root *cobra.Command, args []string) bool {
+	if len(args) > 0 && slices.Contains([]string{"help", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}, args[0]) {
+		args = args[1:]
+	}
+	return len(args) > 0 && slices.ContainsFunc(root.Commands(), func(c *cobra.Command) bool { return c.Name() == args[0] })
+}
+
+func kubectlCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:                "kubectl",
+		Short:              "Run the packaged kubectl against this cluster",
+		DisableFlagParsing: true,
+		RunE: func(_ *cobra.Command, args []string) error {
+			return execClient(filepath.Join(server.LibDir, "kubectl"), "kubectl", args)
+		},
+	}
+}
+
+// execClient replaces this process with a client, which uses the host's kubeconfig unless the user has chosen one.
+func execClient(path, name string, args []string) error {
+	host := pki.Host{Dir: pki.HostDir}
+	switch err := unix.Access(host.AdminKubeconfig(), unix.R_OK); {
+	case os.Getenv("KUBECONFIG") != "":
+	case err == nil:
+		_ = host.Renew(time.Now()) // if this fails and matters, the client reports the expired certificate
+		if err := os.Setenv("KUBECONFIG", host.AdminKubeconfig()); err != nil {
+			return err
+		}
+	case errors.Is(err, fs.ErrPermission) && unix.Access(clientcmd.RecommendedHomeFile, unix.R_OK) != nil:
+		fmt.Fprintf(os.Stderr, "quorate: only root can read %s: use sudo, or set KUBECONFIG\n", host.AdminKubeconfig())
+	}
+	return fmt.Errorf("running %s: %w", path, syscall.Exec(path, append([]string{name}, args...), os.Environ()))
+}

@@ -1,0 +1,35 @@
+// Command quorate creates and manages a standalone cluster. It passes every command that is not its own to kubectl-quorate.
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/go-logr/logr"
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/quorate/quorate/internal/printable"
+)
+
+func main() {
+	log.SetLogger(logr.Discard())
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	err := dispatch(ctx, command(), os.Args[1:])
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "quorate:", printable.Text(err.Error()))
+		os.Exit(1)
+	}
+}
+
+func command() *cobra.Command {
+	cmd := &cobra.Command{Use: "quorate", SilenceUsage: true, SilenceErrors: true}
+	cmd.SetOut(printable.NewWriter(os.Stdout))
+	cmd.SetErr(printable.NewWriter(os.Stderr))
+	cmd.AddCommand(initCommand(), joinCommand(), leaveCommand(), resetCommand(), controlPlaneCommand(), kubectlCommand())
+	return cmd
+}

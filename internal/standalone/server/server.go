@@ -1,0 +1,164 @@
+// Package server runs the control plane of a standalone cluster: etcd, kube-apiserver, a few of Kubernetes' controllers and the manager.
+package server
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/moby/sys/mountinfo"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/quorate/quorate/internal/pki"
+	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/internal/standalone/datadir"
+	"github.com/quorate/quorate/internal/standalone/objects"
+	"github.com/quorate/quorate/pkg/apiservers"
+	"github.com/quorate/quorate/pkg/version"
+)
+
+// LocalURL reaches the API server on its own host.
+var LocalURL = "https://127.0.0.1:" + strconv.Itoa(objects.APIPort)
+
+// Server is one run of the control plane.
+type Server struct {
+	Node string
+	// OnDisk says that the group's disk is mounted. Local data then moves there.
+	OnDisk bool
+	// Output receives the logs of all components.
+	Output *os.File
+	// Populate, if set, creates the cluster's objects. It runs after the CRDs are applied, and before the group is.
+	Populate func(context.Context) error
+
+	log      *slog.Logger
+	dir      datadir.Dir
+	settings datadir.Settings
+	own      datadir.Versions
+	pki      pki.ControlPlane
+}
+
+// run returns when ctx ends, or when etcd or the API server exits. The caller must hold the data lock.
+func (s *Server) run(ctx context.Context, onApplied func()) error {
+	if err := s.prepare(ctx); err != nil {
+		return err
+	}
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	fatal := func(err error) bool {
+		fail(err)
+		return false
+	}
+	restart := func(err error) bool {
+		s.log.Error("Restarting a component", "error", err)
+		return true
+	}
+	etcd := etcdClient(filepath.Join(RunDir, etcdSocket))
+	defer s.start(s.etcd(), fatal)()
+	// The API server would back off for a second if it came first.
+	if err := await(ctx, etcd.listens); err != nil {
+		return err
+	}
+	go s.every(ctx, 10*time.Second, "reclaim space in etcd", etcd.reclaim)
+	go s.every(ctx, pki.CheckInterval, "renew the certificates", s.ensureCertificates)
+	defer s.start(s.apiServer(), fatal)()
+	if err := s.awaitAPI(ctx); err != nil {
+		return err
+	}
+	r := &reconciler{Server: s, onApplied: onApplied}
+	if s.own != s.settings.Versions || s.Populate != nil { // the manager needs this version's CRDs
+		s.attempt(ctx, "install the manifests", r.install)
+	}
+	defer s.start(s.manager(), restart)()
+	defer s.start(s.controllerManager(), restart)()
+	if s.Populate != nil {
+		if err := s.Populate(ctx); err != nil {
+			return err
+		}
+	}
+	s.every(ctx, time.Second, "update the control plane's objects", r.step)
+	return context.Cause(ctx)
+}
+
+func (s *Server) prepare(ctx context.Context) (err error) {
+	s.log = slog.New(slog.NewTextHandler(s.Output, nil))
+	root := datadir.Default
+	if s.OnDisk {
+		if mounted, _ := mountinfo.Mounted(root.Mount()); !mounted {
+			return fmt.Errorf("the control plane's disk is not mounted on %s", root.Mount())
+		}
+		if err := root.MoveToDisk(time.Now()); err != nil {
+			s.log.Error("Failed to move the data to the disk; the API stays on this host", "error", err)
+		}
+	}
+	if s.dir, err = root.Open(s.OnDisk); err != nil {
+		return err
+	}
+	if s.settings, err = s.dir.Settings(); err != nil {
+		return err
+	}
+	if s.settings.Versions == (datadir.Versions{}) && s.Populate == nil {
+		return fmt.Errorf("%s is unfinished: repeat `quorate init` or `quorate control-plane rebuild`", s.dir)
+	}
+	kubernetes, err := proc.Output(ctx, proc.Command{Path: filepath.Join(LibDir, "kube-apiserver"), Args: []string{"--version"}})
+	if err != nil {
+		return err
+	}
+	s.own = datadir.Versions{Quorate: version.Version, Kubernetes: strings.TrimSpace(strings.TrimPrefix(kubernetes, "Kubernetes"))}
+	if err := root.Prepare(s.dir, s.settings, s.own); err != nil {
+		return err
+	}
+	s.pki = pki.ControlPlane{
+		Dir: s.dir.PKI(), RunDir: pki.RunDir, Host: pki.Host{Dir: pki.HostDir},
+		Node: s.Node, Server: LocalURL, Names: []string{s.settings.Address.Addr().String()},
+	}
+	return s.ensureCertificates(ctx)
+}
+
+func (s *Server) ensureCertificates(ctx context.Context) error { return s.pki.Ensure(ctx, time.Now()) }
+
+func (s *Server) adminConfig() (*rest.Config, error) {
+	return clientcmd.BuildConfigFromFlags(LocalURL, s.pki.Host.AdminKubeconfig())
+}
+
+// awaitAPI waits until the API server is ready. The first time, it records that etcd has data.
+func (s *Server) awaitAPI(ctx context.Context) error {
+	cfg, err := s.adminConfig()
+	if err != nil {
+		return err
+	}
+	api, err := apiservers.New(rest.AnonymousClientConfig(cfg), nil)
+	if err != nil {
+		return err
+	}
+	defer api.CloseAll()
+	if err := await(ctx, api.Probe); err != nil || s.settings.Versions != (datadir.Versions{}) {
+		return err
+	}
+	first := s.settings
+	first.Versions = s.own
+	return s.dir.SetSettings(first)
+}
+
+func await(ctx context.Context, check func(context.Context) error) error {
+	_ = wait.PollUntilContextCancel(ctx, 50*time.Millisecond, true, func(ctx context.Context) (bool, error) { return check(ctx) == nil, nil })
+	return context.Cause(ctx)
+}
+
+func (s *Server) every(ctx context.Context, interval time.Duration, what string, do func(context.Context) error) {
+	wait.UntilWithContext(ctx, func(ctx context.Context) { s.attempt(ctx, what, do) }, interval)
+}
+
+func (s *Server) attempt(ctx context.Context, what string, do func(context.Context) error) {
+	limited, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	defer cancel()
+	if err := do(limited); err != nil && ctx.Err() == nil {
+		s.log.Error("Failed to "+what+"; retrying", "error", err)
+	}
+}
