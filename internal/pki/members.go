@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/rand"
@@ -85,13 +86,10 @@ func UpdateMembers(ctx context.Context, dir string, change func(*Members) error)
 	if errors.Is(err, fileformat.ErrNewer) {
 		return err
 	}
-	if err != nil {
+	if err = cmp.Or(err, members.validate()); err != nil {
 		if members, err = recoverMembers(dir, err); err != nil {
 			return err
 		}
-	}
-	if members.Hosts == nil {
-		members.Hosts = map[string]Member{}
 	}
 	if err := change(&members); err != nil {
 		return err
@@ -108,6 +106,19 @@ func UpdateMembers(ctx context.Context, dir string, change func(*Members) error)
 		bundle = append(bundle, EncodeCertificate(members.Hosts[node].Certificate)...)
 	}
 	return writeIfChanged(filepath.Join(dir, clientCAFile), bundle)
+}
+
+// validate keeps damage out of the API server's copy: one bad certificate there prevents its start.
+func (m *Members) validate() error {
+	if len(m.Hosts) == 0 {
+		return errors.New("no host is listed")
+	}
+	for node, member := range m.Hosts {
+		if _, err := x509.ParseCertificate(member.Certificate); err != nil {
+			return fmt.Errorf("node %q: %w", node, err)
+		}
+	}
+	return nil
 }
 
 // recoverMembers rebuilds a lost or corrupt list from the API server's copy. A new cluster has neither.

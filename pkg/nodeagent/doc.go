@@ -3,6 +3,7 @@
 // interfaces:
 //
 //   - member: the membership loop, heartbeats, witness and lease
+//   - renewal: the agent's client certificate
 //   - enrol: joining the cluster, settings and heartbeat keys
 //   - groups: group reconciliation and self-fencing
 //   - journal, peerlink: decisions without the API server, and the connections between agents

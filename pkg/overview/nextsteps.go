@@ -39,7 +39,7 @@ var problemRemedies = map[string]string{
 	v1alpha1.ProblemExcluded:            "check the host's state directory, TCP to the other hosts on spec.heartbeat.port, and its access to the API server",
 	v1alpha1.ProblemMeshBlocked:         "allow TCP between the hosts on spec.heartbeat.port of the Cluster, in both directions",
 	v1alpha1.ProblemJournalPending:      "start a manager if none leads, and fix the other problems that the nodes report",
-	v1alpha1.ProblemCertificateExpiring: "issue a new certificate; put it into the agent's kubeconfig and restart the agent, or for the witness into its Secret",
+	v1alpha1.ProblemCertificateExpiring: "issue a new certificate; put it into the agent's kubeconfig, or for the witness into its Secret",
 	v1alpha1.ProblemStrayCopy:           "unless this copy is intended, stop it on the host, and find out what started it",
 	v1alpha1.ProblemStrayCopyStopped:    "find out what started it on the host, such as a package script, a timer or an operator; this warning clears by itself",
 	v1alpha1.ProblemUnitEnabled:         "run the command in the message on the host, so that only Quorate starts the unit",

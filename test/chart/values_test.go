@@ -115,6 +115,8 @@ func TestValues(t *testing.T) {
 		{"hosts of managers", "manager: {nodeSelector: {zone: a}}", deployment, podSpec + "nodeSelector", "{zone: a}"},
 		{"log level of managers", "manager: {logLevel: debug}", deployment, podSpec + "containers.0.args", "--log-level=debug"},
 		{"flags of managers", "manager: {extraArgs: [--decisions-keep=5]}", deployment, podSpec + "containers.0.args", "--decisions-keep=5"},
+		{"renewal flag", "manager: {approveAgentRenewals: true}", deployment, podSpec + "containers.0.args", "--approve-agent-renewals"},
+		{"renewal role", "manager: {approveAgentRenewals: true}", "ClusterRole/quorate-renewal-approver", "rules.2.verbs", "[approve]"},
 		{"log level of agents", "agent: {logLevel: debug}", daemonSet, podSpec + "containers.0.args", "--log-level=debug"},
 		{"flags of agents", `agent: {extraArgs: ["--server=https://b:6443"]}`, daemonSet, podSpec + "containers.0.args", "--server=https://b:6443"},
 		{"hosts of agents", `agent: {nodeSelector: {quorate.io/agent: null, zone: a}}`, daemonSet, podSpec + "nodeSelector", "{zone: a}"},
