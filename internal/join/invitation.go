@@ -68,7 +68,7 @@ func Invite(ctx context.Context, admin *rest.Config, address string, ttl time.Du
 	if err != nil {
 		return Invitation{}, fmt.Errorf("reading the cluster's CA from the kubeconfig: %w", err)
 	}
-	client, err := coreclient.NewForConfig(admin)
+	client, err := coreclient.NewForConfig(direct(admin))
 	if err != nil {
 		return Invitation{}, err
 	}

@@ -153,10 +153,16 @@ func (s server) trusts(ctx context.Context, host pki.Host, node string) (bool, e
 	return err == nil, nil
 }
 
-func requestClient(config *rest.Config) (certificatesclient.CertificateSigningRequestInterface, error) {
+// direct returns a configuration with a timeout and without a proxy: the cluster is on a local network.
+func direct(config *rest.Config) *rest.Config {
+	config = rest.CopyConfig(config)
 	config.Timeout = requestTimeout
-	config.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil } // the cluster is on a local network
-	client, err := certificatesclient.NewForConfig(config)
+	config.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil }
+	return config
+}
+
+func requestClient(config *rest.Config) (certificatesclient.CertificateSigningRequestInterface, error) {
+	client, err := certificatesclient.NewForConfig(direct(config))
 	if err != nil {
 		return nil, err
 	}
