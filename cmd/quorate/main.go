@@ -31,5 +31,6 @@ func command() *cobra.Command {
 	cmd.SetOut(printable.NewWriter(os.Stdout))
 	cmd.SetErr(printable.NewWriter(os.Stderr))
 	cmd.AddCommand(initCommand(), joinCommand(), leaveCommand(), resetCommand(), controlPlaneCommand(), kubectlCommand())
+	cmd.AddCommand(tokenCommand(), kubeconfigCommand(), certificatesCommand())
 	return cmd
 }
