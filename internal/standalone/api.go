@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -25,7 +24,6 @@ import (
 // admin is the host's connection to the API.
 type admin struct {
 	client.Client
-	config  *rest.Config
 	servers *apiservers.Servers
 }
 
@@ -35,10 +33,10 @@ func connect() (*admin, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &admin{config: servers.Config(), servers: servers}
-	a.config.Timeout = 30 * time.Second
-	a.Client, err = objects.NewClient(a.config)
-	return a, err
+	config := servers.Config()
+	config.Timeout = 30 * time.Second
+	api, err := objects.NewClient(config)
+	return &admin{api, servers}, err
 }
 
 // answers is also true for an API server that refuses this host.

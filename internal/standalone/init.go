@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/internal/join"
@@ -66,7 +67,11 @@ func (a *admin) finishInit(ctx context.Context, out io.Writer, m member) error {
 	if err := a.save(ctx, m.Node); err != nil {
 		return err
 	}
-	invitation, err := join.Invite(ctx, a.config, endpoint(m.Address.Addr().String()), join.DefaultTTL)
+	config, err := clientcmd.BuildConfigFromFlags("", credentials.AdminKubeconfig())
+	if err != nil {
+		return err
+	}
+	invitation, err := join.Invite(ctx, config, endpoint(m.Address.Addr().String()), join.DefaultTTL)
 	if err != nil {
 		return err
 	}
