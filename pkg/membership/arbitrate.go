@@ -53,21 +53,31 @@ type arbitration struct {
 	registered bool
 	since      time.Duration
 	rival      WitnessKey
+	// abstained says that the last look did not lead to a registration because of R8k.
+	abstained bool
 
 	// cannotServe is since when no client network works here, 0 when one does; yielded is when the witness was last given up for it.
 	cannotServe, yielded time.Duration
 }
 
-// W and W'.
-func (c Config) witnessHold() time.Duration { return witnessIntervals * c.Interval }
-func (c Config) witnessWait() time.Duration { return promiseFor(c.witnessHold()) }
+// The interval, W and W' of the witness in use.
+func (m *Machine) witnessInterval() time.Duration { return m.cfg.WitnessInterval(m.a.witness) }
+func (m *Machine) witnessHold() time.Duration     { return witnessIntervals * m.witnessInterval() }
+func (m *Machine) witnessWait() time.Duration     { return promiseFor(m.witnessHold()) }
 
-// WitnessWait is the longest that a stop waits for a challenge under way, by this node's clock: W' (R8).
+// shorterInterval paces retries and relaying, which must keep up with both the witness and the heartbeats.
+func (m *Machine) shorterInterval() time.Duration { return min(m.cfg.Interval, m.witnessInterval()) }
+
+// stopDelay is how long a stop waits for a challenge. It ignores the witness's own interval, because a new owner relies on this
+// bound (O4) and cannot know which interval a lost node was using.
+func (c Config) stopDelay() time.Duration { return promiseFor(witnessIntervals * c.Interval) }
+
+// WitnessWait is the longest that a stop waits for a challenge under way, by this node's clock (R8).
 func (c Config) WitnessWait() time.Duration {
 	if c.Witness.ID == 0 {
 		return 0
 	}
-	return c.witnessWait()
+	return c.stopDelay()
 }
 
 // witness is the one in use: that of the configuration, or an earlier one while a vote record still names it.
@@ -125,11 +135,23 @@ func (m *Machine) arbitrate(now time.Duration) {
 		m.ask(now, WitnessOp{Act: WitnessLoad})
 	case a.holding && len(a.victims) > 0:
 		m.ask(now, WitnessOp{Act: WitnessRemove, Victims: slices.Clone(a.victims)})
-	case a.next <= now || m.takesNow(now):
+	case m.lookDue(now):
 		m.ask(now, WitnessOp{Act: WitnessLook})
 	case a.holding && !m.content().equal(a.saved):
 		m.ask(now, WitnessOp{Act: WitnessSave, Content: m.content()})
 	}
+}
+
+// lookDue reports whether the interval has passed, or a challenge can begin or end.
+func (m *Machine) lookDue(now time.Duration) bool {
+	return m.a.next <= now || m.takesNow(now) || m.a.abstained && m.wantsWitness(now)
+}
+
+// abstains reports whether this node does not challenge for now. On a distant witness, permanent challenges would collide with the
+// holder's writes until its vote lapses (R8k). A witness without an identity gets one from the first registration (R8l).
+func (m *Machine) abstains(now time.Duration) bool {
+	distant := m.witnessInterval() > m.cfg.Interval
+	return distant && m.a.identity != 0 && !m.wantsWitness(now)
 }
 
 // relayIfDue requests a heartbeat when relayDue has passed.
@@ -141,7 +163,7 @@ func (m *Machine) relayDue(now time.Duration) time.Duration {
 	if len(m.v.Sent) == 0 || m.held(now) == 0 || !m.a.holding && !m.needsWitness() {
 		return forever
 	}
-	return m.v.Sent[len(m.v.Sent)-1].At + m.cfg.Interval*relayPercent/100
+	return m.v.Sent[len(m.v.Sent)-1].At + m.shorterInterval()*relayPercent/100
 }
 
 // ignoresWitness reports whether this node begins no operation on the witness.
@@ -181,9 +203,9 @@ func (m *Machine) challengeWait() time.Duration {
 		return 0
 	}
 	if !m.serves() {
-		return reluctance * m.cfg.witnessWait()
+		return reluctance * m.witnessWait()
 	}
-	return m.cfg.witnessWait()
+	return m.witnessWait()
 }
 
 // SetServes says whether this node can serve clients: whether any of its client networks works (R8i). It can until it is told.
@@ -205,7 +227,7 @@ func (m *Machine) wantsWitness(now time.Duration) bool {
 	if m.notReady(now) || m.v.Leaving || !m.hasVote(m.cfg.Self) || m.v.View == nil || m.a.holding {
 		return false
 	}
-	if m.a.yielded != 0 && now < m.a.yielded+reluctance*m.cfg.witnessWait() {
+	if m.a.yielded != 0 && now < m.a.yielded+reluctance*m.witnessWait() {
 		return false
 	}
 	if m.claimant(now) != 0 {

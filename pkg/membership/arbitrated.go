@@ -16,7 +16,7 @@ func (m *Machine) WitnessDone(now time.Duration, r WitnessResult) {
 		return
 	}
 	op := *a.op
-	a.op = nil
+	a.op, a.abstained = nil, false
 	switch {
 	case r.Err != "":
 		m.witnessFailed(now, r.Err)
@@ -46,7 +46,7 @@ func (m *Machine) witnessFailed(now time.Duration, err string) {
 		a.failing = max(now, 1)
 	}
 	a.reached, a.trouble, a.victims = false, err, nil
-	a.next = now + m.cfg.Interval
+	a.next = now + m.shorterInterval()
 	a.rest = a.next
 }
 
@@ -54,7 +54,7 @@ func (m *Machine) witnessDid(now time.Duration, op WitnessOp, r WitnessResult) {
 	a := &m.a
 	switch op.Act {
 	case WitnessLook:
-		a.next, a.started = max(now, a.issued+m.cfg.Interval), a.issued
+		a.next, a.started = max(now, a.issued+m.witnessInterval()), a.issued
 		if r.Identity != a.identity {
 			a.identity, a.registered = r.Identity, false // nothing that is known of another witness holds for this one
 		}
@@ -74,7 +74,7 @@ func (m *Machine) witnessDid(now time.Duration, op WitnessOp, r WitnessResult) {
 		a.until, a.victims, a.next = quorum.Lapsed, nil, now
 	case WitnessRelease:
 		m.witnessGone()
-		a.next = now + m.cfg.Interval
+		a.next = now + m.witnessInterval()
 	case WitnessLoad:
 		m.witnessRead(now, r.Content)
 	case WitnessSave:
@@ -106,7 +106,7 @@ func (m *Machine) renewWitness(now time.Duration) {
 	if a.until <= now {
 		m.stale = true
 	}
-	a.until = a.started + m.cfg.witnessHold()
+	a.until = a.started + m.witnessHold()
 	m.changed = true // R8d: the members learn of the renewal at once
 }
 
@@ -129,7 +129,9 @@ func (m *Machine) challenge(now time.Duration, r WitnessResult) {
 	case m.p.Committed == nil: // R11: no vote, no challenge
 	case !slices.Contains(r.Registered, m.witnessKey()):
 		a.registered, a.rival = false, r.Holder
-		m.ask(now, WitnessOp{Act: WitnessRegister})
+		if a.abstained = m.abstains(now); !a.abstained {
+			m.ask(now, WitnessOp{Act: WitnessRegister})
+		}
 	case !a.registered || a.rival != r.Holder:
 		a.registered, a.since, a.rival = true, now, r.Holder
 	case m.takesNow(now) && a.issued >= a.since+m.challengeWait():

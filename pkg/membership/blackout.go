@@ -61,7 +61,7 @@ func (m *Machine) beginBlackout(now, ended time.Duration) bool {
 	}
 	b := blackout{Since: ended, StopAt: ended}
 	if m.challenging() {
-		b.StopAt += m.cfg.witnessWait()
+		b.StopAt += m.cfg.stopDelay()
 	}
 	b.Until = b.StopAt + m.cfg.Blackout
 	if b.Until <= now {
@@ -140,7 +140,7 @@ func (m *Machine) yieldAfter() time.Duration {
 		return wait
 	case len(carriers) < len(connected) && slices.ContainsFunc(connected, m.reachesWitness):
 		// The carriers may win the witness and resume. They get the time of the slowest challenge (R8i).
-		return wait + reluctance*m.cfg.witnessWait()
+		return wait + reluctance*m.witnessWait()
 	}
 	return 0
 }

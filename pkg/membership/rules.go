@@ -15,6 +15,7 @@ const (
 	R8a Rule = "R8a" // nobody takes the witness without waiting
 	R8b Rule = "R8b" // the holder's vote counts only when its challengers were removed
 	R8g Rule = "R8g" // the record is on the witness, and is read from it
+	R8k Rule = "R8k" // a witness with another interval is another witness
 	R9  Rule = "R9"  // a grant is withheld only after a whole interval outside the proposal
 	R11 Rule = "R11" // no record, no vote
 	R12 Rule = "R12" // only what is durable is announced

@@ -30,7 +30,7 @@ func (m *Machine) lapse(now time.Duration) {
 	if m.beginBlackout(now, ended) {
 		return
 	}
-	until := ended + m.cfg.witnessWait()
+	until := ended + m.cfg.stopDelay()
 	if until <= now || !m.challenging() {
 		m.loseQuorum(now)
 		return

@@ -1,7 +1,9 @@
 package membership
 
 import (
+	"cmp"
 	"fmt"
+	"hash/crc32"
 	"time"
 
 	"github.com/quorate/quorate/pkg/model"
@@ -17,6 +19,22 @@ type WitnessConfig struct {
 	// Earlier are witnesses that were configured before. While a vote record names one of them, it is that one that is held, so that a
 	// change of the witness makes no gap.
 	Earlier []uint32
+	// Intervals has the time between polls for each ID that IntervalID has returned. Other witnesses follow the heartbeat interval.
+	Intervals map[uint32]time.Duration
+}
+
+// IntervalID returns the ID of a witness that has an interval of its own (R8k). The caller must keep a separate reservation for each
+// interval. A change of the interval is then a change of the witness, and no challenger waits less than the holder counts.
+func IntervalID(id uint32, interval time.Duration) uint32 {
+	if !enforced(R8k) {
+		return id
+	}
+	return max(1, crc32.ChecksumIEEE(fmt.Appendf(nil, "%d %d", id, interval)))
+}
+
+// WitnessInterval returns the time between polls of the witness with this ID.
+func (c Config) WitnessInterval(id uint32) time.Duration {
+	return cmp.Or(c.Witness.Intervals[id], c.Interval)
 }
 
 // fullWitness is how a vote record names a witness: by what is configured, and by the identity that is written on it. Two hosts whose

@@ -40,6 +40,7 @@ func TestMutation(t *testing.T) {
 		membership.R8a: {storms(contested), 4000},
 		membership.R8b: {storms(contested), 4000},
 		membership.R8g: {storms(contested), 4000},
+		membership.R8k: {intervalStorm, 200},
 		membership.R12: {storms(DefaultWeights), 50},
 		membership.R11: {afterFormation, 1},
 

@@ -28,6 +28,8 @@ type witnessDisk struct {
 	// state is the agents', of the highest version that any has saved.
 	state   any
 	version uint64
+	// writes counts the operations that rewrite an arbiter's document.
+	writes int
 	// hung stops what is under way, for one host or, under 0, for all; failed makes it fail.
 	hung, failed map[model.NodeID]bool
 	// busy are the hosts with an operation that was given up and has not ended.
@@ -79,7 +81,7 @@ func (d *witnessDisk) begin(h *Host, op membership.WitnessOp) {
 		w.version, w.state = keeper.Keeps()
 	}
 	given := false
-	d.w.After(witnessTimeout, func() {
+	d.w.After(d.w.witnessTimeout(op.Witness), func() {
 		if !given && h.life == life { // the limit includes the time that the agent takes to adopt a load
 			given = true
 			answer(membership.WitnessResult{Err: "timed out"})
@@ -139,6 +141,8 @@ func (d *witnessDisk) attempt(h *Host, boot int, w *writing, done func(membershi
 			d.w.After(20*time.Millisecond, func() { d.attempt(h, boot, w, done) })
 		case d.failed[h.id] || d.failed[0]:
 			done(membership.WitnessResult{Err: "input/output error"})
+		case d.w.opts.WitnessRoundTrip > 0:
+			d.attemptRemotely(h, w, done)
 		default:
 			r := d.effect(h, w)
 			d.w.trace("wit    %d %s %v: conflict=%t holder %v of %v", h.id, w.op.Act, w.op.Victim, r.Conflict, r.Holder, r.Registered)

@@ -22,6 +22,8 @@ type Options struct {
 	StaticVotes bool
 	// Witness configures a witness; WitnessOnly lets it alone vote (DiskOnly).
 	Witness, WitnessOnly bool
+	// WitnessRoundTrip makes the witness a distant arbiter. WitnessInterval is its own interval; 0 for none.
+	WitnessRoundTrip, WitnessInterval time.Duration
 	// SlowSaves is how much longer, at most, something takes to be on the witness.
 	SlowSaves time.Duration
 	// Blackout is how long hosts without quorum wait for it to return (R13); 0 for not at all.
@@ -86,6 +88,9 @@ func NewWorld(opts Options) *World {
 	if opts.Witness || opts.WitnessOnly {
 		w.witnesses[1] = newWitnessDisk(w)
 		w.cfg.Witness = membership.WitnessConfig{ID: 1, Only: opts.WitnessOnly}
+	}
+	if opts.WitnessInterval != 0 {
+		w.SetWitnessInterval(opts.WitnessInterval, 0)
 	}
 	var voters []model.NodeID
 	for i := range opts.Nodes {
