@@ -10,6 +10,8 @@ rules:
   resources: [secrets]
   resourceNames: [demo-witness]
   verbs: [get]
+# `kubectl quorate witness arbiter` stores the arbiter's key here.
+- {apiGroups: [""], resources: [secrets], resourceNames: [quorate-arbiter], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

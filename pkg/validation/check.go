@@ -50,6 +50,7 @@ var rules = []func(*scope) []Finding{
 	devicesTwice,        // a container with the disk of another group
 	witnessOfAGroup,     // a witness that a group uses
 	witnessTwice,        // one witness, two clusters
+	arbiterAboveLevel,   // an arbiter in a cluster with older agents
 	neverQuorate,        // votes that are never a majority
 	missingProviders,    // a name without an address, a share without a disk
 	shares,              // a share without an address, a path that cannot be shared, one share name twice
@@ -98,7 +99,7 @@ func (s *scope) check() *Findings {
 // CheckQuorum applies the rules that can find something wrong with the QuorumConfig.
 func CheckQuorum(o *snapshot.Objects) []Finding {
 	s := newScope(o)
-	found := append(neverQuorate(s), append(witnessTwice(s), witnessOfAGroup(s)...)...)
+	found := slices.Concat(neverQuorate(s), witnessTwice(s), witnessOfAGroup(s), arbiterAboveLevel(s))
 	return slices.DeleteFunc(found, func(f Finding) bool { return f.Kind != KindQuorum })
 }
 

@@ -2,12 +2,14 @@ package validation
 
 import (
 	"fmt"
+	"net/url"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // witnessOfAGroup keeps the witness and the groups apart: what decides who may run a group must not be part of what the group runs. A
@@ -21,8 +23,35 @@ func witnessOfAGroup(s *scope) []Finding {
 		return s.diskIsWitness(w.Disk)
 	case w.FileShare != nil:
 		return s.shareInMount(w.FileShare)
+	case w.Arbiter != nil:
+		return s.arbiterOnNode(w.Arbiter)
 	}
 	return nil
+}
+
+// arbiterOnNode refuses an arbiter at a node's address: the loss of that host would cost two votes.
+func (s *scope) arbiterOnNode(w *v1alpha1.ArbiterWitness) []Finding {
+	const field = "spec.witness.arbiter.url"
+	for _, n := range s.Nodes {
+		hosts := []string{n.HostNameOrDefault()}
+		for _, a := range n.Spec.Addresses {
+			hosts = append(hosts, a.Address)
+		}
+		if u, err := url.Parse(w.URL); err == nil && slices.Contains(hosts, u.Hostname()) {
+			return []Finding{aboutQuorum(s.Quorum, field, v1alpha1.QuorumReasonWitnessInUse,
+				fmt.Sprintf("%s is Node %s, whose loss would then cost two votes: run the arbiter outside of the cluster", u.Hostname(), n.Name))}
+		}
+	}
+	return nil
+}
+
+// arbiterAboveLevel refuses a witness that older agents do not know.
+func arbiterAboveLevel(s *scope) []Finding {
+	if s.Quorum == nil || s.Quorum.Spec.Mode != v1alpha1.QuorumNodeAndArbiterMajority || s.FunctionalLevel() >= version.Level3 {
+		return nil
+	}
+	return []Finding{aboutQuorum(s.Quorum, "spec.witness.arbiter", v1alpha1.ResourceReasonFunctionalLevelTooLow,
+		fmt.Sprintf("an arbiter needs functional level %d: upgrade all agents (see the Cluster's condition Upgraded)", version.Level3))}
 }
 
 func (s *scope) diskIsWitness(w *v1alpha1.DiskWitness) []Finding {

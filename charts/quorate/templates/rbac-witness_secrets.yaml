@@ -12,6 +12,8 @@ rules:
   resources: [secrets]
   resourceNames: {{ (.Values.cluster.witnessSecrets | default (list "none")) | toJson }}
   verbs: [get]
+# `kubectl quorate witness arbiter` stores the arbiter's key here.
+- {apiGroups: [""], resources: [secrets], resourceNames: [quorate-arbiter], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -14,6 +14,7 @@ const (
 	modeDisk     = string(v1alpha1.QuorumNodeAndDiskMajority)
 	modeShare    = string(v1alpha1.QuorumNodeAndFileShareMajority)
 	modeLease    = string(v1alpha1.QuorumNodeAndLeaseMajority)
+	modeArbiter  = string(v1alpha1.QuorumNodeAndArbiterMajority)
 	modeDiskOnly = string(v1alpha1.QuorumDiskOnly)
 )
 
@@ -88,6 +89,7 @@ func quorumFields() []Field {
 		Options: []Choice{
 			{modeNodes, "Nodes only"}, {modeDisk, "Nodes and a shared disk"}, {modeShare, "Nodes and a directory on an outside file server"},
 			{modeLease, "Nodes and a Lease in another Kubernetes cluster"}, {modeDiskOnly, "A shared disk only; the cluster stops if that disk fails"},
+			{modeArbiter, "Nodes and the current arbiter"},
 		},
 	}, {
 		Name: "witness-disk", Label: "Witness disk", Example: "/dev/disk/by-id/wwn-0x6001405...", required: always,
@@ -157,6 +159,11 @@ func (d *draft) quorumSpec(cluster string) v1alpha1.QuorumConfigSpec {
 		spec.Witness = &v1alpha1.Witness{Disk: &v1alpha1.DiskWitness{Device: device}}
 	case modeShare:
 		spec.Witness = &v1alpha1.Witness{FileShare: &v1alpha1.FileShareWitness{Path: d.get("witness-path")}}
+	case modeArbiter:
+		if d.currentQuorum().Mode != spec.Mode {
+			d.fail("mode", "the cluster has no arbiter yet: run `quorate-arbiter add %s` on another machine, and then the command that it prints", cluster)
+		}
+		spec.Witness = d.currentQuorum().Witness.DeepCopy()
 	case modeLease:
 		current := d.currentWitness().Lease.KubeconfigSecretRef
 		ref := v1alpha1.SecretReference{Namespace: cmp.Or(current.Namespace, v1alpha1.SystemNamespace), Name: d.secretName("lease-secret", d.get("lease-secret"))}

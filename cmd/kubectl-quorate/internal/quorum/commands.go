@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 )
 
-// Commands returns quorum, with its subcommand force.
+// Commands returns quorum, with its subcommand force, and witness.
 func Commands(env *cli.Env) []*cobra.Command {
-	return []*cobra.Command{quorumCommand(env)}
+	return []*cobra.Command{quorumCommand(env), witnessCommand(env)}
 }

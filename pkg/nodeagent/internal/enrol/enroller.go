@@ -80,7 +80,7 @@ type Enroller struct {
 	keyRef v1alpha1.SecretReference
 	// keysAt is when they were last read, keysTried when that was last attempted.
 	keysAt, keysTried time.Duration
-	kubeconfig        kubeconfig
+	witnessSecret     witnessSecret
 	// left says that the node has begun to leave because its Node is being deleted. It then applies no assignment.
 	left bool
 	// said is the last reason logged by logWaiting.
@@ -187,8 +187,7 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 		e.cfg.Workloads.Invalidate(err)
 		return false
 	}
-	e.refreshKubeconfig(ctx, w, quorum)
-	s := state.SettingsFrom(node, cluster, quorum, nodes, state.Credentials{Keys: e.keys, Kubeconfig: e.kubeconfig.content})
+	s := state.SettingsFrom(node, cluster, quorum, nodes, e.credentials(ctx, w, quorum, known))
 	if known != nil {
 		s.FunctionalLevel = max(s.FunctionalLevel, known.FunctionalLevel) // a restored backup can show a lower level
 	}

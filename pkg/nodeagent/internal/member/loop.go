@@ -256,7 +256,7 @@ func (l *Loop) arbitrate(op *membership.WitnessOp) {
 	if op == nil {
 		return
 	}
-	limit := max(leastWitnessTime, witnessLooks*l.settings.Interval)
+	limit := max(leastWitnessTime, witnessLooks*state.MembershipConfig(l.settings).WitnessInterval(op.Witness))
 	l.witness.begin(context.Background(), *op, limit, l.answer)
 }
 

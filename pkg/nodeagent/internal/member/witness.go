@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/arbiter"
+	arbiterdevice "github.com/quorate/quorate/internal/arbiter/device"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -68,7 +72,7 @@ func (w *witnesses) configure(s *state.Settings) error {
 	}
 	for id, o := range w.open {
 		same := func(n state.WitnessSettings) bool {
-			return state.WitnessID(&n) == id && slices.Equal(n.Kubeconfig, o.settings.Kubeconfig) && o.cluster == cluster
+			return reflect.DeepEqual(n, o.settings) && o.cluster == cluster
 		}
 		if !slices.ContainsFunc(wanted, same) {
 			o.async.Close()
@@ -90,6 +94,9 @@ func openDevice(ctx context.Context, s state.WitnessSettings, cluster uint64, no
 		return disk.Open(ctx, disk.Options{Device: s.Device, Cluster: cluster, Nexus: node})
 	case s.Path != "":
 		return fileshare.Open(ctx, fileshare.Options{Path: s.Path, Cluster: cluster})
+	case s.URL != "":
+		endpoint := arbiter.Endpoint{URL: s.URL, Fingerprint: s.Fingerprint, Key: strings.TrimSpace(string(s.Key))}
+		return arbiterdevice.Open(endpoint, cluster, s.Interval)
 	default:
 		return leasewitness.Open(ctx, leasewitness.Options{Kubeconfig: s.Kubeconfig, Namespace: s.Namespace, Name: s.Lease, Cluster: cluster})
 	}

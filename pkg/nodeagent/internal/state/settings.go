@@ -92,10 +92,11 @@ type NodeSettings struct {
 	OnlyPower bool `json:"onlyPower,omitempty"`
 }
 
-// Credentials are the parts of Settings that come from Secrets: the heartbeat keys, and the kubeconfig of a Lease witness.
+// Credentials are the parts of Settings that come from Secrets: the heartbeat keys, and the credential of the witness.
 type Credentials struct {
 	Keys       [][]byte
 	Kubeconfig []byte
+	ArbiterKey []byte
 }
 
 // SettingsFrom builds the settings from API objects. quorum may be nil.
@@ -108,7 +109,7 @@ func SettingsFrom(
 		Interval: defaultInterval, Threshold: defaultThreshold, Port: heartbeat.DefaultPort, SelfFence: defaultSelfFence,
 		DynamicVotes: true, Keys: secrets.Keys, Autonomy: cluster.Spec.Autonomy == v1alpha1.AutonomyEnabled,
 	}
-	s.Witness, s.WitnessOnly = witnessFrom(quorum, secrets.Kubeconfig)
+	s.Witness, s.WitnessOnly = witnessFrom(quorum, secrets)
 	if hb.Interval != nil {
 		s.Interval = hb.Interval.Duration
 	}

@@ -3,12 +3,13 @@ package state
 import (
 	"hash/fnv"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/membership"
 )
 
-// WitnessSettings is a witness as the QuorumConfig names it. Exactly one of Device, Path and Lease is set.
+// WitnessSettings is a witness as the QuorumConfig names it. Exactly one of Device, Path, Lease and URL is set.
 type WitnessSettings struct {
 	// Device of a disk witness.
 	Device string `json:"device,omitempty"`
@@ -18,6 +19,11 @@ type WitnessSettings struct {
 	Namespace  string `json:"namespace,omitempty"`
 	Lease      string `json:"lease,omitempty"`
 	Kubeconfig []byte `json:"kubeconfig,omitempty"`
+	// URL, Fingerprint and Key are the cluster's account on an arbiter, and Interval is the time between polls.
+	URL         string        `json:"url,omitempty"`
+	Fingerprint string        `json:"fingerprint,omitempty"`
+	Key         []byte        `json:"key,omitempty"`
+	Interval    time.Duration `json:"interval,omitempty"`
 }
 
 // String names it for messages.
@@ -27,6 +33,8 @@ func (w *WitnessSettings) String() string {
 		return "disk " + w.Device
 	case w.Path != "":
 		return "file share " + w.Path
+	case w.URL != "":
+		return "arbiter " + w.URL
 	default:
 		return "Lease " + w.Namespace + "/" + w.Lease
 	}
@@ -39,11 +47,14 @@ func WitnessID(w *WitnessSettings) uint32 {
 	}
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(w.String())) // a hash never fails
+	if w.Interval != 0 {
+		return membership.IntervalID(h.Sum32(), w.Interval)
+	}
 	return max(1, h.Sum32())
 }
 
-// witnessFrom reads a QuorumConfig; kubeconfig is the content of the Secret that a Lease witness names.
-func witnessFrom(q *v1alpha1.QuorumConfig, kubeconfig []byte) (w *WitnessSettings, only bool) {
+// witnessFrom reads a QuorumConfig.
+func witnessFrom(q *v1alpha1.QuorumConfig, secrets Credentials) (w *WitnessSettings, only bool) {
 	if q == nil || q.Spec.Witness == nil || q.Spec.Mode == "" || q.Spec.Mode == v1alpha1.QuorumNodeMajority {
 		return nil, false
 	}
@@ -53,7 +64,13 @@ func witnessFrom(q *v1alpha1.QuorumConfig, kubeconfig []byte) (w *WitnessSetting
 	case s.FileShare != nil:
 		return &WitnessSettings{Path: s.FileShare.Path}, false
 	case s.Lease != nil:
-		return &WitnessSettings{Namespace: s.Lease.Namespace, Lease: s.Lease.Name, Kubeconfig: kubeconfig}, false
+		return &WitnessSettings{Namespace: s.Lease.Namespace, Lease: s.Lease.Name, Kubeconfig: secrets.Kubeconfig}, false
+	case s.Arbiter != nil:
+		w = &WitnessSettings{URL: s.Arbiter.URL, Fingerprint: s.Arbiter.Fingerprint, Key: secrets.ArbiterKey, Interval: v1alpha1.DefaultArbiterInterval}
+		if s.Arbiter.Interval != nil {
+			w.Interval = s.Arbiter.Interval.Duration
+		}
+		return w, false
 	}
 	return nil, false
 }
@@ -94,8 +111,20 @@ func WitnessName(s *Settings, id uint32) string {
 // witnessConfig is the machine's part of the settings.
 func (s *Settings) witnessConfig() membership.WitnessConfig {
 	c := membership.WitnessConfig{ID: WitnessID(s.Witness), Only: s.WitnessOnly}
+	addInterval(&c, s.Witness)
 	for i := range s.EarlierWitnesses {
+		addInterval(&c, &s.EarlierWitnesses[i])
 		c.Earlier = append(c.Earlier, WitnessID(&s.EarlierWitnesses[i]))
 	}
 	return c
+}
+
+func addInterval(c *membership.WitnessConfig, w *WitnessSettings) {
+	if w == nil || w.Interval == 0 {
+		return
+	}
+	if c.Intervals == nil {
+		c.Intervals = map[uint32]time.Duration{}
+	}
+	c.Intervals[WitnessID(w)] = w.Interval
 }

@@ -61,7 +61,7 @@ var (
 		"QuorumConfig": {
 			description,
 			{Path: "mode", Label: "Mode", Hint: "Set the witness in the YAML below.", Options: oneOf(v1alpha1.QuorumNodeMajority, v1alpha1.QuorumNodeAndDiskMajority,
-				v1alpha1.QuorumNodeAndFileShareMajority, v1alpha1.QuorumNodeAndLeaseMajority, v1alpha1.QuorumDiskOnly)},
+				v1alpha1.QuorumNodeAndFileShareMajority, v1alpha1.QuorumNodeAndLeaseMajority, v1alpha1.QuorumNodeAndArbiterMajority, v1alpha1.QuorumDiskOnly)},
 			{Path: "dynamicVotes", Label: "Dynamic votes", syntax: boolean, Options: yesOrNo, Hint: "Keeps quorum as nodes leave one at a time."},
 		},
 		"Node": {
