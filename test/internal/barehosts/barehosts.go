@@ -41,6 +41,11 @@ func Connect(ctx context.Context, l *lab.Lab, host string) error {
 	if err != nil {
 		return err
 	}
+	return ConnectWith(ctx, l, host, text)
+}
+
+// ConnectWith is Connect for a self-contained kubeconfig that the caller has read from the host.
+func ConnectWith(ctx context.Context, l *lab.Lab, host, text string) error {
 	config, err := clientcmd.Load([]byte(text))
 	if err != nil {
 		return fmt.Errorf("the kubeconfig of %s: %w", host, err)
