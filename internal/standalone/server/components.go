@@ -24,12 +24,14 @@ const (
 	etcdSocket = "etcd:0"
 	// etcdQuota leaves room on a disk of 1 GiB for the write-ahead log and for a defragmentation.
 	etcdQuota = 256 << 20
+	// gcTarget trades CPU time for memory. Unlike a memory limit, it also suits a large cluster.
+	gcTarget = "GOGC=35"
 )
 
 // component is a program of the control plane.
 type component struct {
-	name      string
-	args, env []string
+	name string
+	args []string
 	// grace is the time between SIGTERM and SIGKILL.
 	grace time.Duration
 }
@@ -108,7 +110,7 @@ func (s *Server) runOnce(ctx context.Context, c component) error {
 	}
 	// The environment is clean because etcd reads ETCD_* and the clients read HTTPS_PROXY.
 	err := proc.Run(alive, proc.Command{
-		Path: filepath.Join(LibDir, c.name), Args: c.args, Env: c.env, CleanEnv: true, Dir: RunDir,
+		Path: filepath.Join(LibDir, c.name), Args: c.args, Env: []string{gcTarget}, CleanEnv: true, Dir: RunDir,
 		Stdout: s.Output, Stderr: s.Output, OnStart: func(pid int) { go terminate(pid) },
 	})
 	if err != nil {
