@@ -17,6 +17,8 @@ const (
 	// ownersPatience is how long the next owner is given to report by itself: in a failover it is quicker, and no write is needed. With a thousand
 	// groups at once it is not, and each write more keeps the assignments of others waiting.
 	ownersPatience = 30 * time.Second
+	// deferredPatience replaces it once the group is online: after a large failover, its owner writes the resources last (J8).
+	deferredPatience = 2 * time.Minute
 )
 
 // disown strikes out what a dead owner has said: the resource is Unknown, at the epoch of the assignment that followed. Its next owner
@@ -31,6 +33,9 @@ func (r *Reconciler) disown(ctx context.Context, at *pass, res *v1alpha1.Resourc
 	wait := patience
 	if a.Node != "" && at.view != nil && member(at.view, a) {
 		wait = ownersPatience
+		if group.Status.State == v1alpha1.GroupOnline {
+			wait = deferredPatience
+		}
 	}
 	if age := at.now.Sub(a.Time); age < wait && int64(a.Epoch) > res.Status.Epoch {
 		return res, max(wait-age, time.Millisecond), nil

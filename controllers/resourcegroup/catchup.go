@@ -50,13 +50,16 @@ func (r *Reconciler) catchUp(ctx context.Context, o *snapshot.Objects) error {
 	if err != nil {
 		return fmt.Errorf("cluster %s: %w", o.Name, err)
 	}
-	outcomes := r.withOutcomes(o, entries)
+	completed := r.addOutcomes(o, entries)
+	if err := r.summarize(inventory.AtOnce(ctx), o, completed); err != nil {
+		return err
+	}
 	written := r.Precedence.Decide()
 	err = r.writePage(inventory.AtOnce(ctx), o, entries)
 	if written(); err != nil {
 		return err
 	}
-	r.pageWritten(o, token, outcomes)
+	r.pageWritten(o.Name, token)
 	acknowledged := o.Cluster.DeepCopy()
 	acknowledged.Status.JournalWritten = token
 	// Whoever else writes this status counts what has just been written: with a lock on its version, a busy cluster could never be acknowledged.

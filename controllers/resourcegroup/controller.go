@@ -51,6 +51,8 @@ type Reconciler struct {
 	unreported sync.Map
 	// replays holds a *bulkReplay by the cluster's name.
 	replays sync.Map
+	// lateResources has the names of the clusters whose resource statuses are still arriving after a large replay.
+	lateResources sync.Map
 }
 
 // memory is what is remembered of the cluster's last round. One round at a time is made of a cluster.
@@ -106,7 +108,7 @@ func (r *Reconciler) decide(ctx context.Context, o *snapshot.Objects, now time.T
 		// What was decided without the API server comes first. Its end is a change of a Node, which brings the next round.
 		r.memory(o.Name).Forget()
 		r.unheard.Delete(o.Name)
-		if r.awaitsResources(o, now) {
+		if r.awaitsOutcomes(o, now) {
 			return ctrl.Result{RequeueAfter: awaitedAgain}, nil
 		}
 		return outcomeOf(r.catchUp(ctx, o))
@@ -115,6 +117,7 @@ func (r *Reconciler) decide(ctx context.Context, o *snapshot.Objects, now time.T
 	if r.awaitsReports(o, now) || r.awaitsJournal(o, now) {
 		return ctrl.Result{RequeueAfter: awaitedAgain}, nil
 	}
+	r.bridgeResources(o)
 	highestView := r.Inventory.Liveness.HighestView(o.Name)
 	memory := r.memory(o.Name)
 	round := memory.Round(o, highestView, now)

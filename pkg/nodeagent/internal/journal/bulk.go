@@ -11,7 +11,7 @@ import (
 
 // restOfPage is for how many of the machine's paces nothing is added to the journal before it is published while the API server is there: to write
 // down where thousands of groups are takes the CPU that they need to get there.
-const restOfPage = 8
+const restOfPage = 4
 
 // manyFor is how many groups a view must lose for its members to decide themselves although an API server is there (rule J11); 0 while one of them is
 // not connected, since it could not take part.

@@ -235,6 +235,7 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 	if p.lastNode != nil && (o.before == nil || o.before.View == nil || newerView(p.lastNode.View, o.before.View)) {
 		o.before = p.lastNode // the cache has not caught up with our own last write
 	}
+	p.withholdOnline(w, o.Reports)
 	status := AgentStatus(o)
 	if err := p.remember(w, o, status); err != nil {
 		return err

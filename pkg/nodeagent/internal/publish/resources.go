@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 )
 
 // forget drops what was said of a resource that is gone.
@@ -72,7 +73,7 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 	report, found := p.reportOn(key, object)
 	last, wrote := p.written[key]
 	p.mu.Unlock()
-	if p.cfg.Throttle.defers(w, model.GroupKey{Namespace: report.Group.Namespace, Name: report.Group.Name}, p.now()) {
+	if p.defers(w, &report) {
 		p.resources.AddAfter(key, throttlePause)
 		return nil
 	}
@@ -164,4 +165,10 @@ func (p *Publisher) writeIfChanged(
 	}
 	p.written[key] = w
 	return nil
+}
+
+// defers reports whether the statuses of a group's resources wait for a large failover. Those of a failed group never do.
+func (p *Publisher) defers(w *apicache.Reader, report *monitor.GroupReport) bool {
+	failed := slices.ContainsFunc(report.Resources, func(r lifecycle.ResourceReport) bool { return r.State == model.ResourceFailed })
+	return !failed && p.cfg.Throttle.defers(w, model.GroupKey{Namespace: report.Group.Namespace, Name: report.Group.Name}, p.now())
 }

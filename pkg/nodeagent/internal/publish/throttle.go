@@ -21,8 +21,8 @@ const (
 	throttlePause    = 500 * time.Millisecond
 	// throttleRest is the pause between two writes of the Node's status meanwhile. With a thousand groups it is the largest object of all.
 	throttleRest = 3 * time.Second
-	// sessionLimit replaces throttleLimit for resources when the agents have decided themselves. It only gives the groups time to
-	// start, because the manager replays a large journal after their resources' statuses.
+	// sessionLimit replaces throttleLimit for the Node when the agents have decided themselves. It only gives the groups time to
+	// start, because the manager replays a large journal from the Nodes' statuses.
 	sessionLimit = 3 * time.Second
 )
 
@@ -53,7 +53,7 @@ func (t *Throttle) defers(w *apicache.Reader, group model.GroupKey, now time.Tim
 	if s.View == nil || now.Sub(s.Installed) > throttleLimit {
 		return false
 	}
-	if group != (model.GroupKey{}) && now.Sub(s.Installed) > sessionLimit && (s.Pending || s.MembersPending()) {
+	if group == (model.GroupKey{}) && now.Sub(s.Installed) > sessionLimit && (s.Pending || s.MembersPending()) {
 		return false
 	}
 	t.mu.Lock()
