@@ -18,7 +18,7 @@ spec:
   allowedResourceTypes:
   - name: web
     namespaces: [demo]
-    types: [LoopbackDisk, IPAddress, GenericService, GenericApplication]
+    types: [LoopbackDisk, IPAddress, GenericService, GenericApplication, PostgreSQL, OCF]
     mountRoots: [/srv/quorate]
     devices: ["/array/disk-*.img"]
 ---
