@@ -18,6 +18,8 @@ const (
 	gracePeriod = 3 * time.Second
 	// pollBackoff is the ratio of the pause to the duration of a poll. It limits the load on a large cluster.
 	pollBackoff = 4
+	// maxPause bounds that pause, because a poll is also slow when the API server moves to another host.
+	maxPause = 2 * time.Second
 	// CleanupTimeout bounds the requests that follow an unsuccessful wait.
 	CleanupTimeout = 5 * time.Second
 )
@@ -67,7 +69,7 @@ func (a *Waiter) Wait(ctx context.Context) (missing []string, err error) {
 				return missing, err
 			}
 		}
-		if tick.Sleep(ctx, max(PollInterval, pollBackoff*time.Since(looked))) != nil {
+		if tick.Sleep(ctx, min(maxPause, max(PollInterval, pollBackoff*time.Since(looked)))) != nil {
 			return missing, nil
 		}
 	}
