@@ -10,10 +10,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/client-go/util/cert"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
@@ -101,6 +103,9 @@ func readProfile(path string) (Profile, error) {
 	certificate := k.certificate()
 	if certificate == nil {
 		return Profile{}, fmt.Errorf("%s has no usable client certificate", path)
+	}
+	if _, err := cert.ParseCertsPEM(k.ca()); err != nil || slices.Contains(k.servers(), "") {
+		return Profile{}, fmt.Errorf("%s lacks the cluster's CA or address", path)
 	}
 	node, byHost := strings.CutPrefix(certificate.Issuer.CommonName, HostPrefix)
 	if !byHost {

@@ -119,6 +119,18 @@ func TestDamagedFileIsRestored(t *testing.T) {
 	}
 }
 
+func TestDamageDoesNotSpread(t *testing.T) {
+	h := newCluster(t).Host
+	k, err := readKubeconfig(h.AgentKubeconfig())
+	must(t, err)
+	ca := k.ca()
+	k.setServers(ca[:100], servers)
+	must(t, errors.Join(k.write(h.AgentKubeconfig()), h.Renew(start)))
+	if profile, err := readProfile(h.AgentKubeconfig()); err != nil || !slices.Equal(profile.CA, ca) {
+		t.Errorf("the CA was not restored from admin.conf: %v", err)
+	}
+}
+
 func TestNewerListIsNotReplaced(t *testing.T) {
 	c := newCluster(t)
 	must(t, os.WriteFile(filepath.Join(c.Dir, membersFile), []byte(`{"format":2}`), 0o600))
