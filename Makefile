@@ -171,7 +171,7 @@ fuzz: ## Fuzz every parser of outside data for a while each (FUZZTIME=30s).
 ##@ Benchmarks (they use the source build of Kubernetes, so that results are comparable)
 
 .PHONY: bench
-bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-ui bench-lint ## Run every benchmark.
+bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-standalone bench-ui bench-lint ## Run every benchmark.
 
 .PHONY: bench-failover
 bench-failover: build source-controlplane ## Time failovers, moves and restarts in the lab, by phase (N=5 repetitions).
@@ -219,6 +219,11 @@ bench-shares: build source-controlplane servers vm ## Measure the file server's 
 bench-replicated: build source-controlplane ## Time failover and switchover of replicated PostgreSQL, compared with Patroni (N=5).
 	@hack/setup.sh patroni:/usr/bin/patroni python3-etcd:/usr/lib/python3/dist-packages/etcd etcd-server:/usr/bin/etcd
 	@$(SUDO) QUORATE_BIN=$(BIN) KUBEBUILDER_ASSETS=$(KUBEBUILDER_ASSETS) $(BIN)/quorate-lab bench --replicated --repetitions $(N)
+
+.PHONY: bench-standalone
+bench-standalone: packages stock-host ## Measure a standalone cluster: set-up, power cuts of the API's host, and memory (N=5).
+	@go build -o $(BIN)/bench-standalone ./test/bench/standalone
+	@$(SUDO) QUORATE_BIN=$(BIN) $(BIN)/bench-standalone -repetitions $(N)
 
 .PHONY: bench-quorum
 bench-quorum: build source-controlplane ## Time view agreement, heartbeats of 3, 16 and 64 nodes, and two hosts with a disk witness (N=5).

@@ -208,4 +208,7 @@ stage_race() {
 
 stage_fuzz() { FUZZTIME=10s gate -check fuzz -- hack/fuzz.sh; }
 
-stage_dist() { go_test ./test/dist; }
+stage_dist() {
+  go_test ./test/dist
+  QUORATE_POWER_CUTS=1 only ./test/e2e/standalone TestPowerCuts
+}

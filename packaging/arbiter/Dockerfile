@@ -12,6 +12,7 @@ LABEL org.opencontainers.image.title="Quorate arbiter" \
       org.opencontainers.image.revision="$REVISION"
 ENV PATH=/usr/local/bin
 COPY $TARGETOS/$TARGETARCH/ /usr/local/bin/
+COPY empty /var/lib
 COPY --chown=65532:65532 empty /var/lib/quorate-arbiter
 VOLUME /var/lib/quorate-arbiter
 EXPOSE 3344

@@ -59,15 +59,15 @@ func TestChecksums(t *testing.T) {
 		}
 	}
 	sameItems(t, "SHA256SUMS", slices.Collect(strings.Lines(string(read(t, r.file(t, "SHA256SUMS"))))), want)
-	// The image, its bill of materials, the chart, install.yaml and the krew manifest; then the archives and the packages.
-	if count := 5 + len(r.platforms) + 4*len(r.architectures()); len(want) != count {
+	// Two images, their bills of materials, the chart, install.yaml and the krew manifest; then the archives and the packages.
+	if count := 7 + len(r.platforms) + 8*len(r.architectures()); len(want) != count {
 		t.Errorf("there are %d artifacts, want %d", len(want), count)
 	}
 }
 
 func TestImage(t *testing.T) {
 	r := built(t)
-	name, images := r.images(t)
+	name, images := r.images(t, "quorate")
 	if !strings.HasSuffix("/"+name, "/"+strings.TrimPrefix(r.image, "docker.io/")) {
 		t.Errorf("the image is named %s, want %s", name, r.image)
 	}
@@ -87,6 +87,16 @@ func TestImage(t *testing.T) {
 				t.Errorf("the bill of materials lacks %s for %s", program, architecture)
 			}
 		}
+	}
+}
+
+func TestArbiterImage(t *testing.T) {
+	r := built(t)
+	_, images := r.images(t, "quorate-arbiter")
+	for _, architecture := range r.architectures() {
+		files := images["linux/"+architecture]
+		sameItems(t, "the arbiter's image", keys(files), []string{"usr/local/bin/quorate-arbiter"})
+		checkBinary(t, files["usr/local/bin/quorate-arbiter"], "arbiter", "linux/"+architecture)
 	}
 }
 
@@ -131,6 +141,32 @@ var packages = []struct {
 		"-rwxr-xr-x /usr/bin/kubectl_complete-quorate",
 		"l /usr/bin/quoratectl -> kubectl-quorate",
 	}},
+	{"quorate", "quorate", []string{
+		"-rwxr-xr-x /usr/bin/quorate",
+		"-rwxr-xr-x /usr/bin/quorate-agent",
+		"-rwxr-xr-x /usr/bin/kubectl-quorate",
+		"-rwxr-xr-x /usr/bin/kubectl_complete-quorate",
+		"l /usr/bin/quoratectl -> kubectl-quorate",
+		"-rwxr-xr-x /usr/lib/quorate/quorate-manager",
+		"-rwxr-xr-x /usr/lib/quorate/controlplane",
+		"l /usr/lib/quorate/etcd -> controlplane",
+		"l /usr/lib/quorate/kube-apiserver -> controlplane",
+		"l /usr/lib/quorate/kube-controller-manager -> controlplane",
+		"l /usr/lib/quorate/kubectl -> controlplane",
+		"-rw-r--r-- /usr/lib/systemd/system/quorate-agent.service",
+		"-rw-r--r-- /usr/lib/systemd/system/quorate-shutdown.service",
+		"-rw-r--r-- /usr/lib/systemd/system/quorate-save.service",
+		"-rw-r--r-- /usr/lib/systemd/system/quorate-save.timer",
+		"-rw-r--r-- /etc/default/quorate-agent",
+		"drwx------ /etc/quorate",
+		"-rw-r--r-- /usr/share/doc/quorate/README",
+		"-rw-r--r-- /usr/share/doc/quorate/THIRD-PARTY-LICENSES",
+	}},
+	{"quorate-arbiter", "arbiter", []string{
+		"-rwxr-xr-x /usr/bin/quorate-arbiter",
+		"-rw-r--r-- /usr/lib/systemd/system/quorate-arbiter.service",
+		"-rw-r--r-- /usr/share/doc/quorate-arbiter/THIRD-PARTY-LICENSES",
+	}},
 }
 
 // listed converts a package's ls-like listing to the form of packages.files. It omits directories with the usual mode.
@@ -168,7 +204,11 @@ func TestPackages(t *testing.T) {
 				t.Errorf("%s is %s, want %s", rpm, got, want)
 			}
 
-			binary := untar(t, []byte(output(t, "dpkg-deb", "--fsys-tarfile", deb)))["usr/bin/"+p.name]
+			files := untar(t, []byte(output(t, "dpkg-deb", "--fsys-tarfile", deb)))
+			if p.name == "quorate" {
+				checkBinary(t, files["usr/lib/quorate/controlplane"], "standalone", "linux/"+architecture)
+			}
+			binary := files["usr/bin/"+p.name]
 			checkBinary(t, binary, p.command, "linux/"+architecture)
 			if !strings.Contains(query("--dump"), checksum(binary)) {
 				t.Errorf("%s and %s have different binaries", deb, rpm)

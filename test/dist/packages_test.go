@@ -42,7 +42,7 @@ func TestInstallPackages(t *testing.T) {
 func labBinaries(t *testing.T, r release) string {
 	t.Helper()
 	dir := t.TempDir()
-	_, images := r.images(t)
+	_, images := r.images(t, "quorate")
 	for _, name := range []string{"quorate-manager", "quorate-agent"} {
 		must(t, os.WriteFile(filepath.Join(dir, name), images["linux/"+runtime.GOARCH]["usr/local/bin/"+name], 0o755))
 	}

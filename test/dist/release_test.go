@@ -84,7 +84,7 @@ var rpmArchitecture = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 
 func (r release) rpm(t *testing.T, name, architecture string) string {
 	t.Helper()
-	return r.file(t, name+"-*."+rpmArchitecture[architecture]+".rpm")
+	return r.file(t, name+"-[0-9]*."+rpmArchitecture[architecture]+".rpm")
 }
 
 // ociEntry has the fields that the tests read from an OCI index, manifest, descriptor or configuration.
@@ -96,10 +96,10 @@ type ociEntry struct {
 	OS, Architecture  string
 }
 
-// images returns the name in the image archive, and the files of each platform's image.
-func (r release) images(t *testing.T) (string, map[string]map[string][]byte) {
+// images returns the name in a product's image archive, and the files of each platform's image.
+func (r release) images(t *testing.T, product string) (string, map[string]map[string][]byte) {
 	t.Helper()
-	archive := untar(t, read(t, r.file(t, "quorate-image_"+r.version+".tar")))
+	archive := untar(t, read(t, r.file(t, product+"-image_"+r.version+".tar")))
 	blob := func(e ociEntry) []byte { return archive["blobs/"+strings.Replace(e.Digest, ":", "/", 1)] }
 	decode := func(raw []byte) (e ociEntry) {
 		must(t, json.Unmarshal(raw, &e))
@@ -143,7 +143,7 @@ func output(t *testing.T, program string, args ...string) string {
 	return string(out)
 }
 
-// untar returns the regular files of a tar archive, which may be gzipped. They must belong to root.
+// untar returns the regular files of a tar archive, which may be gzipped. All but the arbiter's state must belong to root.
 func untar(t *testing.T, raw []byte) map[string][]byte {
 	t.Helper()
 	var in io.Reader = bytes.NewReader(raw)
@@ -157,8 +157,12 @@ func untar(t *testing.T, raw []byte) map[string][]byte {
 			return files
 		}
 		must(t, err)
-		if header.Uid != 0 || header.Gid != 0 {
-			t.Errorf("%s belongs to %d:%d, want root", header.Name, header.Uid, header.Gid)
+		owner := 0
+		if path.Clean(header.Name) == "var/lib/quorate-arbiter" {
+			owner = 65532
+		}
+		if header.Uid != owner || header.Gid != owner {
+			t.Errorf("%s belongs to %d:%d, want %d", header.Name, header.Uid, header.Gid, owner)
 		}
 		if header.Typeflag == tar.TypeReg {
 			files[path.Clean(header.Name)], err = io.ReadAll(archive)

@@ -2,6 +2,7 @@ package e2etest
 
 import (
 	"context"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -16,7 +17,10 @@ import (
 // Bare starts stock hosts for one test, with no API server and nothing installed. Methods that use the API need [Test.Connect].
 func Bare(t *testing.T, hosts int) *Test {
 	t.Helper()
-	need.Test(t, need.Built("packages", "packages"), need.Built("stock-host", "stock-host"))
+	need.Test(t, need.Built("stock-host", "stock-host"))
+	if os.Getenv("QUORATE_DIST") == "" {
+		need.Test(t, need.Built("packages", "packages"))
+	}
 	s := &Suite{Options: barehosts.Options("bare", hosts)}
 	s.stopAfter(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
