@@ -20,7 +20,7 @@ type Hosts interface {
 
 // AgentStatus asks the agent of a host how it stands, which needs no API server.
 func AgentStatus(ctx context.Context, on Hosts, host string) (*nodeagent.LocalStatus, error) {
-	out, err := on.Exec(ctx, host, "/opt/quorate/bin/quorate-agent", "status", "-o", "json")
+	out, err := on.Exec(ctx, host, "quorate-agent", "status", "-o", "json")
 	if err != nil {
 		return nil, err
 	}

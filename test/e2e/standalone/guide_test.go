@@ -65,14 +65,12 @@ func TestGuide(t *testing.T) {
 		{"third host", g.addHost},
 		{"package removal", g.removePackages},
 	} {
-		passed := c.Step(step.name, func(c *e2etest.Test) {
+		c.Step(step.name, func(c *e2etest.Test) {
+			c.Defer((*e2etest.Test).RepairLab)
 			step.run(c)
-			g.settle(c)
-			g.wantService(c)
 		})
-		if !passed {
-			return
-		}
+		g.settle(c)
+		g.wantService(c)
 	}
 	for _, step := range g.guide.Remaining {
 		c.Errorf("line %d of the guide was not typed: %s", step.Line, step.Command)
@@ -194,7 +192,6 @@ func (g *guidedCluster) partition(c *e2etest.Test) {
 	c.AwaitOnline("web", standby)
 	c.Host(active).Run(nothingRuns)
 	g.wantService(c)
-	c.RepairLab()
 }
 
 func (g *guidedCluster) loseArbiter(c *e2etest.Test) {

@@ -98,7 +98,7 @@ func (g *Guide) typeLine(ctx context.Context, line string) (err error) {
 		return err
 	case strings.HasPrefix(command, "apt install") && strings.HasSuffix(command, " nginx"):
 		// The hosts have no mirror, so nginx is preinstalled. A real installation would enable and start it.
-		command += "; systemctl enable --quiet --now nginx"
+		command = "yes | " + command + "; systemctl enable --quiet --now nginx"
 	}
 	script := "exec 2>&1\n"
 	if host != lab.Client {
