@@ -14,6 +14,7 @@ var processStarters = map[string]string{
 	"internal/proc/":   "it is the runner",
 	"cmd/agent/lvm.go": "the operator's LVM command needs the terminal",
 	"cmd/kubectl-quorate/internal/recovery/restore.go": "the CLI also runs on systems other than Linux",
+	"cmd/kubectl-quorate/internal/roll/execute.go":     "the operator's command needs the terminal, also on systems other than Linux",
 	"internal/containerinit/":                          "process 1 of a container reaps all children itself",
 	"internal/diskhealth/child.go":                     "the probing child is the agent's binary, and keeps its OOM score",
 	"pkg/nodeagent/internal/process/supervisor.go":     "the guardian is the agent's binary, and keeps its OOM score",

@@ -45,6 +45,10 @@ var views = []struct{ from, link, shows string }{
 	{"/create", "/create/container", "Manifests"},
 	{"/create", "/create/file-share", "Manifests"},
 	{"/create", "/create/load-balancer", "Manifests"},
+	{"/create", "/create/postgresql", "Manifests"},
+	{"/create", "/create/replicated-disk", "Manifests"},
+	{"/create", "/create/ocf", "Manifests"},
+	{"/create", "/create/fencing", "Manifests"},
 }
 
 // TestConsoleViews reaches every view with the keys Tab and Enter, and checks that it fits each screen.

@@ -41,4 +41,4 @@ metadata: {name: everywhere, namespace: demo}
 spec:
   groupName: everywhere
   type: GenericApplication
-  genericApplication: {mode: Daemon, command: [/bin/sleep, infinity]}
+  genericApplication: {mode: Daemon, command: [/bin/sleep, 365d]}
