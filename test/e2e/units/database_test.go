@@ -47,7 +47,7 @@ func follow(c *e2etest.Test, instructions string) (printed string) {
 		if !strings.HasPrefix(strings.TrimSpace(line), "kubectl ") {
 			continue
 		}
-		cmd := exec.CommandContext(c.Ctx, "sh", "-c", line)
+		cmd := exec.CommandContext(c.Ctx, "bash", "-e", "-o", "pipefail", "-c", line)
 		cmd.Env = []string{"PATH=" + lab.ControlPlaneDir() + ":/usr/bin:/bin", "HOME=" + c.TempDir(), "KUBECONFIG=" + beside.AdminKubeconfig(c.T, c.Lab)}
 		out, err := cmd.CombinedOutput()
 		if printed = string(out); err != nil {
