@@ -42,10 +42,11 @@ func newInCluster(config *rest.Config, others []string) (*Servers, error) {
 }
 
 // Discover keeps the list of servers up to date from the EndpointSlice default/kubernetes until ctx ends. The Service keeps
-// routing to a dead server for up to 25 s, so it is used only while no server answers directly. Discover returns at once if
-// the servers come from a kubeconfig or were named explicitly.
+// routing to a dead server for up to 25 s, so it is used only while no server answers directly. If several servers come
+// from a kubeconfig, Discover follows that file instead. In all other cases it returns at once.
 func (s *Servers) Discover(ctx context.Context, log logr.Logger) {
 	if !s.behindService {
+		s.followKubeconfig(ctx)
 		return
 	}
 	ticker := time.NewTicker(discoverInterval)

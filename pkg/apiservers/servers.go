@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"golang.org/x/time/rate"
 	"k8s.io/client-go/rest"
 )
 
@@ -173,8 +174,11 @@ func (s *Servers) after(one *server) []*server {
 
 // LogSwitches tells the log when another server is taken into use.
 func (s *Servers) LogSwitches(log logr.Logger) {
+	limit := rate.NewLimiter(rate.Every(5*time.Second), 5) // while all are down, every request tries each one
 	s.OnSwitch(func(from, to string, why error) {
-		log.Info("Switched to another API server", "from", from, "to", to, "reason", why.Error())
+		if limit.Allow() {
+			log.Info("Switched to another API server", "from", from, "to", to, "reason", why.Error())
+		}
 	})
 }
 

@@ -61,7 +61,7 @@ func (f *Finding) Object() string {
 }
 
 func findings(o *snapshot.Objects, now time.Time) []Finding {
-	list := slices.Concat(clusterFindings(o), quorumFindings(o), duplicateFindings(o, now))
+	list := slices.Concat(clusterFindings(o), quorumFindings(o), duplicateFindings(o, now), controlPlaneFindings(o))
 	for _, n := range o.Nodes {
 		list = append(list, nodeFindings(o, n)...)
 		list = append(list, deletionFindings(o, n)...)

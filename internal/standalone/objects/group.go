@@ -54,6 +54,8 @@ func (p Plan) allowance() v1alpha1.AllowedResourceTypes {
 	if p.Disk.Usable() {
 		a.Types = append(a.Types, string(p.Disk.Type))
 		a.Devices = []string{p.Disk.Device}
+		a.MountOptions = []string{"noatime"}
+		a.ExclusivePaths = true
 		a.MountRoots = []string{string(datadir.Default)}
 	}
 	return a
