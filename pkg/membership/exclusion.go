@@ -79,7 +79,8 @@ func (m *Machine) reviewReturn(now time.Duration) {
 			repaired = repaired && !x.unlinked.has(int(p.ID))
 		}
 	}
-	needed := now-x.othersActed > takeoverHolds*m.cfg.Hold()
+	longerChallenge := reluctance * max(0, m.witnessWait()-m.cfg.stopDelay()) // for a distant witness (R8k)
+	needed := now-x.othersActed > takeoverHolds*m.cfg.Hold()+longerChallenge
 	if repaired || needed || m.v.Leaving {
 		x.active = false
 		x.until = now

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
 )
@@ -125,4 +126,22 @@ func TestR8lLostData(t *testing.T) {
 	}
 	w.Calm()
 	within(t, w, 8*time.Second, "the arbiter votes again", func() bool { return w.Settled(1, 2) })
+}
+
+// A holder that has excluded itself (R17) stays away until the other node has won the distant arbiter.
+func TestR8kExcludedHolderWaitsForTheTakeover(t *testing.T) {
+	w := distantWorld(t, 1, 2)
+	w.cfg.ExcludeBlockers = true
+	w.setConfig(0)
+	holder, other := w.holder(), 3-w.holder()
+	for range 40 {
+		run(t, w, time.Second)
+		if w.actingIn([]model.NodeID{other}) {
+			return
+		}
+		for _, h := range w.Hosts { // the holder waits for itself too, as it does with a full disk
+			h.step(func(now time.Duration) { h.machine.SetWait("test", membership.Wait{For: []model.NodeID{holder}}, now) })
+		}
+	}
+	t.Fatalf("the other node never acted alone\n%s", w.Describe())
 }
