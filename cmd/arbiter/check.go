@@ -32,11 +32,11 @@ func checkCommand() *cobra.Command {
 		var verdict error
 		for requirement, err := range client.Conformance(cmd.Context(), *rounds) {
 			if err != nil {
-				fmt.Fprintf(cmd.OutOrStdout(), "FAIL  %s: %s\n", requirement, printable.Line(err.Error()))
+				_, _ = fmt.Fprintf(cmd.OutOrStdout(), "FAIL  %s: %s\n", requirement, printable.Line(err.Error()))
 				verdict = errors.New("the server does not conform; do not use it as an arbiter")
 				continue
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "ok    %s\n", requirement)
+			_, _ = fmt.Fprintf(cmd.OutOrStdout(), "ok    %s\n", requirement)
 		}
 		return cmp.Or(cmd.Context().Err(), verdict)
 	}

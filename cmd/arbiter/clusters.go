@@ -48,7 +48,7 @@ func addCommand() *cobra.Command {
 		if strings.Contains(url, "[") {
 			url = "'" + url + "'" // shells expand brackets
 		}
-		fmt.Fprintf(cmd.ErrOrStderr(), "Registered %s. Run this on one of its hosts; the key is shown only once:\n", name)
+		_, _ = fmt.Fprintf(cmd.ErrOrStderr(), "Registered %s. Run this on one of its hosts; the key is shown only once:\n", name)
 		_, err = fmt.Fprintf(cmd.OutOrStdout(), "quorate witness arbiter %s --fingerprint %s --key %s\n", url, arbiter.Fingerprint(identity.Leaf), key)
 		return err
 	})
@@ -62,13 +62,13 @@ func listCommand() *cobra.Command {
 			return err
 		}
 		table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 3, ' ', 0)
-		fmt.Fprintln(table, "NAME\tLAST WRITE")
+		_, _ = fmt.Fprintln(table, "NAME\tLAST WRITE")
 		for _, c := range clusters {
 			last := "never"
 			if !c.LastWrite.IsZero() {
 				last = time.Since(c.LastWrite).Round(time.Second).String() + " ago"
 			}
-			fmt.Fprintf(table, "%s\t%s\n", c.Name, last)
+			_, _ = fmt.Fprintf(table, "%s\t%s\n", c.Name, last)
 		}
 		return table.Flush()
 	})
@@ -93,7 +93,7 @@ func removeCommand() *cobra.Command {
 		if err := dir.Remove(name); err != nil {
 			return err
 		}
-		fmt.Fprintf(cmd.OutOrStdout(), "Removed %s.\n", name)
+		_, _ = fmt.Fprintf(cmd.OutOrStdout(), "Removed %s.\n", name)
 		return nil
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/arbiter/arbitertest"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/witness"
@@ -117,6 +118,20 @@ func TestStatesDoNotAccumulate(t *testing.T) {
 	if c, err := d.Load(t.Context()); err != nil || c.StateVersion != lastSaved || c.StateLost {
 		t.Errorf("loaded %+v, %v", c, err)
 	}
+}
+
+func TestFrozenDocument(t *testing.T) {
+	write := func() ([]byte, error) {
+		a := arbitertest.Start(t, nil)
+		hold(t, a)
+		o, err := arbitertest.Client(t, a.Endpoint).Get(t.Context(), document)
+		return o.Data, err
+	}
+	frozen.Each(t, "arbiter/document.json", write, func(t *testing.T, s frozen.Sample) {
+		a := arbitertest.Start(t, nil)
+		must(t, arbitertest.Client(t, a.Endpoint).Put(t.Context(), document, "", s.Bytes))
+		frozen.WantValues(t, s, look(t, open(t, a, time.Second), witnesstest.Key(t, 2, 1)))
+	})
 }
 
 func FuzzDecode(f *testing.F) {

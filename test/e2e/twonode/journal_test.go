@@ -63,6 +63,12 @@ func TestJournalOnTheWitness(t *testing.T) {
 		autonomous(c, false)
 	})
 	autonomous(c, true)
+	journalOnTheWitness(c, first)
+}
+
+// journalOnTheWitness runs that scenario. first holds the witness.
+func journalOnTheWitness(c *e2etest.Test, first string) {
+	t := c.T
 	second := other(first)
 	c.Must(c.StopAPI(c.Ctx))
 	for _, host := range hosts {

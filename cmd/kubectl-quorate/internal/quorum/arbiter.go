@@ -108,7 +108,7 @@ func (a *arbiterOptions) run(c *cobra.Command) error {
 		return cli.BadInput(fmt.Errorf("nothing was changed: %w", err))
 	}
 	if warning := operation.GitOpsWarning(o.Quorum); warning != "" {
-		fmt.Fprintln(c.ErrOrStderr(), "Warning:", warning)
+		_, _ = fmt.Fprintln(c.ErrOrStderr(), "Warning:", warning)
 	}
 	if a.dryRun != cli.DryRunClient {
 		api, err := a.Client()
@@ -137,7 +137,7 @@ func (a *arbiterOptions) plan(ctx context.Context, o *snapshot.Objects, out io.W
 		if request, err = testArbiter(ctx, a.endpoint); err != nil {
 			return nil, err
 		}
-		fmt.Fprintf(out, "A request to the arbiter takes %s.\n", request.Round(100*time.Microsecond))
+		_, _ = fmt.Fprintf(out, "A request to the arbiter takes %s.\n", request.Round(100*time.Microsecond))
 	}
 	needed := intervalFor(request, len(o.Nodes))
 	interval := cmp.Or(a.interval, p.currentInterval(), needed)
@@ -145,10 +145,10 @@ func (a *arbiterOptions) plan(ctx context.Context, o *snapshot.Objects, out io.W
 		return nil, fmt.Errorf("the arbiter is too slow: a request may take at most %s", maxInterval/requestsPerInterval)
 	}
 	if interval < requestsPerInterval*request {
-		fmt.Fprintf(out, "Warning: the arbiter may lose its vote at this interval. Use --interval %s.\n", min(needed, maxInterval))
+		_, _ = fmt.Fprintf(out, "Warning: the arbiter may lose its vote at this interval. Use --interval %s.\n", min(needed, maxInterval))
 	}
 	p.witness().Interval.Duration = interval
-	fmt.Fprintf(out, "Cluster %s will poll %s every %s.\n", o.Quorum.Name, a.endpoint.URL, interval)
+	_, _ = fmt.Fprintf(out, "Cluster %s will poll %s every %s.\n", o.Quorum.Name, a.endpoint.URL, interval)
 	return p, nil
 }
 
@@ -172,8 +172,8 @@ func testArbiter(ctx context.Context, e arbiter.Endpoint) (time.Duration, error)
 func intervalFor(request time.Duration, nodes int) time.Duration {
 	// At the default interval, every node challenges permanently, and each further challenger can cause a collision.
 	const requestsPerCollision = 2
-	requests := time.Duration(requestsPerInterval + requestsPerCollision*max(0, nodes-2))
-	if requests*request <= v1alpha1.DefaultArbiterInterval {
+	requests := requestsPerInterval + requestsPerCollision*max(0, nodes-2)
+	if time.Duration(requests)*request <= v1alpha1.DefaultArbiterInterval {
 		return v1alpha1.DefaultArbiterInterval
 	}
 	const step = 500 * time.Millisecond
