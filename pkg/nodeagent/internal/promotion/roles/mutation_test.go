@@ -27,6 +27,7 @@ func TestMutation(t *testing.T) {
 		"lossy":    {ruleLossy, asynchronousPrimaryDies}, "empty": {ruleEmpty, replicaLosesItsData}, "once": {ruleOnce, forceLeftBehind},
 		"evicted": {ruleWriters, evictedPrimary}, "lost": {ruleWriters, primaryLosesItsRecord},
 		"compare": {ruleCompare, damage}, "intact": {ruleIntact, damage}, "witness": {ruleWitness, damage}, "proof": {ruleProof, damage},
+		"deadline": {ruleDeadline, func() *world { w, _ := gatedPrimary(); return w }},
 		"leftover": {ruleLeftover, adoptionLeftBehind},
 		"fetched":  {ruleFetched, requestOutlivesTheRecord},
 		"keepers":  {ruleKeepers, forcedPrimaryIsWiped}, "follow": {ruleFollow, replicaNeverStoresTheRecord}, "closed": {ruleClosed, creatorLosesItsData},

@@ -36,3 +36,18 @@ func TestClaimFollowsNoFormerPrimary(t *testing.T) {
 		t.Errorf("the new owner follows %q", got)
 	}
 }
+
+// gatedPrimary fails over from a primary that is alive, but whose port passes no packets.
+func gatedPrimary() (w *world, successor *host) {
+	w, a, b := running(2, resourcetype.GuaranteeSynchronous)
+	w.setCut(a, b, true)
+	w.form(b)
+	w.work(b)
+	return w, b
+}
+
+// A closed port leaves the server writable for the clients on its own host (O40).
+func TestGatedPrimaryStopsBeforeThePromotion(t *testing.T) {
+	w, successor := gatedPrimary()
+	w.wantPrimary(t, successor)
+}

@@ -332,13 +332,16 @@ func (w *world) supervise(h *host) {
 	}
 }
 
+// ruleDeadline is a mutant of the simulated monitor, which then promotes as soon as the former owner's lease has ended.
+const ruleDeadline rule = "O40-deadline"
+
 // othersStopped reports whether all former owners have released the group or are excluded. The excluded ones fence themselves now.
 func (w *world) othersStopped(h *host) bool {
 	for _, o := range w.where(func(o *host) bool { return o != h }) {
 		switch {
 		case w.listed(o) && (o.role != idle || !w.member(o)):
 			return false
-		case !w.listed(o) && o.role != idle && !w.zombies:
+		case !w.listed(o) && o.role != idle && !w.zombies && enforced(ruleDeadline):
 			w.boot(o)
 		}
 	}
