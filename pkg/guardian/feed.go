@@ -65,11 +65,22 @@ func (f *feeder) adopt(path string, device watchdog.Device) {
 // allow lets the device be fed until then.
 func (f *feeder) allow(until time.Duration) {
 	if before := time.Duration(f.until.Swap(int64(until))); before < f.now() {
-		select {
-		case f.wake <- struct{}{}:
-		default:
-		}
+		f.wakeUp()
 	}
+}
+
+func (f *feeder) wakeUp() {
+	select {
+	case f.wake <- struct{}{}:
+	default:
+	}
+}
+
+// wanted reports whether the cluster names a device, armed or not.
+func (f *feeder) wanted() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.path != ""
 }
 
 // timeout is that of the armed device; 0 without one.
@@ -111,6 +122,7 @@ func (f *feeder) configure(selfFence time.Duration) {
 			f.tell(runstate.GuardStatus{Problem: err.Error()})
 			return
 		}
+		f.wakeUp()
 		f.log.Info("Watchdog armed", "device", f.path, "driver", f.device.Identity(), "timeout", f.device.Timeout().String())
 		f.armed()
 	case f.asked != wanted:
@@ -168,7 +180,7 @@ func (f *feeder) feed() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.device == nil {
-		return idle
+		return time.Hour // configure wakes the feeder when it arms a device
 	}
 	now, until := f.now(), time.Duration(f.until.Load())
 	if now < until {

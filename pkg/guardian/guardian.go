@@ -51,6 +51,8 @@ const (
 	idle = 100 * time.Millisecond
 	// longestPoll lets the guardian notice the agent's exit within the lease, however long selfFence.timeout is.
 	longestPoll = 125 * time.Millisecond
+	// longestSleep replaces both while the agent signals its changes. It only bounds the retries of failed writes.
+	longestSleep = 5 * time.Second
 	// again is the pause between two rounds when something cannot be stopped.
 	again = time.Second
 	// defaultSelfFence is used when the lease does not say.
@@ -82,13 +84,36 @@ func Run(ctx context.Context, opts Options) error {
 		g.feeder.end(g.mayDisarm())
 	}()
 	opts.Log.Info("Watching the agent's lease", "runDir", opts.RunDir)
+	g.watch(ctx)
+	return nil
+}
+
+// watch checks the lease until ctx ends.
+func (g *guardian) watch(ctx context.Context) {
+	sleep := tick.Sleep
+	changes, err := runstate.WatchLease(g.opts.RunDir)
+	if err != nil {
+		g.opts.Log.Info("Failed to watch the lease for changes; polling it", "reason", err.Error())
+	} else {
+		defer changes.Close()
+		sleep = changes.Sleep
+	}
 	for reserved := false; ; {
-		reserved = reserved || runstate.ReserveLock(opts.RunDir) == nil
-		wait := g.look(ctx)
-		if tick.Sleep(ctx, wait) != nil {
-			return nil
+		reserved = reserved || runstate.ReserveLock(g.opts.RunDir) == nil
+		g.notified = changes != nil && changes.Arm()
+		if sleep(ctx, g.look(ctx)) != nil {
+			return
 		}
 	}
+}
+
+// pause returns how long the lease may go unread if no deadline comes first. That is poll, unless the agent signals its changes
+// and only renews the lease. A watchdog is fed only as far as the last reading allows, so it needs the polls too.
+func (g *guardian) pause(poll time.Duration) time.Duration {
+	if !g.notified || g.last.Stopping || g.last.Postponed || g.feeder.wanted() {
+		return poll
+	}
+	return longestSleep
 }
 
 // start makes this process the host's guardian and returns the function that releases the lock.
@@ -188,6 +213,8 @@ type guardian struct {
 	flushedFor time.Duration
 	// orphanedAt is when the guardian first saw a postponed stop without an agent; 0 otherwise.
 	orphanedAt time.Duration
+	// notified says that the agent's exit, and every change of the lease but a renewal, ends the next sleep.
+	notified bool
 }
 
 // limitPostponement makes a postponed stop begin when the agent is gone, so that the stop's timeout and the watchdog count from then.
@@ -225,6 +252,7 @@ func (g *guardian) look(ctx context.Context) time.Duration {
 	case errors.Is(err, runstate.ErrNoLease):
 		g.last = runstate.Lease{}
 	case err != nil:
+		g.notified = false
 		g.opts.Log.Error(err, "Failed to read the agent's lease; using the last one read")
 		if g.last == (runstate.Lease{}) {
 			return idle // nothing is known of this host yet: it is not safe either
@@ -235,7 +263,7 @@ func (g *guardian) look(ctx context.Context) time.Duration {
 	fence := selfFence(g.last)
 	g.feeder.configure(fence)
 	if !g.last.Active {
-		return g.safe()
+		return g.pause(g.safe())
 	}
 	lock, err := runstate.ReadLock(g.opts.RunDir)
 	if err != nil {
@@ -249,12 +277,13 @@ func (g *guardian) look(ctx context.Context) time.Duration {
 	}
 	begins := g.last.StopBegins()
 	g.feeder.allow(watchdog.LastFeed(begins, begins+fence, g.feeder.timeout()))
+	g.notified = g.notified && agentLives
 	if !agentLives && now < g.last.KeepingUntil {
 		g.flush()
 	}
 	if due := Due(g.last, now, agentLives); now < due {
 		// A lease may become shorter while nobody looks: when a vote record asks for more grants, or selfFence.timeout changes.
-		return min(due-now, fence/8, longestPoll)
+		return min(due-now, g.pause(min(fence/8, longestPoll)))
 	}
 	return g.act(ctx, g.last)
 }

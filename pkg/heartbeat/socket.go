@@ -88,7 +88,7 @@ func widen(fd int) {
 func (s *socket) watch(wake chan<- struct{}) {
 	var peek [1]byte
 	readable := func(fd uintptr) bool {
-		_, _, errno := unix.Syscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&peek[0])), 1, unix.MSG_PEEK|unix.MSG_DONTWAIT, 0, 0)
+		_, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&peek[0])), 1, unix.MSG_PEEK|unix.MSG_DONTWAIT, 0, 0)
 		return errno != unix.EAGAIN && errno != unix.EINTR
 	}
 	for {
@@ -126,11 +126,11 @@ func (s *socket) sender() netip.Addr {
 	}
 }
 
-// recvfrom is unix.Recvfrom without an address on the heap.
+// recvfrom is unix.Recvfrom without an address on the heap. It never blocks, so it need not wake the runtime's monitor thread.
 func recvfrom(fd uintptr, buffer []byte, from *unix.RawSockaddrAny) (int, error) {
 	for {
 		size := uint32(unix.SizeofSockaddrAny)
-		n, _, errno := unix.Syscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&buffer[0])), uintptr(len(buffer)),
+		n, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&buffer[0])), uintptr(len(buffer)),
 			unix.MSG_DONTWAIT, uintptr(unsafe.Pointer(from)), uintptr(unsafe.Pointer(&size)))
 		switch errno {
 		case 0:

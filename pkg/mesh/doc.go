@@ -29,7 +29,8 @@
 // A frame is its length (2 bytes, network byte order) and one message of Noise of that length: a byte that says what it is, and data.
 // A message of the agents is JSON, compressed with zstd, in as many frames as it takes. Each frame is answered with one that says so,
 // and when nothing was sent for a while a ping is; an agent that has no answer for a second gives the connection up and dials anew,
-// with the other networks first. Nothing is ever sent twice: those who speak repeat what matters.
+// with the other networks first. While heartbeats arrive, pings are rarer and that takes up to 1.6 s.
+// Nothing is ever sent twice: those who speak repeat what matters.
 //
 // # Channels
 //

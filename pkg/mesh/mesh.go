@@ -63,6 +63,9 @@ type Config struct {
 	// Keys are those that authenticate heartbeats (pkg/heartbeat), newest first: the first that the other side accepts is used, all are
 	// accepted. A connection goes on under an older key until that is not accepted any more.
 	Keys func() [][]byte
+	// Heard reports whether heartbeats arrive from an address of a peer, which then needs fewer pings. It may be nil. A caller that
+	// sets it must call WakeUp when its answer or the rest of the configuration changes.
+	Heard func(peer model.NodeID, address netip.Addr) bool
 	// Receive takes a message, which belongs to it. It is called from one goroutine for each peer; while it does not return the oldest
 	// of the peer's next messages are dropped. What it gets has exactly one of Lead and Follow, and no object that is null; everything else is for the receiver to judge.
 	Receive func(from model.NodeID, m *autonomy.Message)
@@ -84,6 +87,7 @@ type Mesh struct {
 	log   logr.Logger
 	codec *codec
 	tasks sync.WaitGroup
+	wake  chan struct{}
 
 	mu        sync.Mutex
 	peers     map[model.NodeID]*peer
@@ -108,7 +112,7 @@ func New(cfg Config) *Mesh {
 	return &Mesh{
 		cfg: cfg, log: cfg.Log, peers: map[model.NodeID]*peer{}, incoming: map[model.NodeID]*secured{},
 		listeners: map[netip.AddrPort]net.Listener{}, deaf: map[netip.AddrPort]string{}, refused: map[string]uint64{},
-		logged: map[string]time.Time{},
+		logged: map[string]time.Time{}, wake: make(chan struct{}, 1),
 	}
 }
 
@@ -123,16 +127,28 @@ func (m *Mesh) Run(ctx context.Context) error {
 	defer m.tasks.Wait()
 	defer m.close()
 	defer cancel()
-	ticker := tick.NewTicker(maintainEvery)
-	defer ticker.Stop()
 	for {
 		m.maintain(ctx)
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-m.wake:
+		case <-m.nextPoll():
 		}
 	}
+}
+
+// WakeUp has the mesh read its configuration again. It never blocks.
+func (m *Mesh) WakeUp() { signal(m.wake) }
+
+// nextPoll returns nil if the caller announces its changes and no listener has to be retried.
+func (m *Mesh) nextPoll() <-chan time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.cfg.Heard != nil && len(m.deaf) == 0 {
+		return nil
+	}
+	return time.After(tick.Until(maintainEvery))
 }
 
 // Send gives a message on its way. It never blocks: a message that waits for its connection gives way to the next one for the same
@@ -173,6 +189,7 @@ func (m *Mesh) maintain(ctx context.Context) {
 			m.tasks.Go(func() { o.deliver(ctx) })
 		}
 		o.setAddresses(p.Addresses)
+		o.noteHeartbeats()
 	}
 	for id, o := range m.peers {
 		if !slices.ContainsFunc(peers, func(p Peer) bool { return p.ID == id }) {

@@ -7,11 +7,11 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 )
 
@@ -22,6 +22,9 @@ type peer struct {
 	cancel context.CancelFunc
 	// wake says that a message waits, redial that the peer has just been heard of.
 	wake, redial chan struct{}
+	// heard says that heartbeats arrive from the connection's address; unheard signals their end.
+	heard   atomic.Bool
+	unheard chan struct{}
 
 	mu        sync.Mutex
 	waiting   []waiting // the newest of each slot, in order
@@ -37,7 +40,7 @@ type peer struct {
 func newPeer(m *Mesh, id model.NodeID) *peer {
 	return &peer{
 		mesh: m, id: id, wake: make(chan struct{}, 1), redial: make(chan struct{}, 1), suspect: map[netip.AddrPort]time.Time{},
-		link: Link{Peer: id, Since: time.Now()}, inbox: inbox{wake: make(chan struct{}, 1)},
+		link: Link{Peer: id, Since: time.Now()}, inbox: inbox{wake: make(chan struct{}, 1)}, unheard: make(chan struct{}, 1),
 	}
 }
 
@@ -131,12 +134,14 @@ func (o *peer) connected(c *secured, address netip.AddrPort) {
 	o.link = Link{Peer: o.id, Connected: true, Address: address, Key: c.key, Since: time.Now()}
 	delete(o.suspect, address)
 	o.mu.Unlock()
+	o.mesh.WakeUp() // to check the new connection's key and heartbeats
 	o.mesh.log.Info("Connected to another agent", "node", o.id, "address", address.String())
 }
 
 func (o *peer) lost(ctx context.Context, err error, address netip.AddrPort) {
 	o.mu.Lock()
 	o.current = nil
+	o.heard.Store(false)
 	o.link = Link{Peer: o.id, Address: address, Since: time.Now(), Trouble: err.Error()}
 	o.mu.Unlock()
 	o.suspects(address, err)
@@ -159,8 +164,8 @@ func (o *peer) serve(ctx context.Context, c *secured) error {
 	if err := c.write(kindPing, nil); err != nil {
 		return err
 	}
-	group.Go(func() error { return answers(c, o.wake) })
-	group.Go(func() error { return pings(ctx, c) })
+	group.Go(func() error { return o.answers(c) })
+	group.Go(func() error { return o.pings(ctx, c) })
 	group.Go(func() error {
 		for {
 			if sent, err := o.sendNext(c); err != nil {
@@ -179,9 +184,9 @@ func (o *peer) serve(ctx context.Context, c *secured) error {
 }
 
 // answers reads the other side's answers. Some must come at least after each ping.
-func answers(c *secured, wake chan<- struct{}) error {
+func (o *peer) answers(c *secured) error {
 	for {
-		if err := c.conn.SetReadDeadline(time.Now().Add(pingEvery + deadAfter)); err != nil {
+		if err := c.conn.SetReadDeadline(time.Now().Add(o.pingInterval() + deadAfter)); err != nil {
 			return fmt.Errorf("setting a deadline: %w", err)
 		}
 		k, features, err := c.read()
@@ -194,25 +199,7 @@ func answers(c *secured, wake chan<- struct{}) error {
 			return fmt.Errorf("unexpected frame of kind %d, expected a reply", k)
 		case len(features) > 0 && features[0]&featureChannels != 0:
 			c.channels.Store(true)
-			signal(wake)
-		}
-	}
-}
-
-func pings(ctx context.Context, c *secured) error {
-	ticker := tick.NewTicker(pingEvery)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-ticker.C:
-		}
-		if err := c.extend(); err != nil {
-			return err
-		}
-		if err := c.write(kindPing, nil); err != nil {
-			return err
+			signal(o.wake)
 		}
 	}
 }

@@ -146,14 +146,15 @@ func (a *agent) writeLocalStatus(ctx context.Context) {
 		if err := state.WriteVolatile(path, localStatus(a.observe(), a.opts.Node, a.opts.Cluster, a.pid)); err != nil {
 			a.log.Error(err, "Failed to write the local status")
 		}
-		if tick.Sleep(ctx, 200*time.Millisecond) != nil {
-			return
-		}
+		earliest := time.Now().Add(200 * time.Millisecond)
 		select {
 		case <-ctx.Done():
 			return
 		case <-a.changed:
 		case <-time.After(tick.Until(figuresInterval)):
+		}
+		if tick.Sleep(ctx, time.Until(earliest)) != nil {
+			return
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 func (a *agent) membershipChanged() {
 	a.freezer.WakeUp()
 	a.journal.WakeUp()
+	a.links.WakeUp()
 	a.balancers.MembershipChanged()
 	a.checkpoints.MembershipChanged()
 	a.promotions.MembershipChanged()

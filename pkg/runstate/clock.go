@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -12,7 +13,8 @@ import (
 // BootTime is CLOCK_BOOTTIME: time since boot, in which suspended time counts.
 func BootTime() time.Duration {
 	var t unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
+	// The call cannot block. unix.ClockGettime would wake the runtime's monitor thread, which costs more than a heartbeat.
+	if _, _, err := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&t)), 0); err != 0 {
 		panic(fmt.Sprintf("reading CLOCK_BOOTTIME: %v", err)) // it exists since Linux 2.6.39
 	}
 	return time.Duration(t.Nano())

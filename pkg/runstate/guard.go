@@ -41,7 +41,12 @@ type GuardStatus struct {
 }
 
 // WriteGuardConfig is for the agent.
-func WriteGuardConfig(runDir string, c GuardConfig) error { return putJSON(runDir, guardConfigName, c) }
+func WriteGuardConfig(runDir string, c GuardConfig) error {
+	if err := putJSON(runDir, guardConfigName, c); err != nil {
+		return err
+	}
+	return signalLease(filepath.Join(runDir, leaseName))
+}
 
 // ReadGuardConfig is for the guardian; without a file it is empty.
 func ReadGuardConfig(runDir string) (GuardConfig, error) {

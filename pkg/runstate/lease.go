@@ -117,6 +117,8 @@ func ParseLease(b []byte) (Lease, error) {
 type LeaseFile struct {
 	mu   sync.Mutex
 	file *os.File
+	// last is the lease that was last written.
+	last Lease
 }
 
 // OpenLease opens the lease of the run directory for writing and leaves its content as it is.
@@ -128,6 +130,7 @@ func OpenLease(runDir string) (*LeaseFile, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the lease: %w", err)
 	}
+	promiseSignals(f)
 	return &LeaseFile{file: f}, nil
 }
 
@@ -139,9 +142,20 @@ func (f *LeaseFile) Write(l Lease) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	signal := func() error {
+		if l.renews(f.last) {
+			return nil
+		}
+		return signalLease(f.file.Name())
+	}
+	_ = signal() // the reader then polls for a while, in case this process hangs right after the write
 	if _, err := f.file.WriteAt(b, 0); err != nil {
 		return fmt.Errorf("writing the lease: %w", err)
 	}
+	if err := signal(); err != nil {
+		return err
+	}
+	f.last = l
 	return nil
 }
 
@@ -157,7 +171,7 @@ func (f *LeaseFile) Recreate() (bool, error) {
 		return false, err
 	}
 	old := f.file
-	f.file = fresh.file
+	f.file, f.last = fresh.file, Lease{}
 	return true, old.Close()
 }
 

@@ -114,18 +114,13 @@ func (c *Connection) Close() { c.servers.CloseAll() }
 // Run probes the API server and keeps the cache filled until ctx ends.
 func (c *Connection) Run(ctx context.Context) {
 	go c.servers.Discover(ctx, c.cfg.Log)
-	interval := c.interval()
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
 	stop := func() {}
 	defer func() { stop() }()
 	failures, connected := 0, false
 	lastReady := time.Now()
 	for {
-		if now := c.interval(); now != interval {
-			interval = now
-			ticker.Reset(now)
-		}
+		interval := c.interval()
+		next := time.After(tick.Until(interval))
 		if err := c.probe(ctx, interval); err == nil {
 			lastReady = time.Now()
 			if failures = 0; !c.reached.Load() {
@@ -158,7 +153,7 @@ func (c *Connection) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-next:
 		}
 	}
 }

@@ -183,8 +183,11 @@ func (l *Loop) Step() time.Duration {
 	l.flush()
 	now := l.cfg.Now()
 	next := min(state.SnapshotInterval, l.machine.NextDeadline(now)-now)
-	if wait := l.show(now); wait > 0 {
-		next = min(next, wait)
+	if wait := l.show(now); wait > 0 && wait < next {
+		if len(l.settings.Nodes) > fewNodes {
+			return wait
+		}
+		l.publish()
 	}
 	return max(0, next)
 }
@@ -325,6 +328,9 @@ func (l *Loop) events(events []membership.Event) {
 
 // showAfter is how long the news of datagrams that change nothing wait to be shown: with 64 nodes there are hundreds a second.
 const showAfter = 50 * time.Millisecond
+
+// fewNodes is the size of cluster up to which a snapshot costs less than waking up for it later.
+const fewNodes = 8
 
 // show renews the lease after a step, and publishes the snapshot if the step did something, or some time after something was heard.
 // It returns how long that may still wait; 0 when nothing does.

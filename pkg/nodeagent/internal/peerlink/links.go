@@ -49,8 +49,11 @@ func New(cfg Config) *Links {
 	return &Links{cfg: cfg, channels: map[string]ChannelConfig{}, wake: make(chan struct{}, 1)}
 }
 
-// WakeUp has Run check at once whether connections have become necessary. It never blocks.
+// WakeUp has Run check at once whether connections have become necessary. Call it also when the snapshot has changed. It never blocks.
 func (l *Links) WakeUp() {
+	if current := l.current.Load(); current != nil {
+		current.WakeUp()
+	}
 	select {
 	case l.wake <- struct{}{}:
 	default:
@@ -119,6 +122,7 @@ func (l *Links) keep(ctx context.Context, key meshKey) {
 		ReceiveData: l.receiveData,
 		Listen:      func() []netip.AddrPort { return meshAddresses(l.cfg.Snapshot().Settings, key.self) },
 		Peers:       func() []mesh.Peer { return meshPeers(l.cfg.Snapshot().Settings) },
+		Heard:       func(id model.NodeID, address netip.Addr) bool { return heard(l.cfg.Snapshot(), id, address) },
 		Keys: func() [][]byte {
 			if s := l.cfg.Snapshot().Settings; s != nil {
 				return s.Keys
@@ -147,6 +151,24 @@ func (l *Links) keep(ctx context.Context, key meshKey) {
 		l.cfg.Log.Error(err, "Failed to connect to the other agents; decisions without the API server and the redistribution of "+
 			"load-balanced addresses are unavailable")
 	}
+}
+
+// heard reports whether heartbeats arrive on the network on which a peer has the address.
+func heard(s *state.Snapshot, id model.NodeID, address netip.Addr) bool {
+	if s.Settings == nil {
+		return false
+	}
+	for _, n := range s.Settings.Nodes {
+		if n.ID != id {
+			continue
+		}
+		for i := range s.Links {
+			if link := &s.Links[i]; link.Peer == id && link.Up && n.Addresses[link.Network] == address.String() {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // meshPeers are the other nodes of the settings with where they listen.

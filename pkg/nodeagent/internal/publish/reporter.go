@@ -18,7 +18,7 @@ import (
 // leaseRenewal is how often the reporter renews its Lease: the only write of an idle cluster beside the leading manager's.
 const leaseRenewal = 2 * time.Second
 
-// ReporterTick is how often a Reporter checks whether a renewal is due.
+// ReporterTick is how often, at most, a Reporter checks whether a renewal is due.
 const ReporterTick = leaseRenewal / 8
 
 // firstRenewal is when a new reporter begins: its view comes first, and is a sign of life itself.
@@ -50,16 +50,17 @@ func NewReporter(cfg ReporterConfig) *Reporter { return &Reporter{cfg: cfg} }
 
 // Run renews the Lease while this node is the reporter, until ctx ends.
 func (r *Reporter) Run(ctx context.Context) {
-	ticker := tick.NewTicker(ReporterTick)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	for tick.Sleep(ctx, r.untilStep()) == nil {
 		r.Step(ctx, time.Now())
 	}
+}
+
+// untilStep returns how long Run sleeps: until the next renewal, or on other nodes until the agent wakes up anyway.
+func (r *Reporter) untilStep() time.Duration {
+	if r.last.IsZero() {
+		return tick.Until(2 * ReporterTick)
+	}
+	return max(ReporterTick, time.Until(r.last.Add(leaseRenewal)))
 }
 
 // Step renews the Lease if that is due. Run calls it; a simulation calls it instead of Run.

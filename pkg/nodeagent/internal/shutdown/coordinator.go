@@ -15,7 +15,7 @@ import (
 
 const (
 	// requestPoll is how often the agent checks for a shutdown request, shutdownPoll how often it checks a shutdown's progress.
-	requestPoll  = 250 * time.Millisecond
+	requestPoll  = 500 * time.Millisecond
 	shutdownPoll = 20 * time.Millisecond
 	// announceDelay separates refusing new groups from giving up the own ones. Hosts that begin to shut down within this time of each
 	// other never start each other's groups.
