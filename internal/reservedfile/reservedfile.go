@@ -79,7 +79,8 @@ func replace(path string, content []byte, sync bool) error {
 }
 
 func overwrite(path string, content []byte, sync bool) (err error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	// O_NONBLOCK means nothing for a regular file, but saves package os four system calls at each heartbeat.
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|unix.O_NONBLOCK, 0o600)
 	if err != nil {
 		return err
 	}

@@ -215,3 +215,24 @@ func TestUnreadableRecord(t *testing.T) {
 		t.Errorf("the stuck are %+v", b.stuck)
 	}
 }
+
+func TestSleepsUntilTheDeadline(t *testing.T) {
+	b := newBed(t)
+	g := &guardian{opts: Options{RunDir: b.runDir, Now: func() time.Duration { return time.Second }}, store: b.store}
+	g.feeder = newFeeder(&g.opts)
+	for name, tc := range map[string]struct {
+		notified, stopping, active bool
+		want                       time.Duration
+	}{
+		"an agent that signals": {notified: true, active: true, want: time.Second + fence/4},
+		"an older agent":        {active: true, want: fence / 8},
+		"a stop":                {notified: true, active: true, stopping: true, want: fence / 8},
+		"no resources":          {notified: true, want: longestSleep},
+	} {
+		b.write(func(l *runstate.Lease) { l.KeepingUntil, l.Active, l.Stopping = 2*time.Second, tc.active, tc.stopping })
+		g.notified = tc.notified
+		if got := g.look(t.Context()); got != tc.want {
+			t.Errorf("with %s the guardian sleeps for %s, want %s", name, got, tc.want)
+		}
+	}
+}
