@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/balance"
 )
 
@@ -147,7 +148,7 @@ const (
 
 // Run repeats what may have been lost, until ctx ends.
 func (h *Hub) Run(ctx context.Context) {
-	look := time.NewTicker(lookEvery)
+	look := tick.NewTicker(lookEvery)
 	defer look.Stop()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -168,7 +169,7 @@ func (h *Hub) Run(ctx context.Context) {
 func (h *Hub) tick() time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	now, next := h.opts.Now(), lookEvery
+	now, next := h.opts.Now(), tick.Until(lookEvery)
 	for _, e := range h.all {
 		if h.standing.Begun && e.machine.Deadline() <= now {
 			e.machine.Tick(now)

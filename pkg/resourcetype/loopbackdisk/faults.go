@@ -64,11 +64,11 @@ func locate(p *v1alpha1.LoopbackDisk, runDir string) (filesystem.Place, bool) {
 // attachedLoops lists the host's loop devices by the names of their backing files.
 func attachedLoops() map[string][]string {
 	byFile := map[string][]string{}
-	attributes, _ := filepath.Glob("/sys/block/loop*/loop/backing_file")
-	for _, attribute := range attributes {
-		if name, err := os.ReadFile(attribute); err == nil {
+	devices, _ := filepath.Glob("/sys/block/loop*")
+	for _, device := range devices {
+		if name, err := os.ReadFile(filepath.Join(device, "loop/backing_file")); err == nil {
 			file := strings.TrimSuffix(string(name), "\n")
-			byFile[file] = append(byFile[file], "/dev/"+filepath.Base(filepath.Dir(filepath.Dir(attribute))))
+			byFile[file] = append(byFile[file], "/dev/"+filepath.Base(device))
 		}
 	}
 	return byFile

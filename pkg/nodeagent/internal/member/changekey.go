@@ -1,6 +1,7 @@
 package member
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -64,6 +65,7 @@ func keyOf(s *state.Snapshot) changeKey {
 	if s.Tentative != nil {
 		k.tentative = *s.Tentative
 	}
+	k.peers, k.links, k.drops = make([]peerKey, 0, len(s.Peers)), slices.Clone(s.Links), make([]bool, 0, len(s.Heartbeat.Drops))
 	for _, p := range s.Peers {
 		peer := peerKey{p.ID, p.Silent, p.Ready, p.ReachesAPI, p.Leaving, p.Left, p.HearsUs, p.HasRecord, p.Pending, p.Behind, model.ViewID{}}
 		if p.View != nil {
@@ -71,9 +73,8 @@ func keyOf(s *state.Snapshot) changeKey {
 		}
 		k.peers = append(k.peers, peer)
 	}
-	for _, l := range s.Links {
-		l.Figures = heartbeat.Figures{}
-		k.links = append(k.links, l)
+	for i := range k.links {
+		k.links[i].Figures = heartbeat.Figures{}
 	}
 	for _, d := range s.Heartbeat.Drops {
 		k.drops = append(k.drops, d.Count > 0)
@@ -81,9 +82,11 @@ func keyOf(s *state.Snapshot) changeKey {
 	return k
 }
 
-// equal runs for every snapshot, so it compares the longest list without reflection.
+// equal runs for every snapshot, so it compares the long lists without reflection.
 func (k changeKey) equal(o changeKey) bool {
-	samePeers := slices.Equal(k.peers, o.peers)
-	k.peers, o.peers = nil, nil
-	return samePeers && reflect.DeepEqual(k, o)
+	sameLists := slices.Equal(k.peers, o.peers) && slices.Equal(k.links, o.links) && slices.Equal(k.drops, o.drops) &&
+		maps.Equal(k.listening, o.listening)
+	k.peers, k.links, k.drops, k.listening = nil, nil, nil, nil
+	o.peers, o.links, o.drops, o.listening = nil, nil, nil, nil
+	return sameLists && reflect.DeepEqual(k, o)
 }
