@@ -113,6 +113,21 @@ func TestInstall(t *testing.T) {
 	}
 }
 
+// TestPurgeOfReplacedPackage purges quorate-agent on a host where the package quorate has installed the agent again.
+func TestPurgeOfReplacedPackage(t *testing.T) {
+	root := t.TempDir()
+	guard := filepath.Join(root, "etc/systemd/system/nginx.service.d/zz-quorate-guard.conf")
+	for _, file := range []string{guard, filepath.Join(root, "usr/bin/quorate-agent")} {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, nil, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	command(t, []string{"DPKG_ROOT=" + root}, "sh", "deb/postrm", "purge")
+	if _, err := os.Stat(guard); err != nil {
+		t.Errorf("a clustered unit has lost its guard: %v", err)
+	}
+}
+
 // TestVersions: what is built later sorts later.
 func TestVersions(t *testing.T) {
 	need.Test(t, need.Programs("dpkg", "dpkg-deb"))
