@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/internal/standalone"
+	"github.com/quorate/quorate/internal/standalone/server"
 )
 
 func controlPlaneCommand() *cobra.Command {
@@ -17,7 +18,7 @@ func controlPlaneCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(storeCommand(), startCommand(), rebuildCommand(), saveCommand(), serveCommand())
+	cmd.AddCommand(storeCommand(), startCommand(), rebuildCommand(), saveCommand(), serveCommand(), waitCommand())
 	return cmd
 }
 
@@ -76,4 +77,11 @@ func serveCommand() *cobra.Command {
 	onDisk := cmd.Flags().Bool("on-disk", false, "keep the data on the group's disk")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return standalone.Serve(cmd.Context(), *onDisk) }
 	return cmd
+}
+
+func waitCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "wait", Short: "Wait until this host's API server is ready", Hidden: true, Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return server.Wait(cmd.Context()) },
+	}
 }

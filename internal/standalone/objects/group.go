@@ -69,16 +69,17 @@ func (p Plan) addressSpec() v1alpha1.ResourceSpec {
 
 // serverSpec does not depend on the address, so that the hosts keep the API when the client network fails.
 func (p Plan) serverSpec(useDisk bool) v1alpha1.ResourceSpec {
-	probe := func(timeout time.Duration) *v1alpha1.Probe {
-		return &v1alpha1.Probe{
-			HTTP:    &v1alpha1.HTTPProbe{Port: APIPort, Path: "/readyz", Scheme: v1alpha1.SchemeHTTPS},
-			Timeout: &metav1.Duration{Duration: timeout},
-		}
-	}
 	spec := v1alpha1.ResourceSpec{Type: v1alpha1.TypeGenericApplication}
 	spec.GenericApplication = &v1alpha1.GenericApplication{
 		Command: []string{Program, "control-plane", "serve"},
-		Health:  &v1alpha1.Health{LooksAlive: probe(5 * time.Second), IsAlive: probe(30 * time.Second)},
+		Health: &v1alpha1.Health{
+			LooksAlive: &v1alpha1.Probe{HTTP: &v1alpha1.HTTPProbe{Port: APIPort, Path: "/readyz", Scheme: v1alpha1.SchemeHTTPS}},
+			// This probe waits, so that the restart in a handover or an upgrade is not a failure.
+			IsAlive: &v1alpha1.Probe{
+				Exec:    &v1alpha1.ExecProbe{Command: []string{Program, "control-plane", "wait"}},
+				Timeout: &metav1.Duration{Duration: 45 * time.Second},
+			},
+		},
 	}
 	if useDisk {
 		spec.DependsOn = []v1alpha1.Dependency{{Name: DiskResource}}

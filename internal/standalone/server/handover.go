@@ -78,18 +78,27 @@ func (s *Server) Serve(ctx context.Context) error {
 func (s *Server) StandIn(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	groupWaits := func() bool {
-		unlock, err := lockWithin(ctx, groupLock, 0)
-		if err == nil {
-			unlock()
-		}
-		return errors.Is(err, ErrRunning)
-	}
-	err := s.run(ctx, sync.OnceFunc(func() { go stopWhen(ctx, 500*time.Millisecond, groupWaits, func() { stop(errHandedOver) }) }))
+	err := s.run(ctx, sync.OnceFunc(func() { go stopWhen(ctx, 500*time.Millisecond, groupRuns, func() { stop(errHandedOver) }) }))
 	if errors.Is(err, errHandedOver) {
 		return nil
 	}
 	return err
+}
+
+// Wait returns when this host's API server is ready. It fails if the group's process exits first.
+func Wait(ctx context.Context) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	go stopWhen(ctx, time.Second, func() bool { return !groupRuns() }, func() { stop(errors.New("the control plane is not running")) })
+	return awaitReady(ctx)
+}
+
+func groupRuns() bool {
+	unlock, err := lockWithin(context.Background(), groupLock, 0)
+	if err == nil {
+		unlock()
+	}
+	return errors.Is(err, ErrRunning)
 }
 
 // stopWhen calls stop when the condition has held at two polls in a row, so that whatever caused it can finish.

@@ -27,7 +27,7 @@ type reconciler struct {
 
 // client loads the kubeconfig each time, because its certificate is renewed.
 func (r *reconciler) client() (client.Client, error) {
-	cfg, err := r.adminConfig()
+	cfg, err := adminConfig()
 	if err != nil {
 		return nil, err
 	}

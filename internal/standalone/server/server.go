@@ -123,13 +123,12 @@ func (s *Server) prepare(ctx context.Context) (err error) {
 
 func (s *Server) ensureCertificates(ctx context.Context) error { return s.pki.Ensure(ctx, time.Now()) }
 
-func (s *Server) adminConfig() (*rest.Config, error) {
-	return clientcmd.BuildConfigFromFlags(LocalURL, s.pki.Host.AdminKubeconfig())
+func adminConfig() (*rest.Config, error) {
+	return clientcmd.BuildConfigFromFlags(LocalURL, pki.Host{Dir: pki.HostDir}.AdminKubeconfig())
 }
 
-// awaitAPI waits until the API server is ready. The first time, it records that etcd has data.
-func (s *Server) awaitAPI(ctx context.Context) error {
-	cfg, err := s.adminConfig()
+func awaitReady(ctx context.Context) error {
+	cfg, err := adminConfig()
 	if err != nil {
 		return err
 	}
@@ -138,7 +137,12 @@ func (s *Server) awaitAPI(ctx context.Context) error {
 		return err
 	}
 	defer api.CloseAll()
-	if err := await(ctx, api.Probe); err != nil || s.settings.Versions != (datadir.Versions{}) {
+	return await(ctx, api.Probe)
+}
+
+// awaitAPI waits until the API server is ready. The first time, it records that etcd has data.
+func (s *Server) awaitAPI(ctx context.Context) error {
+	if err := awaitReady(ctx); err != nil || s.settings.Versions != (datadir.Versions{}) {
 		return err
 	}
 	first := s.settings
@@ -147,7 +151,7 @@ func (s *Server) awaitAPI(ctx context.Context) error {
 }
 
 func await(ctx context.Context, check func(context.Context) error) error {
-	_ = wait.PollUntilContextCancel(ctx, 50*time.Millisecond, true, func(ctx context.Context) (bool, error) { return check(ctx) == nil, nil })
+	_ = wait.PollUntilContextCancel(ctx, 100*time.Millisecond, true, func(ctx context.Context) (bool, error) { return check(ctx) == nil, nil })
 	return context.Cause(ctx)
 }
 
