@@ -42,18 +42,29 @@ func (s Storage) resolve() (datadir.Disk, error) {
 	if !devicePath.MatchString(path) {
 		return datadir.Disk{}, fmt.Errorf("disk %q: give an absolute path of at most 256 letters, digits and /_.:+@=,-", path)
 	}
-	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && s.Shared != "" {
+	if s.Replicated != "" {
+		return resolveReplicated(path)
+	}
+	return resolveShared(path)
+}
+
+func resolveReplicated(path string) (datadir.Disk, error) {
+	if _, err := blockdev.Host().Find(path); err != nil {
+		return datadir.Disk{}, fmt.Errorf("disk %s: %w", path, err)
+	}
+	if _, err := exec.LookPath("drbdsetup"); err != nil {
+		return datadir.Disk{}, errors.New("--replicated-disk needs the package drbd-utils on both hosts")
+	}
+	return datadir.Disk{Type: v1alpha1.TypeReplicatedDisk, Device: path}, nil
+}
+
+func resolveShared(path string) (datadir.Disk, error) {
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		return datadir.Disk{Type: v1alpha1.TypeLoopbackDisk, Device: path}, nil
 	}
 	device, err := blockdev.Host().Find(path)
 	if err != nil {
 		return datadir.Disk{}, fmt.Errorf("disk %s: %w", path, err)
-	}
-	if s.Replicated != "" {
-		if _, err := exec.LookPath("drbdsetup"); err != nil {
-			return datadir.Disk{}, errors.New("--replicated-disk needs the package drbd-utils on both hosts")
-		}
-		return datadir.Disk{Type: v1alpha1.TypeReplicatedDisk, Device: path}, nil
 	}
 	stable := blockdev.Host().ByID(device)
 	if !device.Reservable() || stable == "" {

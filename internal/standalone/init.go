@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"time"
 
 	"k8s.io/client-go/tools/clientcmd"
@@ -96,9 +95,6 @@ func beginInit(ctx context.Context, m member, vip hostAddress, storage Storage) 
 
 // bootstrap runs the control plane on the directory that its group will use, until the agent starts that group.
 func bootstrap(ctx context.Context, m member, initial []client.Object) error {
-	if file, err := hostCopy(ctx); err == nil && resourceOf(file, objects.DiskResource) != nil {
-		return startAgent(ctx, m.Cluster, m.Node) // an earlier attempt got further, and may have moved the data
-	}
 	unlock, err := server.LockData(ctx, 0)
 	if errors.Is(err, server.ErrRunning) {
 		return nil
@@ -106,6 +102,9 @@ func bootstrap(ctx context.Context, m member, initial []client.Object) error {
 		return err
 	}
 	defer unlock()
+	if movedToDisk := checkNoAgent() != nil && !datadir.Default.Local().Exists(); movedToDisk {
+		return startAgent(ctx, m.Cluster, m.Node)
+	}
 	if err := createData(m); err != nil {
 		return err
 	}
@@ -126,15 +125,9 @@ func bootstrap(ctx context.Context, m member, initial []client.Object) error {
 
 func createData(m member) error {
 	dir := datadir.Default.Local()
-	settings, err := dir.Settings()
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		if err := checkNoAgent(); err != nil { // the agent starts after the data exists, so the data has been lost or moved
-			return err
-		}
+	_, err := dir.Settings()
+	if errors.Is(err, fs.ErrNotExist) && !dir.HasEtcd() {
 		err = dir.SetSettings(datadir.Settings{Cluster: m.Cluster, Address: m.Address})
-	case err == nil && settings.Versions == datadir.Versions{}:
-		err = os.RemoveAll(dir.Etcd()) // it has never served, and may be half created
 	}
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/standalone/datadir"
 	"github.com/quorate/quorate/internal/standalone/objects"
+	"github.com/quorate/quorate/internal/typespec"
 )
 
 // Store moves the control plane's data to a disk. The server does the work, and continues if this command is interrupted.
@@ -25,7 +26,7 @@ func Store(ctx context.Context, out io.Writer, storage Storage) error {
 		return err
 	}
 	var state placement
-	if err := await(ctx, "the API", func(ctx context.Context) error { return state.read(ctx, api) }); err != nil {
+	if err := await(ctx, "the API, which `quorate control-plane start` can start", func(ctx context.Context) error { return state.read(ctx, api) }); err != nil {
 		return err
 	}
 	switch current := diskOf(&state.disk); {
@@ -84,16 +85,7 @@ func pinOf(server *v1alpha1.Resource) string {
 }
 
 func diskOf(r *v1alpha1.Resource) datadir.Disk {
-	disk := datadir.Disk{Type: r.Spec.Type}
-	switch spec := r.Spec; {
-	case spec.PhysicalDisk != nil:
-		disk.Device = spec.PhysicalDisk.Device
-	case spec.LoopbackDisk != nil:
-		disk.Device = spec.LoopbackDisk.File
-	case spec.ReplicatedDisk != nil:
-		disk.Device = spec.ReplicatedDisk.Device
-	}
-	return disk
+	return datadir.Disk{Type: r.Spec.Type, Device: typespec.DiskOf(&r.Spec).Device}
 }
 
 func (a *admin) unpinned(ctx context.Context) error {

@@ -41,6 +41,12 @@ func (d Dir) path(name string) string { return filepath.Join(string(d), name) }
 // Etcd is etcd's data directory.
 func (d Dir) Etcd() string { return d.path("etcd") }
 
+// HasEtcd reports whether etcd has a write-ahead log.
+func (d Dir) HasEtcd() bool {
+	logs, _ := filepath.Glob(filepath.Join(d.Etcd(), "member/wal/*.wal"))
+	return len(logs) > 0
+}
+
 // PKI is the directory of the keys.
 func (d Dir) PKI() string { return d.path("pki") }
 

@@ -3,7 +3,6 @@ package datadir
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"k8s.io/apimachinery/pkg/util/version"
 )
@@ -48,7 +47,7 @@ func (r Root) Prepare(d Dir, s Settings, own Versions) error {
 		return nil
 	}
 	// etcd would start empty, and the API would show a cluster without groups.
-	if logs, _ := filepath.Glob(filepath.Join(d.Etcd(), "member/wal/*.wal")); len(logs) == 0 {
+	if !d.HasEtcd() {
 		return fmt.Errorf("etcd's data is missing from %s: %s", d.Etcd(), rebuildHint)
 	}
 	if own == s.Versions {

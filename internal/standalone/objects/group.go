@@ -24,6 +24,8 @@ const (
 	// drbdMinor and drbdPort are far from the numbers that operators usually choose.
 	drbdMinor = 999
 	drbdPort  = 7787
+
+	fsType = "ext4"
 )
 
 // Key returns the key of the control plane's group, or of one of its resources.
@@ -91,17 +93,21 @@ func (p Plan) serverSpec(useDisk bool) v1alpha1.ResourceSpec {
 	return spec
 }
 
-func (p Plan) diskSpec(replicas []string) v1alpha1.ResourceSpec {
-	const fsType = "ext4"
+func (p Plan) sharedDiskSpec() v1alpha1.ResourceSpec {
 	device, mount := p.Disk.Device, datadir.Default.Mount()
-	spec := v1alpha1.ResourceSpec{Type: p.Disk.Type, PossibleOwners: replicas}
-	switch p.Disk.Type {
-	case v1alpha1.TypeReplicatedDisk:
-		spec.ReplicatedDisk = &v1alpha1.ReplicatedDisk{Device: device, Minor: drbdMinor, Port: drbdPort, FSType: fsType, MountPath: mount}
-	case v1alpha1.TypeLoopbackDisk:
+	spec := v1alpha1.ResourceSpec{Type: p.Disk.Type}
+	if p.Disk.Type == v1alpha1.TypeLoopbackDisk {
 		spec.LoopbackDisk = &v1alpha1.LoopbackDisk{File: device, FSType: fsType, MountPath: mount}
-	default:
+	} else {
 		spec.PhysicalDisk = &v1alpha1.PhysicalDisk{Device: device, FSType: fsType, MountPath: mount, Resize: v1alpha1.ResizeGrow}
+	}
+	return spec
+}
+
+func (p Plan) replicatedDiskSpec(replicas []string) v1alpha1.ResourceSpec {
+	spec := v1alpha1.ResourceSpec{Type: p.Disk.Type, PossibleOwners: replicas}
+	spec.ReplicatedDisk = &v1alpha1.ReplicatedDisk{
+		Device: p.Disk.Device, Minor: drbdMinor, Port: drbdPort, FSType: fsType, MountPath: datadir.Default.Mount(),
 	}
 	return spec
 }

@@ -3,6 +3,7 @@ package objects
 import (
 	"context"
 	_ "embed"
+	"errors"
 	"net/netip"
 	"slices"
 	"strings"
@@ -32,6 +33,9 @@ type Plan struct {
 // A disk takes three calls. The first adds it to the group. Once it is online, the second changes the server's command, so the
 // server restarts and moves its data. The third, by the restarted server, removes the pin.
 func (p Plan) Apply(ctx context.Context, api client.Client) error {
+	if p.Pinned == "" && !p.Disk.Usable() {
+		return errors.New("the data is on a disk, but its file disk.json does not name that disk; the group stays unchanged")
+	}
 	if err := p.allow(ctx, api); err != nil {
 		return err
 	}
@@ -88,7 +92,7 @@ func (p Plan) applyDisk(ctx context.Context, api client.Client) (online bool, er
 		return false, err
 	}
 	if !p.Disk.Usable() {
-		if disk.Name == "" || p.Pinned == "" {
+		if disk.Name == "" {
 			return false, nil
 		}
 		// The server must stop depending on the disk first, or it would go offline with it.
@@ -97,18 +101,19 @@ func (p Plan) applyDisk(ctx context.Context, api client.Client) (online bool, er
 		}
 		return false, client.IgnoreNotFound(api.Delete(ctx, disk))
 	}
-	var replicas []string
-	if p.Disk.Type == v1alpha1.TypeReplicatedDisk {
-		nodes := &v1alpha1.NodeList{}
-		if err := api.List(ctx, nodes); err != nil {
-			return false, err
-		}
-		if replicas = p.replicas(disk.Spec.PossibleOwners, nodes.Items); len(replicas) < 2 {
-			return false, nil
-		}
-	}
 	online = disk.Status.State == v1alpha1.ResourceOnline && disk.DeletionTimestamp == nil
-	return online, p.applyResource(ctx, api, DiskResource, p.diskSpec(replicas))
+	if p.Disk.Type != v1alpha1.TypeReplicatedDisk {
+		return online, p.applyResource(ctx, api, DiskResource, p.sharedDiskSpec())
+	}
+	nodes := &v1alpha1.NodeList{}
+	if err := api.List(ctx, nodes); err != nil {
+		return false, err
+	}
+	replicas := p.replicas(disk.Spec.PossibleOwners, nodes.Items)
+	if len(replicas) < 2 {
+		return false, nil
+	}
+	return online, p.applyResource(ctx, api, DiskResource, p.replicatedDiskSpec(replicas))
 }
 
 // replicas chooses up to two nodes for a ReplicatedDisk. A node keeps its copy until its Node is gone.

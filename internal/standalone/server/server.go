@@ -103,8 +103,13 @@ func (s *Server) prepare(ctx context.Context) (err error) {
 	if s.settings, err = s.dir.Settings(); err != nil {
 		return err
 	}
-	if s.settings.Versions == (datadir.Versions{}) && s.Populate == nil {
-		return fmt.Errorf("%s is unfinished: repeat `quorate init` or `quorate control-plane rebuild`", s.dir)
+	if neverReady := s.settings.Versions == (datadir.Versions{}); neverReady {
+		if s.Populate == nil {
+			return fmt.Errorf("%s is unfinished: repeat `quorate init` or `quorate control-plane rebuild`", s.dir)
+		}
+		if err := os.RemoveAll(s.dir.Etcd()); err != nil { // it has no objects, and may be half created
+			return err
+		}
 	}
 	kubernetes, err := proc.Output(ctx, proc.Command{Path: filepath.Join(LibDir, "kube-apiserver"), Args: []string{"--version"}})
 	if err != nil {
