@@ -51,8 +51,9 @@ func (h *hosts) Reconcile(ctx context.Context, _ ctrl.Request) (ctrl.Result, err
 	rotating, err := h.sync(ctx)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to update the hosts' credentials; joins and revocations are delayed")
+		return ctrl.Result{RequeueAfter: busyInterval}, nil
 	}
-	if rotating || err != nil {
+	if rotating {
 		return ctrl.Result{RequeueAfter: busyInterval}, nil
 	}
 	return ctrl.Result{RequeueAfter: idleInterval}, nil

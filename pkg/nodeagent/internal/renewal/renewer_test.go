@@ -88,8 +88,8 @@ func TestBacksOffWithoutPermission(t *testing.T) {
 		requests.Add(1)
 		w.WriteHeader(http.StatusForbidden)
 	})
-	for minute := range time.Duration(180) {
-		r.Now = func() time.Time { return time.Now().Add(minute * time.Minute) }
+	for minute := range 180 {
+		r.Now = func() time.Time { return time.Now().Add(time.Duration(minute) * time.Minute) }
 		r.step(t.Context())
 	}
 	if n := requests.Load(); n < 2 || n > 20 || !strings.Contains(r.lastError, "approveAgentRenewals") {
