@@ -47,7 +47,7 @@ func TestR8kDistantVoteNeverLapses(t *testing.T) {
 }
 
 func TestR8kDistantFailover(t *testing.T) {
-	for fault, intervals := range map[string]time.Duration{"holder dies": 7, "other dies": 3, "split": 3} {
+	for fault, limit := range map[string]time.Duration{"holder dies": 7 * distantInterval, "other dies": 3 * distantInterval, "split": 3 * distantInterval} {
 		t.Run(fault, func(t *testing.T) {
 			var worst time.Duration
 			for seed := range uint64(20) {
@@ -63,7 +63,7 @@ func TestR8kDistantFailover(t *testing.T) {
 					w.Host(3 - survivor).PowerOff()
 				}
 				alone := func() bool { return w.actingIn([]model.NodeID{survivor}) }
-				worst = max(worst, within(t, w, intervals*distantInterval, "the survivor acts alone", alone))
+				worst = max(worst, within(t, w, limit, "the survivor acts alone", alone))
 				run(t, w, 30*time.Second)
 				if !alone() || w.Host(survivor).Status().Self.Generation != 1 {
 					t.Fatalf("seed %d: the survivor has lost quorum\n%s", seed, w.Describe())
