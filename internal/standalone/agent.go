@@ -123,5 +123,8 @@ func quorateMembers(ctx context.Context) ([]string, error) {
 	if status.KeepingFor == "" {
 		return nil, errors.New("this host has no quorum: start more hosts, or power the others off and run `quorate-agent quorum force`")
 	}
+	for i, member := range status.Members {
+		status.Members[i], _, _ = strings.Cut(member, " ") // its id and generation follow
+	}
 	return status.Members, nil
 }

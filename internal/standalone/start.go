@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moby/sys/mountinfo"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/backup"
@@ -89,7 +90,13 @@ func withData(ctx context.Context, node string, serve func(ctx context.Context, 
 	if err != nil {
 		return err
 	}
-	return whileReserved(ctx, diskOf(disk), verify, func(ctx context.Context) error { return serve(ctx, true) })
+	err = whileReserved(ctx, diskOf(disk), verify, func(ctx context.Context) error { return serve(ctx, true) })
+	// This host's agent kills the users of a disk before it reserves it, so a failure may be the start of a takeover.
+	taken := func(context.Context) (bool, error) { return errors.Is(verify(), errDiskTaken), nil }
+	if wait.PollUntilContextTimeout(ctx, 250*time.Millisecond, 15*time.Second, true, taken) == nil {
+		return errDiskTaken
+	}
+	return err
 }
 
 // reserve takes the disk at the next epoch. The disk then rejects the former owner's writes, and later rejects ours when an agent
@@ -159,9 +166,5 @@ func whileReserved(ctx context.Context, disk datadir.Disk, verify func() error, 
 			}
 		}
 	}()
-	err := serve(held)
-	if errors.Is(verify(), errDiskTaken) { // etcd may have noticed first
-		return errDiskTaken
-	}
-	return err
+	return serve(held)
 }

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"errors"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -68,6 +69,9 @@ func (p Plan) allow(ctx context.Context, api client.Client) error {
 	}
 	patch := client.MergeFromWithOptions(cluster.DeepCopy(), client.MergeFromWithOptimisticLock{})
 	want, entries := p.allowance(), cluster.Spec.AllowedResourceTypes
+	if slices.ContainsFunc(entries, func(a v1alpha1.AllowedResourceTypes) bool { return reflect.DeepEqual(a, want) }) {
+		return nil
+	}
 	if i := slices.IndexFunc(entries, func(a v1alpha1.AllowedResourceTypes) bool { return a.Name == want.Name }); i >= 0 {
 		entries[i] = want
 	} else {

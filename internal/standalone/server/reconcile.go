@@ -7,9 +7,13 @@ import (
 	"maps"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/standalone/datadir"
 	"github.com/quorate/quorate/internal/standalone/objects"
 )
@@ -81,4 +85,15 @@ func (r *reconciler) step(ctx context.Context) error {
 	r.applied, r.keys, r.due = plan, keys, time.Now().Add(interval)
 	r.onApplied()
 	return nil
+}
+
+// releaseLease saves the manager from waiting for a crashed predecessor. A manager only connects to the API server of its own run,
+// so none can still be leading.
+func (r *reconciler) releaseLease(ctx context.Context) error {
+	api, err := r.client()
+	if err != nil {
+		return err
+	}
+	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "quorate-manager"}}
+	return client.IgnoreNotFound(api.Patch(ctx, lease, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"holderIdentity":""}}`))))
 }

@@ -75,6 +75,7 @@ func (s *Server) run(ctx context.Context, onApplied func()) error {
 	if s.own != s.settings.Versions || s.Populate != nil { // the manager needs this version's CRDs
 		s.attempt(ctx, "install the manifests", r.install)
 	}
+	s.attempt(ctx, "release the previous manager's Lease", r.releaseLease)
 	defer s.start(s.manager(), restart)()
 	defer s.start(s.controllerManager(), restart)()
 	if s.Populate != nil {
@@ -168,6 +169,6 @@ func (s *Server) attempt(ctx context.Context, what string, do func(context.Conte
 	limited, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	if err := do(limited); err != nil && ctx.Err() == nil {
-		s.log.Error("Failed to "+what+"; retrying", "error", err)
+		s.log.Error("Failed to "+what, "error", err)
 	}
 }

@@ -49,6 +49,9 @@ func (g *Lister) unsavedResources(ctx context.Context, clusters []*snapshot.Obje
 		return nil, fmt.Errorf("listing Resources: %w", err)
 	}
 	return slices.DeleteFunc(list.Items, func(r v1alpha1.Resource) bool {
+		if snapshot.IsControlPlane(&r) { // its spec says whether the API is pinned
+			return false
+		}
 		return len(r.Status.Instances) == 0 && (r.Status.Checkpoint == nil || r.Status.Checkpoint.State == v1alpha1.CheckpointSaved)
 	}), nil
 }
