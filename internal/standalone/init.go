@@ -3,7 +3,6 @@ package standalone
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"time"
@@ -40,9 +39,9 @@ func Init(ctx context.Context, out io.Writer, o InitOptions) error {
 		return err
 	}
 	networks := detectNetworks(vip, own)
-	fmt.Fprintf(out, "Creating cluster %s on %s.\n", m.Cluster, m.Node)
+	say(out, "Creating cluster %s on %s.", m.Cluster, m.Node)
 	for _, n := range networks {
-		fmt.Fprintf(out, "  Network %s: %s (%s)\n", n.Name, n.CIDRs[0], n.Role)
+		say(out, "  Network %s: %s (%s)", n.Name, n.CIDRs[0], n.Role)
 	}
 	if err := bootstrap(ctx, m, objects.NewCluster(newNode(m.Cluster, node, networks, own, nil), networks)); err != nil {
 		return err
@@ -55,7 +54,7 @@ func Init(ctx context.Context, out io.Writer, o InitOptions) error {
 		return err
 	}
 	if o.Storage == (Storage{}) {
-		fmt.Fprintf(out, "The API runs only on %s. Workloads fail over without it; `quorate control-plane store` lets it fail over too.\n", node)
+		say(out, "The API runs only on %s. Workloads fail over without it; `quorate control-plane store` lets it fail over too.", node)
 	} else if err := Store(ctx, out, o.Storage); err != nil {
 		return err
 	}
@@ -74,7 +73,7 @@ func (a *admin) finishInit(ctx context.Context, out io.Writer, m member) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "The cluster is running. Its kubeconfig is %s.\nRun this on the next host (`quorate token` prints another):\n\n%s\n",
+	say(out, "The cluster is running. Its kubeconfig is %s.\nRun this on the next host (`quorate token` prints another):\n\n%s",
 		credentials.AdminKubeconfig(), invitation.Command())
 	return m.finish()
 }

@@ -51,11 +51,11 @@ func Join(ctx context.Context, out io.Writer, address, token, nodeFlag string) e
 	if err := startAgent(ctx, cluster, node); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Waiting for heartbeats. The hosts need UDP and TCP port %d between them.\n", heartbeatPort)
+	say(out, "Waiting for heartbeats. The hosts need UDP and TCP port %d between them.", heartbeatPort)
 	if err := await(ctx, "the node to join", func(ctx context.Context) error { return api.nodeUp(ctx, node) }); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s has joined cluster %s. `quorate status` shows what to do next.\n", node, cluster)
+	say(out, "%s has joined cluster %s. `quorate status` shows what to do next.", node, cluster)
 	return m.finish()
 }
 

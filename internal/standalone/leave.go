@@ -61,7 +61,7 @@ func evict(ctx context.Context, out io.Writer, name string) error {
 	if err := api.Delete(ctx, node); err != nil && !gone(err) {
 		return err
 	}
-	fmt.Fprintf(out, "Moving the groups and the vote of %s to the other hosts.\n", name)
+	say(out, "Moving the groups and the vote of %s to the other hosts.", name)
 	return await(ctx, "the eviction", func(ctx context.Context) error {
 		if err := api.Get(ctx, client.ObjectKeyFromObject(node), node); !gone(err) {
 			return errors.Join(errors.New("the cluster still needs this node: see `quorate status`"), err)
@@ -103,7 +103,7 @@ func reset(ctx context.Context, out io.Writer, m member) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "This host is in no cluster. Its disks are untouched, and its former state is in %s*/%s.\n", agentStateDir, datadir.RetiredName(now))
+	say(out, "This host is in no cluster. Its disks are untouched, and its former state is in %s*/%s.", agentStateDir, datadir.RetiredName(now))
 	return nil
 }
 

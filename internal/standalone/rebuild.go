@@ -42,7 +42,7 @@ func Rebuild(ctx context.Context, out io.Writer) error {
 	}
 	switch {
 	case !api.answers(ctx):
-		fmt.Fprintln(out, "Rebuilding the API on this host.")
+		say(out, "Rebuilding the API on this host.")
 		err = rebuildAndRun(ctx, m, api, copies)
 	case m.Unfinished == rebuilding:
 		err = api.restore(ctx, copies)
@@ -55,7 +55,7 @@ func Rebuild(ctx context.Context, out io.Writer) error {
 	if err := await(ctx, "the control plane", api.groupReady); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "The API now runs only on %s. Evict any host that is lost, and run `quorate reset` there before you reconnect it.\n", m.Node)
+	say(out, "The API now runs only on %s. Evict any host that is lost, and run `quorate reset` there before you reconnect it.", m.Node)
 	return m.finish()
 }
 

@@ -49,13 +49,13 @@ func Start(ctx context.Context, out io.Writer) error {
 	}
 	defer unlock()
 	err = withData(ctx, m.Node, func(ctx context.Context, onDisk bool) error {
-		fmt.Fprintln(out, "Starting the API on this host. Use `quorate status` in another terminal to find out why the cluster does not.")
+		say(out, "Starting the API on this host. Use `quorate status` in another terminal to find out why the cluster does not.")
 		return standIn(ctx, &server.Server{Node: m.Node, OnDisk: onDisk})
 	})
 	if err != nil && !errors.Is(err, errDiskTaken) {
 		return err
 	}
-	fmt.Fprintln(out, "The cluster has taken over.")
+	say(out, "The cluster has taken over.")
 	return nil
 }
 

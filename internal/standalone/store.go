@@ -41,14 +41,14 @@ func Store(ctx context.Context, out io.Writer, storage Storage) error {
 		}
 	}
 	if disk.Type == v1alpha1.TypeReplicatedDisk && len(state.nodes.Items) < 2 {
-		fmt.Fprintf(out, "The API's data moves to %s when a second host has joined. That host needs a blank device of the same name and size.\n", disk.Device)
+		say(out, "The API's data moves to %s when a second host has joined. That host needs a blank device of the same name and size.", disk.Device)
 		return nil
 	}
-	fmt.Fprintf(out, "Moving the API's data to %s. The API restarts once.\n", disk.Device)
+	say(out, "Moving the API's data to %s. The API restarts once.", disk.Device)
 	if err := await(ctx, "the data to move", api.unpinned); err != nil {
 		return err
 	}
-	fmt.Fprintln(out, "The API's data is on the disk.")
+	say(out, "The API's data is on the disk.")
 	return nil
 }
 

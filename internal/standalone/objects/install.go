@@ -26,8 +26,9 @@ import (
 )
 
 const (
-	// APIPort and WebhookPort are the control plane's TCP ports.
-	APIPort     = 6443
+	// APIPort is the API server's TCP port.
+	APIPort = 6443
+	// WebhookPort is the manager's TCP port.
 	WebhookPort = 9443
 	// User is the only user that may change the control plane's group.
 	User = "quorate:control-plane"

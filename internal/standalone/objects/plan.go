@@ -75,7 +75,7 @@ func (p Plan) allow(ctx context.Context, api client.Client) error {
 	if i := slices.IndexFunc(entries, func(a v1alpha1.AllowedResourceTypes) bool { return a.Name == want.Name }); i >= 0 {
 		entries[i] = want
 	} else {
-		cluster.Spec.AllowedResourceTypes = append(entries, want)
+		cluster.Spec.AllowedResourceTypes = append(cluster.Spec.AllowedResourceTypes, want)
 	}
 	return api.Patch(ctx, cluster, patch)
 }
