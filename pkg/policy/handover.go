@@ -14,7 +14,8 @@ func (p *planner) plannedWithdrawal(g *groupState, target *nodeState, reason mod
 		return a, ok
 	}
 	onlyOwner := len(a.Unproven) == 1 && a.Unproven[0].ID == g.Assignment.ID
-	mayStart := g.Invalid == "" && g.Namesake == "" && p.providersStay(g)
+	// Nothing would move a group of priority 0 on from a successor that turns out to be unfit.
+	mayStart := g.Priority != 0 && g.Invalid == "" && g.Namesake == "" && p.providersStay(g)
 	if onlyOwner && mayStart && a.Epoch < model.MaxEpoch-1 {
 		a.Unproven = append(a.Unproven, model.Owner{Node: target.Name, ID: target.ID, Generation: target.life, Epoch: a.Epoch + 1})
 	}

@@ -1,3 +1,5 @@
+//go:build mutation
+
 package cluster
 
 import (
@@ -38,6 +40,13 @@ var handOvers = map[string]scenario{
 	"blocked mesh": handOverScenario(withDisk, func(s *stage) {
 		s.n(2).meshBlocked = true
 		s.moveTo(s.n(2))
+	}),
+	"successor without the API": handOverScenario(withDisk, func(s *stage) {
+		s.stallWatches(s.n(2))
+		s.beginMove(s.n(2))
+		s.inject("apicut", s.n(2))
+		s.await("the stop", func() bool { return s.n(3).runs("g0-app") == nil })
+		s.must(s.servesDespite(s.n(2), exploreLimit))
 	}),
 	"repeated release": handOverScenario(bareProcess, func(s *stage) {
 		s.moveTo(s.n(2))

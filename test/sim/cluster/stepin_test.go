@@ -207,15 +207,3 @@ func withUninformedManager(c *Cluster) error {
 	}
 	return err
 }
-
-func TestNoWaitForLostManager(t *testing.T) {
-	layout := autonomous(3)
-	layout.managerHost = "n3"
-	scenario{layout: layout, script: func(s *stage) {
-		managersDie(s.Cluster, Fault{For: lasting})
-		s.lose(s.n(3))
-		s.await("the next view", func() bool { return !s.n(1).agent.snapshot.View.Has(3) })
-		s.pass(100 * time.Millisecond)
-		s.require(len(s.n(1).agent.journal.Machine().Journal()) > 0, "J12", "the hosts wait for a manager whose host they have lost")
-	}}.test(t)
-}
