@@ -93,7 +93,7 @@ stage_compat() {
 MUTANT_PACKAGES=(./pkg/membership ./pkg/nodeagent/internal/checkpoint/protocol ./pkg/nodeagent/internal/fencing
   ./pkg/nodeagent/internal/promotion/roles ./pkg/policy ./test/sim ./test/sim/balance ./test/sim/cluster)
 MUTANT_TAGS=grpcnotrace,mutation
-MUTANT_TESTS='^TestMuta(tion|nts)$'
+MUTANT_TESTS='^Test(Mutation|Mutants|HandOver|NoWaitForLostManager)$'
 
 # With a safety rule compiled out, the tests of that rule must notice.
 stage_mutants() {
