@@ -55,6 +55,7 @@ func TestGuide(t *testing.T) {
 		run  func(*e2etest.Test)
 	}{
 		{"failover", g.failOver},
+		{"nginx on the survivor", g.losePeer},
 		{"loss of the only API host", g.loseOnlyAPIHost},
 		{"kubectl and Helm", g.useKubectlAndHelm},
 		{"store on a LUN", g.storeOnDisk},
@@ -120,6 +121,20 @@ func (g *guidedCluster) failOver(c *e2etest.Test) {
 	c.AwaitOnline("web", "node-a")
 	c.Log(c.Host("node-a").Eventually(`quorate status >/tmp/status || true; cat /tmp/status; grep -q 'node-b.*Down' /tmp/status`))
 	c.Rejoin("node-b")
+}
+
+// losePeer cuts the power of node-a, which has the API and the arbiter's vote. That must not restart nginx on node-b.
+func (g *guidedCluster) losePeer(c *e2etest.Test) {
+	c.Move("web", "node-b")
+	before := c.Host("node-b").Run("pgrep -x nginx")
+	c.PowerCut("node-a")
+	c.AwaitJournal(true, "node-b")
+	c.PowerOn("node-a")
+	g.wantService(c)
+	c.AwaitJournal(false, g.Members...)
+	if after := c.Host("node-b").Run("pgrep -x nginx"); after != before {
+		c.Errorf("nginx restarted: processes %q, then %q", before, after)
+	}
 }
 
 func (g *guidedCluster) loseOnlyAPIHost(c *e2etest.Test) {
