@@ -50,7 +50,7 @@ func evict(ctx context.Context, out io.Writer, name string) error {
 	gone := func(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsUnauthorized(err) }
 	nodes := &v1alpha1.NodeList{}
 	switch err := api.List(ctx, nodes); {
-	case gone(err):
+	case gone(err) && !datadir.Default.Local().Exists(): // the host with the only copy cannot have been evicted
 		return nil
 	case err != nil:
 		return fmt.Errorf("leaving needs the API; if the cluster is gone, run `quorate reset`: %w", err)

@@ -63,17 +63,20 @@ func New(cfg Config) *Server { return &Server{cfg: cfg} }
 
 // Run serves until ctx ends. It has a watch of its own, so that the agent also works with CRDs and roles that lack LogRequests.
 func (s *Server) Run(ctx context.Context) {
-	logged := false
+	const lasting = 3 // a starting API server refuses requests for a moment
+	refusals := 0
 	for tick.Sleep(ctx, retryPause) == nil {
 		if s.cfg.Objects() == nil {
 			continue
 		}
 		err := s.serve(ctx)
-		misconfigured := apierrors.IsNotFound(err) || apierrors.IsForbidden(err)
-		if misconfigured && !logged {
+		refusals++
+		if !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+			refusals = 0
+		}
+		if refusals == lasting {
 			s.cfg.Log.Error(err, "Failed to watch LogRequests; kubectl quorate logs needs the CRDs and roles of this release")
 		}
-		logged = misconfigured
 	}
 }
 
