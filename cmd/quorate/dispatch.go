@@ -66,7 +66,10 @@ func execClient(path, name string, args []string) error {
 		if err := os.Setenv("KUBECONFIG", host.AdminKubeconfig()); err != nil {
 			return err
 		}
-	case errors.Is(err, fs.ErrPermission) && unix.Access(clientcmd.RecommendedHomeFile, unix.R_OK) != nil:
+	case unix.Access(clientcmd.RecommendedHomeFile, unix.R_OK) == nil:
+	case errors.Is(err, fs.ErrNotExist) && slices.Equal(args, []string{"status"}):
+		fmt.Fprintln(os.Stderr, "quorate: this host is in no cluster: run `quorate init` or `quorate join`")
+	case errors.Is(err, fs.ErrPermission):
 		fmt.Fprintf(os.Stderr, "quorate: only root can read %s: use sudo, or set KUBECONFIG\n", host.AdminKubeconfig())
 	}
 	return fmt.Errorf("running %s: %w", path, syscall.Exec(path, append([]string{name}, args...), os.Environ()))

@@ -19,7 +19,12 @@ import (
 func changesHost(cmd *cobra.Command, run func(context.Context, io.Writer) error) *cobra.Command {
 	timeout := cmd.Flags().Duration("timeout", 5*time.Minute, "how long to wait")
 	if cmd.Args == nil {
-		cmd.Args = cobra.NoArgs
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return fmt.Errorf("unexpected argument %q: use %s", args[0], cmd.UseLine())
+			}
+			return nil
+		}
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *timeout <= 0 {

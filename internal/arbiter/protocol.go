@@ -26,7 +26,7 @@ const KeyVariable = "QUORATE_ARBITER_KEY"
 var (
 	ErrNotFound    = errors.New("the object does not exist")
 	ErrChanged     = errors.New("the object has changed")
-	ErrKey         = errors.New("the arbiter does not know this cluster name and key: run `quorate-arbiter add` there, and use the command that it prints")
+	ErrKey         = errors.New("the arbiter does not know this cluster name and key: copy the command from `quorate-arbiter add` again, or get a new one with --new-key")
 	ErrFingerprint = errors.New("the arbiter's public key does not match the fingerprint")
 )
 

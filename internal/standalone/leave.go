@@ -59,6 +59,9 @@ func evict(ctx context.Context, out io.Writer, name string) error {
 	}
 	node := &v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	if err := api.Delete(ctx, node); err != nil && !gone(err) {
+		if _, advice, denied := strings.Cut(err.Error(), "denied request: "); denied {
+			return errors.New(advice)
+		}
 		return err
 	}
 	say(out, "Moving the groups and the vote of %s to the other hosts.", name)

@@ -61,7 +61,7 @@ func (f *Finding) Object() string {
 }
 
 func findings(o *snapshot.Objects, now time.Time) []Finding {
-	list := slices.Concat(clusterFindings(o), quorumFindings(o), duplicateFindings(o, now), controlPlaneFindings(o))
+	list := slices.Concat(clusterFindings(o), quorumFindings(o), duplicateFindings(o, now), controlPlaneFindings(o), rollFindings(o))
 	for _, n := range o.Nodes {
 		list = append(list, nodeFindings(o, n)...)
 		list = append(list, deletionFindings(o, n)...)
@@ -217,6 +217,8 @@ func quorumFindings(o *snapshot.Objects) []Finding {
 		}
 		if o.Quorum.Spec.Witness != nil {
 			f.Next = "bring back the nodes that are down, or repair the witness"
+		} else if slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return snapshot.IsControlPlane(g) }) {
+			f.Next = "bring back any node that is down, or add a third vote: run `quorate-arbiter add " + o.Name + "` on another machine"
 		}
 		if slices.ContainsFunc(o.Nodes, stateNotWritable) {
 			f.Next = "repair the disk of each node that reports StateNotWritable, and bring back any node that is down"

@@ -71,7 +71,7 @@ func (d *draft) checkNames() {
 			field = "node"
 		}
 		if d.Edits() == nil && operation.Find(d.objects, object) != nil {
-			d.fail(field, "%s already exists: choose another name", operation.Describe(object))
+			d.fail(field, "%s already exists: choose another name%s", operation.Describe(object), deleteHint(object))
 		}
 		if namespace == v1alpha1.SystemNamespace && strings.HasPrefix(name, v1alpha1.CoreGroupPrefix) {
 			d.fail(field, "names that begin with %s are reserved in namespace %s: choose another name", v1alpha1.CoreGroupPrefix, namespace)
@@ -142,4 +142,12 @@ func (d *draft) refuseTypes(types []string) {
 	}
 	d.fail(NamespaceField, "Cluster %s does not allow %s in namespace %s. Choose another namespace, or add `{%s}` to %s",
 		d.objects.Name, list, namespace, entry, d.allowList())
+}
+
+// deleteHint names the way out for a user who repeats a wizard after a mistake.
+func deleteHint(object client.Object) string {
+	if _, isGroup := object.(*v1alpha1.ResourceGroup); !isGroup {
+		return ""
+	}
+	return ", or stop and remove it with `kubectl quorate delete rg/" + object.GetName() + " -n " + object.GetNamespace() + " --cascade`"
 }

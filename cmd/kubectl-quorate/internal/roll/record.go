@@ -7,11 +7,12 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/overview"
 )
 
 // annotation of the Cluster holds the record of an unfinished roll. Its presence is the lock. The lock never expires, because
 // a host may still be down or half patched when its roll dies.
-const annotation = "quorate.io/roll"
+const annotation = overview.RollAnnotation
 
 const recordVersion = 1
 
