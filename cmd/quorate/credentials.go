@@ -130,14 +130,14 @@ func renewCommand() *cobra.Command {
 
 func printCertificates(out io.Writer, host pki.Host) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "FILE\tUSER\tRENEWS\tEXPIRES")
+	_, _ = fmt.Fprintln(table, "FILE\tUSER\tRENEWS\tEXPIRES")
 	for _, path := range []string{host.AgentKubeconfig(), host.AdminKubeconfig()} {
 		pair, err := pki.ReadClientCertificate(path)
 		if err != nil {
 			return fmt.Errorf("%w; run `quorate certificates renew`", err)
 		}
 		c := pair.Leaf
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", path, c.Subject.CommonName, pki.RenewalTime(c).Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", path, c.Subject.CommonName, pki.RenewalTime(c).Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
 	}
 	return table.Flush()
 }
