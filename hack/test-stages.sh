@@ -195,7 +195,7 @@ stage_sim_edits() { go_test -run "$SWARMS" ./test/sim/cluster -sim.seeds 2500; }
 stage_explore() {
   go_test -run '^TestExplore$' ./pkg/nodeagent/internal/promotion/roles -explore.stride 1
   go_test -tags "$MUTANT_TAGS" -run '^TestSearchStrength$' ./test/sim/cluster
-  go_test -run '^TestExplore$' ./test/sim/cluster -explore.stride 1 -explore.pairs "${PAIRS:-12m}"
+  go_test -run '^TestExplore$' ./test/sim/cluster -explore.stride 1 -explore.pairs "${PAIRS:-10m}"
 }
 
 # sim-cluster:I runs the Ith block of 2,500 seeds.

@@ -15,8 +15,8 @@ var limitFlag = flag.Int("explore.limit", 3000, "how many schedules may be neede
 // inScope names the mutants that the search must find, by the operation in which it does.
 var inScope = map[string][]string{
 	"failover":  {"O11 no guardian"},
-	"partition": {"O1 Offline", "O3", "O4 no", "O13", "O22", "S4"},
-	"move":      {"J12 no step-in, no managers", "R17 a member", "O49 the release", "O49 no wait for the release"},
+	"partition": {"O1 Offline", "O3", "O4 no", "O13", "O22", "S4", "J12 no step-in, no managers"},
+	"move":      {"R17 a member", "O49 the release", "O49 no wait for the release"},
 	"replay":    {"J8 the journal is", "R17 a full"},
 	"restart":   {"R12a"},
 	"blackout":  {"O11 an adopted"},
