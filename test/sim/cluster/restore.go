@@ -83,6 +83,7 @@ type grant struct {
 // noteOrigin records where an assignment first appeared, and reports whether that was in the API server.
 func (k *checker) noteOrigin(at groupEpoch, owner model.Member, inAPI bool) bool {
 	g := grant{at, owner}
+	k.stored[g] = k.stored[g] || inAPI
 	if _, seen := k.fromManager[g]; !seen {
 		k.fromManager[g] = inAPI
 	}
@@ -91,6 +92,9 @@ func (k *checker) noteOrigin(at groupEpoch, owner model.Member, inAPI bool) bool
 
 // merelyCopied reports whether an assignment in a session's copy is one that a manager made. It was checked when it was written. Like
 // a lagging cache, the copy can outlive its erasure by a restore, and does not make it a new assignment. Its start is still checked.
+// The same holds for a session's assignment that was replayed and then erased, once its owner's generation has ended.
 func (k *checker) merelyCopied(at groupEpoch, owner model.Member) bool {
-	return k.noteOrigin(at, owner, false)
+	g := grant{at, owner}
+	forgotten := k.stored[g] && k.erased[g] && k.c.nodes[owner.ID-1].lease.Generation > owner.Generation
+	return k.noteOrigin(at, owner, false) || forgotten
 }
