@@ -71,7 +71,7 @@ func (m *Monitor) Run(ctx context.Context) {
 		if m.OnProbed != nil {
 			m.OnProbed()
 		}
-		_ = tick.Sleep(ctx, tick.Until(interval)) // the loop checks ctx
+		_ = tick.Sleep(ctx, interval) // the loop checks ctx
 	}
 }
 
