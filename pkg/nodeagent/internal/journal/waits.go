@@ -75,6 +75,9 @@ func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.Pee
 		return true
 	}
 	report := snapshot.AgentReport(n, g.Identity())
+	if report != nil && report.Generation != int64(p.Generation) {
+		report = nil // what an earlier generation ran has stopped (O3)
+	}
 	serving := report != nil && report.Epoch > 0 && report.FailoverWanted == nil
 	isMember := func(id int32, generation int64) bool { return id == n.Status.ID && generation == int64(p.Generation) }
 	if a.Node != "" {
