@@ -92,7 +92,8 @@ func (m *Machine) StepInAt() (time.Duration, bool) {
 		return n.notBefore, true
 	}
 	first, found := time.Duration(0), false
-	noManager := len(n.deadlines) > 0 && m.managerIsGone()
+	// A member that heard of the session before it entered the view would assume a lost journal (J5).
+	noManager := len(n.deadlines) > 0 && m.managerIsGone() && m.allAnnounced()
 	for open, deadline := range n.deadlines {
 		if noManager && open.kind == ownerLost {
 			deadline = 0
