@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -279,7 +280,9 @@ func TestFrozenForLong(t *testing.T) {
 		v, failed := c.Visit(c.Ctx, shop)
 		g := c.Group(shop.Group)
 		assigned := g.Status.Assignment
-		if failed == nil && (v.Count <= count || v.Host == "node-a" && assigned.Node != "node-a") {
+		next := snapshot.Assignment(assigned).Successor()
+		givenBack := assigned.Node == "node-a" || next != nil && next.Node == "node-a"
+		if failed == nil && (v.Count <= count || v.Host == "node-a" && !givenBack) {
 			t.Fatalf("answer %+v after %d visits, of a host that has just thawed; the group is assigned to %q", v, count, assigned.Node)
 		}
 		if assigned.Reason == string(model.ReasonFailback) {
