@@ -213,15 +213,7 @@ func quorumFindings(o *snapshot.Objects) []Finding {
 		// Which nodes are down is a finding of its own; this says what it means.
 		f := Finding{
 			Severity: Notice, Kind: "QuorumConfig", Name: o.Name, Reason: "NoMargin", Message: "one more failure may cause loss of quorum",
-			Next: "bring back the nodes that are down, or give the cluster a witness",
-		}
-		if o.Quorum.Spec.Witness != nil {
-			f.Next = "bring back the nodes that are down, or repair the witness"
-		} else if slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return snapshot.IsControlPlane(g) }) {
-			f.Next = "bring back any node that is down, or add a third vote: run `quorate-arbiter add " + o.Name + "` on another machine"
-		}
-		if slices.ContainsFunc(o.Nodes, stateNotWritable) {
-			f.Next = "repair the disk of each node that reports StateNotWritable, and bring back any node that is down"
+			Next: marginNext(o),
 		}
 		if len(cl.LossEndsQuorum) > 0 {
 			f.Message = fmt.Sprintf("the cluster loses quorum if %s fails", strings.Join(cl.LossEndsQuorum, " or "))
@@ -229,4 +221,17 @@ func quorumFindings(o *snapshot.Objects) []Finding {
 		list = append(list, f)
 	}
 	return list
+}
+
+// marginNext is the next step for a cluster that survives no further failure.
+func marginNext(o *snapshot.Objects) string {
+	switch {
+	case slices.ContainsFunc(o.Nodes, stateNotWritable):
+		return "repair the disk of each node that reports StateNotWritable, and bring back any node that is down"
+	case o.Quorum.Spec.Witness != nil:
+		return "bring back the nodes that are down, or repair the witness"
+	case slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return snapshot.IsControlPlane(g) }):
+		return "bring back any node that is down, or add a third vote: run `quorate-arbiter add " + o.Name + "` on another machine"
+	}
+	return "bring back the nodes that are down, or give the cluster a witness"
 }
