@@ -90,7 +90,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 	a.groups.Reconciler = groups.New(groups.Config{
 		Log: a.log.WithName("groups"), NodeName: node, Cluster: cluster, Problems: a.problems, Evacuation: &a.evacuation,
 		Clock: systemClock{}, Membership: a.member, Lease: a.lease, Guardian: guardian, Monitor: &a.monitor, Enroller: a.enroller,
-		Assignments: &a.gate, Observer: &groupsObserver{a: a}, SendHandOver: handOvers.Send,
+		Assignments: &a.gate, Observer: &groupsObserver{a: a}, SendHandOver: handOvers.Send, Linked: a.links.Linked,
 		Objects: a.cachedObjects, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: resetHost,
 	})
 	a.initBlackout(now)

@@ -33,6 +33,14 @@ var handOvers = map[string]scenario{
 		s.require(s.n(3).runs("g0-app") != nil, "O49", "the owner stops before the successor is ready")
 		s.awaitOnline(s.n(2))
 	}),
+	"late connection": handOverScenario(bareProcess, func(s *stage) {
+		s.n(3).dialing = true
+		s.requestMove(s.n(2))
+		s.pass(500 * time.Millisecond)
+		s.require(s.n(3).runs("g0-app") != nil, "O49", "the owner stops before it can send the release")
+		s.n(3).dialing = false
+		s.awaitOnline(s.n(2))
+	}),
 	"slow stop": handOverScenario(bareProcess, func(s *stage) {
 		s.beginMove(s.n(2))
 		s.awaitOnline(s.n(2))

@@ -101,6 +101,8 @@ type node struct {
 	apiCut bool
 	// meshBlocked says that it has no TCP connection to other agents.
 	meshBlocked bool
+	// dialing says that other agents have connected to it, but its own connections to them are not open yet.
+	dialing bool
 	// ioHung says that its disk commands wait in queuedIO.
 	ioHung   bool
 	queuedIO []func()

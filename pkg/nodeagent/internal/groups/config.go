@@ -41,6 +41,8 @@ type Config struct {
 	Proofs func(context.Context) (fenced, confirmed map[model.Member]bool, err error)
 	// SendHandOver queues a message for ReceiveHandOver on another node, and must not block. nil leaves all moves to the manager.
 	SendHandOver func(to model.NodeID, key string, data []byte)
+	// Linked reports for each peer whether such messages pass in both directions. It is set if SendHandOver is.
+	Linked func() map[model.NodeID]bool
 	// ResetHost is called when resources remain at the self-fence deadline.
 	ResetHost func([]monitor.Leftover)
 	// FenceLock is held while everything is being stopped. It defaults to a mutex; a simulation, which has one thread, passes its own.

@@ -122,7 +122,9 @@ func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGr
 	}
 	open.due = 0
 	if s.Self == h.From {
-		return rec.asFormerOwner(open, a, heard)
+		// Each direction has its own connection. The one that carries the release can open later, as after the successor's reboot.
+		ready := heard && rec.cfg.Linked()[h.To.ID]
+		return rec.asFormerOwner(open, a, ready)
 	}
 	return rec.asSuccessor(open, a, s, heard)
 }
