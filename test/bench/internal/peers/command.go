@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -27,7 +28,9 @@ type Options struct {
 	// Idle and Load are the lengths of those measurements. Zero skips one.
 	Idle, Load time.Duration
 	// Logs is a directory that receives the logs of every lab, or empty.
-	Logs          string
+	Logs string
+	// Chart is a file that receives a chart of the medians, or empty.
+	Chart         string
 	Out, Progress io.Writer
 	tuned         heartbeat
 }
@@ -49,10 +52,11 @@ func Command() *cobra.Command {
 	flags.StringVar(&o.Name, "name", "peers", "prefix of the labs' names")
 	flags.StringSliceVar(&o.Products, "products", allNames(), "configurations to measure")
 	flags.StringVar(&o.Workload, "workload", "", `measure only "address" (address only) or "disk" (disk, address and process)`)
-	flags.IntVar(&o.Repetitions, "repetitions", -1, "host deaths and planned moves per product and workload; -1 selects 3 to 50, by product")
+	flags.IntVar(&o.Repetitions, "repetitions", -1, "host deaths and planned moves per product and workload; -1 selects 3 to 20, by product")
 	flags.DurationVar(&o.Idle, "idle", 10*time.Second, "length of each measurement of idle cost; 0 skips them")
 	flags.DurationVar(&o.Load, "load", 10*time.Minute, "length of the test for false failovers under full CPU load; 0 skips it")
 	flags.StringVar(&o.Logs, "logs", "", "directory that receives the logs of every lab")
+	flags.StringVar(&o.Chart, "chart", "", "SVG file that receives a chart of the medians")
 	flags.DurationVar(&o.tuned.Interval, "tuned-interval", tunedInterval, "heartbeat.interval of "+quorateTuned)
 	flags.IntVar(&o.tuned.Threshold, "tuned-threshold", tunedThreshold, "heartbeat.threshold of "+quorateTuned)
 	return command
@@ -96,6 +100,9 @@ func (o Options) run(ctx context.Context) error {
 				r.fail(fmt.Sprintf("%s, %s", config.name, w), o.measure(ctx, config, w, i == len(supported)-1 && o.Idle > 0, r))
 			}
 		}
+	}
+	if o.Chart != "" {
+		r.fail("chart", os.WriteFile(o.Chart, []byte(r.chart()), 0o644))
 	}
 	if o.Load > 0 && ctx.Err() == nil {
 		fmt.Fprintf(o.Progress, "Results before the test under load:\n\n%s\n", r.timings())

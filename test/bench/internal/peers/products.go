@@ -16,7 +16,7 @@ import (
 // The heartbeat settings of tuned Quorate: the fastest that docs/concepts/quorum.md recommends.
 const (
 	tunedInterval  = 20 * time.Millisecond
-	tunedThreshold = 8
+	tunedThreshold = 6
 )
 
 // Names of the configurations, for --products and in the tables.

@@ -37,6 +37,18 @@ func TestReport(t *testing.T) {
 	}
 }
 
+func TestChart(t *testing.T) {
+	r := newResults(configurations(heartbeat{}), 0)
+	r.times[series{quorateDefault, hostDeath, fullStack}] = []time.Duration{time.Second}
+	r.times[series{pacemakerDefault, hostDeath, fullStack}] = []time.Duration{4 * time.Second}
+	chart := r.chart()
+	for _, want := range []string{`width="55"`, `width="220"`, ">1,000 ms<", ">4,000 ms<"} {
+		if !strings.Contains(chart, want) {
+			t.Errorf("the chart lacks %s:\n%s", want, chart)
+		}
+	}
+}
+
 func TestSharedPagesCountOnce(t *testing.T) {
 	need.Test(t, need.Namespaces)
 	pid := os.Getpid()
