@@ -1,6 +1,8 @@
 package snapshot
 
 import (
+	"slices"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -27,4 +29,12 @@ func (o *Objects) ControlPlaneHost() string {
 		}
 	}
 	return ""
+}
+
+// Standalone reports whether the cluster runs its own API server. It looks for the control plane's protected entry in the Cluster,
+// because the groups may have been read only in part.
+func (o *Objects) Standalone() bool {
+	return o.Cluster != nil && slices.ContainsFunc(o.Cluster.Spec.AllowedResourceTypes, func(a v1alpha1.AllowedResourceTypes) bool {
+		return a.Name == ControlPlaneGroup && slices.Contains(a.Namespaces, v1alpha1.SystemNamespace)
+	})
 }
