@@ -329,8 +329,14 @@ type NFSOptions struct {
 	// that an ACL forbids. Without it, a new share with such files does not start, and a running one reports them.
 	// +optional
 	AllowUnenforcedACLs bool `json:"allowUnenforcedACLs,omitempty"`
-	// leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover;
-	// default 60. The server uses the largest value among the group's shares when it starts.
+	// endGraceWithPtrace lets the agent wake a thread of NFS-Ganesha 4.3 or 6.5 with ptrace (amd64 only), so that the grace period ends
+	// as soon as all clients are back. It applies to the group's server from its next start, unless another share sets it to false.
+	// The default is false, except for a server whose state was created by Quorate 0.2. It requires functional level 3.
+	// +optional
+	EndGraceWithPtrace *bool `json:"endGraceWithPtrace,omitempty"`
+	// leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover.
+	// The server uses the largest value among the group's shares when it starts. By default the lease is 10 and the grace period
+	// at most 30; with endGraceWithPtrace, both are 60.
 	// +optional
 	// +kubebuilder:validation:Minimum=10
 	// +kubebuilder:validation:Maximum=180
