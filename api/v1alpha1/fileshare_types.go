@@ -184,6 +184,22 @@ type SMBOptions struct {
 	// group that have a domain must have the same one. The server restarts when it joins.
 	// +optional
 	Domain *ShareDomain `json:"domain,omitempty"`
+	// netBIOS makes the group's SMB server answer NetBIOS queries for its network name, which must have at most 15 characters.
+	// Set it on any of the group's shares. A change restarts the server.
+	// +optional
+	NetBIOS *NetBIOS `json:"netBIOS,omitempty"`
+}
+
+// NetBIOS is the NetBIOS name service of an SMB server.
+type NetBIOS struct {
+	// winsServers are the IPv4 addresses of WINS servers. The name is registered with each. Without them, only clients in the
+	// server's subnets find the name, by broadcast.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=4
+	// +kubebuilder:validation:items:MaxLength=15
+	// +kubebuilder:validation:items:Format=ipv4
+	WINSServers []string `json:"winsServers,omitempty"`
 }
 
 // SMBUser holds the ids that a user has in existing data.
@@ -260,6 +276,10 @@ type ShareDomain struct {
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:Pattern=`^[^/\\,=\x00-\x1f]+(/[^/\\,=\x00-\x1f]+)*$`
 	OrganizationalUnit string `json:"organizationalUnit,omitempty"`
+	// takeOverAccount lets the join use a computer account with which a machine has already joined. That machine loses its
+	// membership of the domain. By default such a join is refused.
+	// +optional
+	TakeOverAccount bool `json:"takeOverAccount,omitempty"`
 	// idMapping gives the domain's accounts the ids that they have in existing data. By default they get ids from 1000000000 up.
 	// A change restarts the server, and does not change the owners of files.
 	// +optional

@@ -22,6 +22,7 @@ type NetworkName struct {
 }
 
 // DNSRegistration registers a name by dynamic update (RFC 2136).
+// +kubebuilder:validation:XValidation:rule="!has(self.kerberos) || !has(self.tsigSecretRef)",message="an update has one signature: set either kerberos or tsigSecretRef",fieldPath=".kerberos"
 type DNSRegistration struct {
 	// server is the address or name of the zone's primary DNS server, with an optional port (default 53): 192.0.2.1, [2001:db8::1]:5353,
 	// ns1.example.org.
@@ -47,11 +48,28 @@ type DNSRegistration struct {
 	// algorithm (default hmac-sha256). Agents need a Role that lets them get it.
 	// +optional
 	TSIGSecretRef *LocalSecretReference `json:"tsigSecretRef,omitempty"`
+	// kerberos signs the updates as an Active Directory account (GSS-TSIG, RFC 3645), which zones with secure updates require.
+	// server must be a writable domain controller. Hosts need kinit and nsupdate.
+	// +optional
+	Kerberos *DNSKerberos `json:"kerberos,omitempty"`
 	// required keeps the name from coming online until it is registered, and fails it when a thorough check (isAliveInterval)
 	// finds it unregistered. By default, DNS errors do not affect the resource's state and are reported in the Registered
 	// condition.
 	// +optional
 	Required bool `json:"required,omitempty"`
+}
+
+// DNSKerberos is the Active Directory account that registers a name.
+type DNSKerberos struct {
+	// realm is the DNS name of the domain, such as ad.example.org. Defaults to the zone.
+	// +optional
+	// +kubebuilder:validation:MaxLength=180
+	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9]([-A-Za-z0-9]{0,62})(\.[A-Za-z0-9]([-A-Za-z0-9]{0,62}))*$`
+	Realm string `json:"realm,omitempty"`
+	// secretRef names a Secret with the keys username and password. Every host stores it, so use an account without other rights.
+	// Agents need a Role that lets them get it.
+	// +required
+	SecretRef LocalSecretReference `json:"secretRef"`
 }
 
 // NameService is the Kubernetes Service of a network name.

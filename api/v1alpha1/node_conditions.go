@@ -82,7 +82,7 @@ const (
 	ProblemWitness = "WitnessNotUsable"
 	// ProblemFencing: a level of a node's fencing cannot be used from this host, or a fencing has failed.
 	ProblemFencing = "FencingNotUsable"
-	// ProblemNameKey: the Secret that signs the registrations of a network name cannot be read, or is no TSIG key.
+	// ProblemNameKey: the node cannot sign the DNS updates of a network name: its Secret is unreadable or invalid, or a tool is missing.
 	ProblemNameKey = "NameKeyNotUsable"
 	// ProblemSecret: a Secret that variables come from cannot be read, or does not have what they want.
 	ProblemSecret = "SecretNotUsable"

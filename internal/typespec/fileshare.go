@@ -31,6 +31,7 @@ var fileShare = Type{
 		setsGID := slices.ContainsFunc(smb.Groups, func(g v1alpha1.SMBGroup) bool { return g.GID != 0 }) // rid needs gid
 		d.gate(version.Level3, "spec.fileShare.smb.groups[].gid", setsGID)
 		d.gate(version.Level3, "spec.fileShare.smb.domain.idMapping", smb.Domain != nil && smb.Domain.IDMapping != nil)
+		d.gate(version.Level3, "spec.fileShare.smb.netBIOS", smb.NetBIOS != nil)
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
 		share := s.FileShare
@@ -38,6 +39,8 @@ var fileShare = Type{
 		switch {
 		case part == "rpcbind":
 			return ofProtocol && share.NFS != nil && share.NFS.Version3
+		case part == "nmbd" || part == "nmblookup":
+			return ofProtocol && smbconf.Options(share).NetBIOS != nil
 		case part == "wbinfo" || strings.Contains(part, "winbind"):
 			return ofProtocol && smbconf.Options(share).Domain != nil
 		}

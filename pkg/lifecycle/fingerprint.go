@@ -31,7 +31,7 @@ var tunable = map[string][]string{
 	"fileShare":          {"clients", "subdirectories", "dfsRoot", "dfsLinks", "smb", "nfs"},
 	"postgreSQL":         {"network", "clients", "users", "databases", "parameters", "binDirectory", "accessRules", "tls", "minSynchronousStandbys", "restore"},
 	"networkName":        {"service"},
-	"networkName.dns":    {"ttl", "required", "tsigSecretRef"},
+	"networkName.dns":    {"ttl", "required", "tsigSecretRef", "kerberos"},
 	// The members of a balancer agree on these among themselves.
 	"networkLoadBalancer": {"portRules", "members", "drainTimeout"},
 }

@@ -22,6 +22,7 @@ func nodeOf(n *v1alpha1.Node, view *model.View) model.Node {
 		FailbackOnResume: model.FailbackOnResume(n.Spec.FailbackOnResume),
 		ForceDrain:       n.Spec.ForceDrain || memberShuttingDown(n, view),
 		ShuttingDown:     memberShuttingDown(n, view),
+		LastShutdown:     lastShutdown(n),
 		Maintenance:      n.Spec.Maintenance,
 		Quarantined:      meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionQuarantined),
 		FaultDomain:      n.Spec.FaultDomain,

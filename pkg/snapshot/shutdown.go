@@ -28,3 +28,15 @@ func memberShuttingDown(n *v1alpha1.Node, view *model.View) bool {
 	generation, member := view.Generation(model.NodeID(n.Status.ID))
 	return member && ShuttingDown(n, generation)
 }
+
+// lastShutdown returns the generation that, by the node's own report, last ended in a planned shutdown, or 0.
+func lastShutdown(n *v1alpha1.Node) model.Generation {
+	if a := n.Status.Agent; a != nil && a.Shutdown != nil {
+		for _, departure := range a.Shutdown.Departures {
+			if departure.ID == n.Status.ID {
+				return model.Generation(departure.Generation)
+			}
+		}
+	}
+	return 0
+}
