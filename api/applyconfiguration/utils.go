@@ -120,6 +120,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.DFSLinkApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DiskWitness"):
 		return &apiv1alpha1.DiskWitnessApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("DNSKerberos"):
+		return &apiv1alpha1.DNSKerberosApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DNSRegistration"):
 		return &apiv1alpha1.DNSRegistrationApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DomainIDMapping"):
@@ -206,6 +208,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.NameServiceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("NameValue"):
 		return &apiv1alpha1.NameValueApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("NetBIOS"):
+		return &apiv1alpha1.NetBIOSApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("NetworkLoadBalancer"):
 		return &apiv1alpha1.NetworkLoadBalancerApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("NetworkName"):

@@ -23,6 +23,7 @@ var fileShare = Type{
 		d.claimPort(VirtualIPPort, "spec.fileShare.protocol", port)
 		d.gate(version.Level2, "spec.fileShare", true)
 		d.gate(version.Level3, "spec.fileShare.nfs.allowUnenforcedACLs", p.NFS != nil && p.NFS.AllowUnenforcedACLs)
+		d.gate(version.Level3, "spec.fileShare.nfs.endGraceWithPtrace", p.NFS != nil && p.NFS.EndGraceWithPtrace != nil)
 		d.gate(version.Level3, "spec.fileShare.smb.users", len(smb.Users) > 0)
 		d.gate(version.Level3, "spec.fileShare.smb.forceUser", smb.ForceUser != "")
 		d.gate(version.Level3, "spec.fileShare.smb.serverSID", smb.ServerSID != "")

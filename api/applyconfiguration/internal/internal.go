@@ -1433,9 +1433,21 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             scalar: string
           elementRelationship: atomic
+- name: com.github.quorate.quorate.api.v1alpha1.DNSKerberos
+  map:
+    fields:
+    - name: realm
+      type:
+        scalar: string
+    - name: secretRef
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.LocalSecretReference
 - name: com.github.quorate.quorate.api.v1alpha1.DNSRegistration
   map:
     fields:
+    - name: kerberos
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.DNSKerberos
     - name: required
       type:
         scalar: boolean
@@ -2240,6 +2252,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: anonymousUID
       type:
         scalar: numeric
+    - name: endGraceWithPtrace
+      type:
+        scalar: boolean
     - name: leaseSeconds
       type:
         scalar: numeric
@@ -2277,6 +2292,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: value
       type:
         scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.NetBIOS
+  map:
+    fields:
+    - name: winsServers
+      type:
+        list:
+          elementType:
+            scalar: untyped
+          elementRelationship: associative
 - name: com.github.quorate.quorate.api.v1alpha1.NetworkLoadBalancer
   map:
     fields:
@@ -3609,6 +3633,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: hidden
       type:
         scalar: boolean
+    - name: netBIOS
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.NetBIOS
     - name: requireEncryption
       type:
         scalar: boolean
@@ -3736,6 +3763,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: realm
       type:
         scalar: string
+    - name: takeOverAccount
+      type:
+        scalar: boolean
     - name: workgroup
       type:
         scalar: string

@@ -21,6 +21,9 @@ type DNSRegistrationApplyConfiguration struct {
 	// tsigSecretRef names the Secret with the key (RFC 8945) that signs the updates. Its data keys: name of the key, secret in base64, and
 	// algorithm (default hmac-sha256). Agents need a Role that lets them get it.
 	TSIGSecretRef *LocalSecretReferenceApplyConfiguration `json:"tsigSecretRef,omitempty"`
+	// kerberos signs the updates as an Active Directory account (GSS-TSIG, RFC 3645), which zones with secure updates require.
+	// server must be a writable domain controller. Hosts need kinit and nsupdate.
+	Kerberos *DNSKerberosApplyConfiguration `json:"kerberos,omitempty"`
 	// required keeps the name from coming online until it is registered, and fails it when a thorough check (isAliveInterval)
 	// finds it unregistered. By default, DNS errors do not affect the resource's state and are reported in the Registered
 	// condition.
@@ -62,6 +65,14 @@ func (b *DNSRegistrationApplyConfiguration) WithTTL(value v1.Duration) *DNSRegis
 // If called multiple times, the TSIGSecretRef field is set to the value of the last call.
 func (b *DNSRegistrationApplyConfiguration) WithTSIGSecretRef(value *LocalSecretReferenceApplyConfiguration) *DNSRegistrationApplyConfiguration {
 	b.TSIGSecretRef = value
+	return b
+}
+
+// WithKerberos sets the Kerberos field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Kerberos field is set to the value of the last call.
+func (b *DNSRegistrationApplyConfiguration) WithKerberos(value *DNSKerberosApplyConfiguration) *DNSRegistrationApplyConfiguration {
+	b.Kerberos = value
 	return b
 }
 

@@ -24,8 +24,13 @@ type NFSOptionsApplyConfiguration struct {
 	// allowUnenforcedACLs serves files with POSIX ACLs even if the host's NFS-Ganesha ignores them, so that clients can get access
 	// that an ACL forbids. Without it, a new share with such files does not start, and a running one reports them.
 	AllowUnenforcedACLs *bool `json:"allowUnenforcedACLs,omitempty"`
-	// leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover;
-	// default 60. The server uses the largest value among the group's shares when it starts.
+	// endGraceWithPtrace lets the agent wake a thread of NFS-Ganesha 4.3 or 6.5 with ptrace (amd64 only), so that the grace period ends
+	// as soon as all clients are back. It applies to the group's server from its next start, unless another share sets it to false.
+	// The default is false, except for a server whose state was created by Quorate 0.2. It requires functional level 3.
+	EndGraceWithPtrace *bool `json:"endGraceWithPtrace,omitempty"`
+	// leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover.
+	// The server uses the largest value among the group's shares when it starts. By default the lease is 10 and the grace period
+	// at most 30; with endGraceWithPtrace, both are 60.
 	LeaseSeconds *int32 `json:"leaseSeconds,omitempty"`
 }
 
@@ -80,6 +85,14 @@ func (b *NFSOptionsApplyConfiguration) WithUnprivilegedPorts(value bool) *NFSOpt
 // If called multiple times, the AllowUnenforcedACLs field is set to the value of the last call.
 func (b *NFSOptionsApplyConfiguration) WithAllowUnenforcedACLs(value bool) *NFSOptionsApplyConfiguration {
 	b.AllowUnenforcedACLs = &value
+	return b
+}
+
+// WithEndGraceWithPtrace sets the EndGraceWithPtrace field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the EndGraceWithPtrace field is set to the value of the last call.
+func (b *NFSOptionsApplyConfiguration) WithEndGraceWithPtrace(value bool) *NFSOptionsApplyConfiguration {
+	b.EndGraceWithPtrace = &value
 	return b
 }
 

@@ -17,6 +17,9 @@ type ShareDomainApplyConfiguration struct {
 	// organizationalUnit in which the join creates the computer account, from the top down, such as Servers/Files. Defaults to
 	// the domain's container for computers.
 	OrganizationalUnit *string `json:"organizationalUnit,omitempty"`
+	// takeOverAccount lets the join use a computer account with which a machine has already joined. That machine loses its
+	// membership of the domain. By default such a join is refused.
+	TakeOverAccount *bool `json:"takeOverAccount,omitempty"`
 	// idMapping gives the domain's accounts the ids that they have in existing data. By default they get ids from 1000000000 up.
 	// A change restarts the server, and does not change the owners of files.
 	IDMapping *DomainIDMappingApplyConfiguration `json:"idMapping,omitempty"`
@@ -57,6 +60,14 @@ func (b *ShareDomainApplyConfiguration) WithJoinSecretRef(value *LocalSecretRefe
 // If called multiple times, the OrganizationalUnit field is set to the value of the last call.
 func (b *ShareDomainApplyConfiguration) WithOrganizationalUnit(value string) *ShareDomainApplyConfiguration {
 	b.OrganizationalUnit = &value
+	return b
+}
+
+// WithTakeOverAccount sets the TakeOverAccount field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the TakeOverAccount field is set to the value of the last call.
+func (b *ShareDomainApplyConfiguration) WithTakeOverAccount(value bool) *ShareDomainApplyConfiguration {
+	b.TakeOverAccount = &value
 	return b
 }
 

@@ -104,6 +104,33 @@ spec:
                     description: dns registers networkName by dynamic DNS update.
                       The Secret with its key must be in the namespace quorate-system.
                     properties:
+                      kerberos:
+                        description: |-
+                          kerberos signs the updates as an Active Directory account (GSS-TSIG, RFC 3645), which zones with secure updates require.
+                          server must be a writable domain controller. Hosts need kinit and nsupdate.
+                        properties:
+                          realm:
+                            description: realm is the DNS name of the domain, such
+                              as ad.example.org. Defaults to the zone.
+                            maxLength: 180
+                            pattern: ^[A-Za-z0-9]([-A-Za-z0-9]{0,62})(\.[A-Za-z0-9]([-A-Za-z0-9]{0,62}))*$
+                            type: string
+                          secretRef:
+                            description: |-
+                              secretRef names a Secret with the keys username and password. Every host stores it, so use an account without other rights.
+                              Agents need a Role that lets them get it.
+                            properties:
+                              name:
+                                description: name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - name
+                            type: object
+                        required:
+                        - secretRef
+                        type: object
                       required:
                         description: |-
                           required keeps the name from coming online until it is registered, and fails it when a thorough check (isAliveInterval)
@@ -149,6 +176,11 @@ spec:
                     - server
                     - zone
                     type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .kerberos
+                      message: 'an update has one signature: set either kerberos or
+                        tsigSecretRef'
+                      rule: '!has(self.kerberos) || !has(self.tsigSecretRef)'
                   network:
                     description: network is the name of the network that the address
                       is on.

@@ -877,10 +877,17 @@ spec:
                         maximum: 4294967294
                         minimum: 0
                         type: integer
+                      endGraceWithPtrace:
+                        description: |-
+                          endGraceWithPtrace lets the agent wake a thread of NFS-Ganesha 4.3 or 6.5 with ptrace (amd64 only), so that the grace period ends
+                          as soon as all clients are back. It applies to the group's server from its next start, unless another share sets it to false.
+                          The default is false, except for a server whose state was created by Quorate 0.2. It requires functional level 3.
+                        type: boolean
                       leaseSeconds:
                         description: |-
-                          leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover;
-                          default 60. The server uses the largest value among the group's shares when it starts.
+                          leaseSeconds is how long the server keeps the locks of a silent NFSv4 client, and the longest grace period after a failover.
+                          The server uses the largest value among the group's shares when it starts. By default the lease is 10 and the grace period
+                          at most 30; with endGraceWithPtrace, both are 60.
                         format: int32
                         maximum: 180
                         minimum: 10
@@ -1012,6 +1019,11 @@ spec:
                             minLength: 1
                             pattern: ^[A-Za-z0-9]([-A-Za-z0-9]{0,62})(\.[A-Za-z0-9]([-A-Za-z0-9]{0,62}))*$
                             type: string
+                          takeOverAccount:
+                            description: |-
+                              takeOverAccount lets the join use a computer account with which a machine has already joined. That machine loses its
+                              membership of the domain. By default such a join is refused.
+                            type: boolean
                           workgroup:
                             description: workgroup is the short (NetBIOS) name of
                               the domain, as in EXAMPLE\alice.
@@ -1084,6 +1096,23 @@ spec:
                           as does a shareName that ends in $. Clients that know the
                           name can use it.
                         type: boolean
+                      netBIOS:
+                        description: |-
+                          netBIOS makes the group's SMB server answer NetBIOS queries for its network name, which must have at most 15 characters.
+                          Set it on any of the group's shares. A change restarts the server.
+                        properties:
+                          winsServers:
+                            description: |-
+                              winsServers are the IPv4 addresses of WINS servers. The name is registered with each. Without them, only clients in the
+                              server's subnets find the name, by broadcast.
+                            items:
+                              format: ipv4
+                              maxLength: 15
+                              type: string
+                            maxItems: 4
+                            type: array
+                            x-kubernetes-list-type: set
+                        type: object
                       requireEncryption:
                         description: requireEncryption refuses clients that do not
                           encrypt their traffic (SMB 3).
@@ -2167,6 +2196,33 @@ spec:
                       dns registers the name by dynamic DNS update (RFC 2136): A and AAAA records for the addresses, and PTR records if the
                       server has their reverse zone.
                     properties:
+                      kerberos:
+                        description: |-
+                          kerberos signs the updates as an Active Directory account (GSS-TSIG, RFC 3645), which zones with secure updates require.
+                          server must be a writable domain controller. Hosts need kinit and nsupdate.
+                        properties:
+                          realm:
+                            description: realm is the DNS name of the domain, such
+                              as ad.example.org. Defaults to the zone.
+                            maxLength: 180
+                            pattern: ^[A-Za-z0-9]([-A-Za-z0-9]{0,62})(\.[A-Za-z0-9]([-A-Za-z0-9]{0,62}))*$
+                            type: string
+                          secretRef:
+                            description: |-
+                              secretRef names a Secret with the keys username and password. Every host stores it, so use an account without other rights.
+                              Agents need a Role that lets them get it.
+                            properties:
+                              name:
+                                description: name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - name
+                            type: object
+                        required:
+                        - secretRef
+                        type: object
                       required:
                         description: |-
                           required keeps the name from coming online until it is registered, and fails it when a thorough check (isAliveInterval)
@@ -2212,6 +2268,11 @@ spec:
                     - server
                     - zone
                     type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .kerberos
+                      message: 'an update has one signature: set either kerberos or
+                        tsigSecretRef'
+                      rule: '!has(self.kerberos) || !has(self.tsigSecretRef)'
                   name:
                     description: name that clients use, one DNS label.
                     maxLength: 63
