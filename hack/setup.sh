@@ -48,7 +48,7 @@ guest=(
 servers=(
   "samba:/usr/sbin/smbd"
   "samba-vfs-modules:/usr/lib/*/samba/vfs/acl_xattr.so"
-  "libnss-wrapper:/usr/lib/*/libnss_wrapper.so"
+  "libnss-wrapper:/usr/lib/*/libnss_wrapper.so" # for the agents of 0.2, in the upgrade test
   "acl:/usr/bin/setfacl /bin/setfacl"
   "smbclient:/usr/bin/smbclient"
   # Samba's domain controller, and a member of its domain
@@ -57,6 +57,7 @@ servers=(
   "winbind:/usr/sbin/winbindd"
   "libnss-winbind:/usr/lib/*/libnss_winbind.so.2 /lib/*/libnss_winbind.so.2"
   "krb5-user:/usr/bin/kinit"
+  "bind9-dnsutils:/usr/bin/nsupdate"
   "nfs-ganesha:/usr/bin/ganesha.nfsd"
   "nfs-ganesha-vfs:/usr/lib/*/ganesha/libfsalvfs.so"
   "libnfs-utils:/usr/bin/nfs-cp"

@@ -94,6 +94,9 @@ func (s *share) drive(ctx context.Context, st *state, c configuration, f func(co
 		return f(ctx, srv)
 	})
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errExited) {
+		if reason, ok := errors.AsType[backend.ExitReason](err); ok {
+			return fmt.Errorf("%w: %w", cause, reason)
+		}
 		return cause
 	}
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {

@@ -145,7 +145,7 @@ func (d *draft) shareAddresses() []*v1alpha1.Resource {
 
 func (d *draft) completeSMB(share *v1alpha1.FileShare) {
 	d.prepare("Install Samba on every host, and disable the host's own instance.",
-		"apt-get install samba samba-vfs-modules libnss-wrapper", "systemctl disable --now smbd nmbd")
+		"apt-get install samba samba-vfs-modules", "systemctl disable --now smbd nmbd")
 	share.SMB = &v1alpha1.SMBOptions{
 		GuestAccess:    v1alpha1.ShareAccess(d.unlessDefault("guest-access", noGuests)),
 		UsersSecretRef: d.localSecret("users-secret", "The file users.env has a line USER=PASSWORD for each user.", "--from-env-file=users.env"),

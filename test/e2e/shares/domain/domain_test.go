@@ -145,8 +145,7 @@ func access(c *e2etest.Test) {
 func powerCut(c *e2etest.Test) {
 	patch(c, "files-all", `{"domain":{"joinSecretRef":null}}`)
 	joined := account(c)
-	onOwner(c, `LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD=/etc/passwd NSS_WRAPPER_GROUP=/etc/group \
-		SELFTEST_WINBINDD_SOCKET_DIR=$(ls -d /run/quorate/shares/smb-*/server/winbindd) wbinfo --change-secret`)
+	onOwner(c, `nsenter --mount --target "$(cat /run/quorate/shares/smb-*/server/smbd.pid)" wbinfo --change-secret`)
 	changed := account(c)
 	if changed == joined {
 		c.Fatalf("the machine password has not changed: %s", changed)

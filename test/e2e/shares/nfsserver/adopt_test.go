@@ -82,7 +82,7 @@ mount=$(mktemp -d /run/old.XXX); mount --bind .. $mount; trap 'kill $!; umount -
   for key in 'private dir' 'ncalrpc dir' 'state directory' 'cache directory' 'lock directory' 'pid directory'; do echo "$key = $mount/old"; done
   printf '%s\n' "log file = $mount/old/log" 'smb ports = 445' 'netbios name = old' 'interfaces = ` + second + `' 'bind interfaces only = yes'
   printf '%s\n' '[data]' "path = $mount/data" 'read only = no' 'vfs objects = acl_xattr'; } >conf
-export LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD=$PWD/passwd NSS_WRAPPER_GROUP=$PWD/group
+mount --bind passwd /etc/passwd; mount --bind group /etc/group
 for user in alice bob; do printf 'x\nx\n' | pdbedit -s conf -t -a $user >/dev/null 2>&1; done
 sid=$(net -s conf getlocalsid | sed 's/.* //')
 smbd -F -s $PWD/conf >/dev/null 2>&1 &
@@ -93,7 +93,7 @@ echo $sid`
 
 func TestWindowsACLsOfAFormerServer(t *testing.T) {
 	g, ctx := newGroup(t, first), t.Context()
-	sid := g.shell(formerServer)
+	sid := mustRun(t, "unshare", "--mount", "--wd", g.mount, "sh", "-ec", formerServer)
 	withRIDs := func(alice, bob int32) *resourcetype.Instance {
 		users := []v1alpha1.SMBUser{{Name: "alice", UID: 1500, GID: 1500, RID: alice}, {Name: "bob", UID: 1501, RID: bob}}
 		return g.share("data", overSMB(v1alpha1.SMBOptions{ServerSID: sid, Users: users}))

@@ -67,7 +67,10 @@ func TestGraceEndsWithTheLastReclaim(t *testing.T) {
 	if runtime.GOARCH != "amd64" {
 		checks = 1
 	}
-	share := g.share("data", func(s *v1alpha1.FileShare) { s.NFS.LeaseSeconds = new(int32(lease)) })
+	share := g.share("data", func(s *v1alpha1.FileShare) {
+		s.NFS.LeaseSeconds = new(int32(lease))
+		s.NFS.EndGraceWithPtrace = new(true)
+	})
 	g.together(shares.Online, share)
 	g.reclaim("fast")
 	g.reclaim("slow")
@@ -94,5 +97,32 @@ func TestGraceEndsWithTheLastReclaim(t *testing.T) {
 	began := time.Now()
 	await(ended, 1)
 	t.Logf("the grace period ended %s after the last reclaim", time.Since(began))
+	must(t, g.put(4, "data/new"))
+}
+
+// TestGraceWithoutPtrace has the default settings, with which the server checks at its start and then only every 5 s.
+func TestGraceWithoutPtrace(t *testing.T) {
+	g := newGroup(t, first)
+	share := g.share("data", func(s *v1alpha1.FileShare) { s.NFS = nil })
+	g.together(shares.Online, share)
+	g.reclaim("only")
+	must(t, shares.Terminate(t.Context(), share))
+	must(t, os.Remove(g.logPath()))
+
+	began := time.Now()
+	g.together(shares.Online, share)
+	time.Sleep(time.Second) // for wake-ups that must not happen
+	if told := g.reclaim("only"); told != 10 {
+		t.Errorf("the client is told a lease of %d s", told)
+	}
+	eventually(t, func() error {
+		_, err := run("grep", "NOT IN GRACE", g.logPath())
+		return err
+	})
+	checks, took := g.logged("check grace"), time.Since(began)
+	if checks > 3+int(took/(5*time.Second)) || g.logged("reclaim complete(1) clid count(1)") != 1 {
+		t.Errorf("the server has checked %d times in %s; the first check after the reclaim must end the grace period", checks, took)
+	}
+	t.Logf("the grace period ended %s after the start", took)
 	must(t, g.put(4, "data/new"))
 }

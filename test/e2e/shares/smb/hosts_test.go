@@ -70,3 +70,19 @@ func TestSessionSurvivesAStoragePause(t *testing.T) {
 	connected.works(c)
 	onDisk(c, files, "test -d paused/during")
 }
+
+func TestValidateNamesAnOldSamba(t *testing.T) {
+	c := bed.Begin(t)
+	standby := c.Host("node-c")
+	await := func(reported bool) {
+		t.Helper()
+		c.Await(fmt.Sprint("validate reports the version: ", reported), func(context.Context) (bool, string, error) {
+			out, _ := c.TryQuorate("validate")
+			return strings.Contains(out, "Samba 4.13") == reported, out, nil
+		})
+	}
+	standby.Run(`printf '#!/bin/sh\necho Version 4.13.13-Debian' >/tmp/old-smbd; chmod +x /tmp/old-smbd; mount --bind /tmp/old-smbd /usr/sbin/smbd`)
+	await(true)
+	standby.Run("umount --lazy /usr/sbin/smbd")
+	await(false)
+}

@@ -20,6 +20,11 @@ var ErrRestart = errors.New("the server must restart")
 // ErrOutdated is returned by Maintain, alone or joined with other errors, to ask for an Apply although no share has changed.
 var ErrOutdated = errors.New("the server's configuration is being updated")
 
+// ExitReason is an error of Start: the server's own words for why it has exited.
+type ExitReason string
+
+func (r ExitReason) Error() string { return string(r) }
+
 // Backend configures and checks the server of one protocol. Calls for one server come from several processes and from later
 // agents, so it keeps nothing in memory. Prepare, Start, Apply and Stop hold the server's lock; Probe and Maintain do not.
 type Backend interface {

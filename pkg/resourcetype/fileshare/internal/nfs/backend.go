@@ -43,7 +43,9 @@ func (*Backend) Traits() backend.Traits {
 
 // Check implements backend.Backend.
 func (*Backend) Check(ctx context.Context, spec *v1alpha1.FileShare) (problems []resourcetype.Problem) {
-	if _, _, err := findServer(); err != nil {
+	if server, _, err := findServer(); err == nil {
+		problems = ganesha.Check(ctx, server)
+	} else {
 		problems = append(problems, resourcetype.Problem{Reason: resourcetype.ReasonToolMissing, Object: program, Message: err.Error()})
 	}
 	if spec != nil && optionsOf(spec).Version3 && !rpcbindAnswers(ctx) {
@@ -53,6 +55,9 @@ func (*Backend) Check(ctx context.Context, spec *v1alpha1.FileShare) (problems [
 }
 
 const program = "ganesha.nfsd"
+
+// Before version 4, the clients' records cannot be on the group's disk, and the server's identity cannot be set.
+var ganesha = &backend.Software{Name: "NFS-Ganesha", Flag: "-v", Oldest: backend.Version{Major: 4}}
 
 // findServer returns the paths of the server and of its module for local file systems.
 func findServer() (path, module string, err error) {
@@ -160,9 +165,13 @@ func (*Backend) Maintain(ctx context.Context, srv *backend.Server, share *backen
 	if run.SteerError != "" {
 		notes = append(notes, fmt.Errorf("NFS is served on %s only: %s", run.Address, run.SteerError))
 	}
-	if lease := leaseOf(srv.Shares); lease != run.Lease {
-		notes = append(notes, fmt.Errorf("the lease changes from %d s to %d s when the server next starts", run.Lease, lease))
+	disk, err := loadPersistent(srv.StateDir)
+	if err != nil {
+		return errors.Join(append(notes, err)...)
 	}
+	server, _, _ := findServer()
+	installed, _ := ganesha.Version(ctx, server) // Check reports both errors
+	notes = append(notes, run.timingNotes(timingOf(srv.Shares, !disk.PtraceOptIn), share, installed)...)
 	return errors.Join(notes...)
 }
 

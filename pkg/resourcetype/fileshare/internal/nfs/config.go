@@ -13,10 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
-const (
-	defaultLease = 60
-	anonymous    = 65534
-)
+const anonymous = 65534
 
 // export is an EXPORT block.
 type export struct {
@@ -30,14 +27,6 @@ type export struct {
 type access struct {
 	v1alpha1.ShareClient
 	networks []netip.Prefix
-}
-
-// leaseOf returns the lease time in seconds: the largest that a share names.
-func leaseOf(shares []backend.Share) (lease int32) {
-	for i := range shares {
-		lease = max(lease, ptr.Deref(optionsOf(&shares[i].Spec).LeaseSeconds, 0))
-	}
-	return cmp.Or(lease, defaultLease)
 }
 
 // quote makes text one string of the configuration. The text must not end in a backslash; nfsconf.Check sees to that.
@@ -59,7 +48,7 @@ NFS_CORE_PARAM {
 	Enable_RQUOTA = false;
 	Clustered = false;
 	mount_path_pseudo = true;
-}
+%[9]s}
 NFS_KRB5 { Active_krb5 = false; KeytabPath = "NONE:"; }
 NFSv4 {
 	Minor_Versions = 0, 1, 2;
@@ -79,11 +68,25 @@ EXPORT { Export_Id = 0; Path = "/"; Pseudo = "/"; Protocols = 4; Access_Type = M
 // configuration returns the text of ganesha.conf.
 func configuration(stateDir string, r *run, exports []export) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, header, r.Address, nfsPort, mountPort, protocols(r.Version3), quote(r.Owner), r.Lease, r.Grace, quote(recoveryRoot(stateDir)))
+	fmt.Fprintf(&b, header, r.Address, nfsPort, mountPort, protocols(r.Version3), quote(r.Owner), r.Lease, r.Grace, quote(recoveryRoot(stateDir)),
+		coreSettings(r.Ganesha))
 	for i := range exports {
 		exports[i].write(&b, r)
 	}
 	return b.Bytes()
+}
+
+// coreSettings returns the settings that not all versions know.
+func coreSettings(v backend.Version) (settings string) {
+	if !v.Before(5, 0) {
+		// A build with monitoring binds one port on all addresses, so a host's second server would fail. Other builds log a warning.
+		settings += "\tMonitoring_Port = 0;\n"
+	}
+	if !v.Before(6, 0) {
+		// Otherwise the server exits where it lacks CAP_SYS_RESOURCE.
+		settings += "\tAllow_Set_Io_Flusher_Fail = true;\n"
+	}
+	return settings
 }
 
 func protocols(version3 bool) string {

@@ -1,11 +1,9 @@
 package nfs
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strconv"
 	"time"
@@ -17,7 +15,7 @@ import (
 )
 
 // Only Ganesha's reaper thread ends the grace period. It sleeps for 10 s between its checks, and no signal, D-Bus call or setting
-// shortens that, except a shorter lease. During the grace period the agent therefore makes the sleep time out early, as a step of
+// shortens that, except a shorter lease. With nfs.endGraceWithPtrace, the agent makes the sleep time out early, as a step of
 // the clock would. Ganesha still decides by its own rules, and if any of this fails, it merely decides later.
 const (
 	graceEnded  = "NFS Server Now NOT IN GRACE"
@@ -29,14 +27,6 @@ const (
 	// stackReach is the distance from the stack pointer within which an address is a local variable.
 	stackReach = 64 << 10
 )
-
-func sizeOf(path string) int64 {
-	info, err := os.Stat(path)
-	if err != nil {
-		return 0
-	}
-	return info.Size()
-}
 
 // hastenGrace wakes the server's reaper until the log, from offset on, says that the grace period has ended.
 func hastenGrace(log logr.Logger, pid int, logPath string, offset int64, grace time.Duration) {
@@ -55,16 +45,6 @@ func hastenGrace(log logr.Logger, pid int, logPath string, offset int64, grace t
 			return
 		}
 	}
-}
-
-func logged(path string, offset int64, text string) bool {
-	f, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = f.Close() }()
-	raw, _ := io.ReadAll(io.NewSectionReader(f, offset, 1<<20))
-	return bytes.Contains(raw, []byte(text))
 }
 
 // wakePeriodicThreads wakes the reaper. The threads have no names, so it also wakes the one that polls blocked locks.

@@ -49,7 +49,7 @@ func TestDamagedStateIsKept(t *testing.T) {
 		if err := os.WriteFile(persistentPath(dir), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := plan(&backend.Server{StateDir: dir}); err == nil {
+		if _, _, err := plan(&backend.Server{StateDir: dir}, backend.Version{}); err == nil {
 			t.Errorf("%q was accepted", text)
 		}
 	}

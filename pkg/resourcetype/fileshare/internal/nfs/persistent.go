@@ -40,6 +40,8 @@ type persistent struct {
 	IDs map[string]uint16 `json:"ids,omitempty"`
 	// Last is the id that was assigned last.
 	Last uint16 `json:"last,omitempty"`
+	// PtraceOptIn is absent from the state of older agents, which always used ptrace. Their servers keep that default and its lease.
+	PtraceOptIn bool `json:"ptraceOptIn,omitempty"`
 
 	changed bool
 }
@@ -51,6 +53,7 @@ func loadPersistent(stateDir string) (*persistent, error) {
 	raw, err := os.ReadFile(persistentPath(stateDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		p.Owner, p.changed = "quorate-"+rand.Text(), true
+		p.PtraceOptIn = true
 		return p, nil
 	}
 	if err != nil {

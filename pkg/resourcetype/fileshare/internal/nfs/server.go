@@ -43,6 +43,10 @@ type run struct {
 	SteerError string       `json:"steerError,omitempty"`
 	// IDs are the export ids by share name.
 	IDs map[string]uint16 `json:"ids,omitempty"`
+	// Ganesha is the version that was started.
+	Ganesha backend.Version `json:"ganesha,omitzero"`
+
+	ptrace bool
 }
 
 func runPath(srv *backend.Server) string    { return filepath.Join(srv.RunDir, "nfs.json") }
@@ -86,7 +90,11 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 	if err != nil {
 		return err
 	}
-	r, exports, err := plan(srv)
+	version, err := ganesha.Version(ctx, server)
+	if err != nil {
+		return err
+	}
+	r, exports, err := plan(srv, version)
 	if err != nil {
 		return err
 	}
@@ -107,9 +115,11 @@ func (*Backend) Start(ctx context.Context, srv *backend.Server) error {
 		return err
 	}
 	if err := awaitAnswer(ctx, r.Address); err != nil {
-		return err
+		return errors.Join(err, exitReason(readLog(srv.LogPath, offset)))
 	}
-	go hastenGrace(srv.Log, srv.PIDs[0], srv.LogPath, offset, time.Duration(r.Grace)*time.Second)
+	if r.ptrace {
+		go hastenGrace(srv.Log, srv.PIDs[0], srv.LogPath, offset, time.Duration(r.Grace)*time.Second)
+	}
 	r.serveAddresses(srv)
 	if r.Version3 {
 		awaitRegistration(ctx, srv.LogPath, offset)
@@ -142,16 +152,17 @@ func awaitAnswer(ctx context.Context, address netip.Addr) error {
 }
 
 // plan decides how the server runs, and saves what the next owner needs to know of it.
-func plan(srv *backend.Server) (*run, []export, error) {
+func plan(srv *backend.Server, version backend.Version) (*run, []export, error) {
 	disk, err := loadPersistent(srv.StateDir)
 	if err != nil {
 		return nil, nil, err
 	}
-	r := &run{Owner: disk.Owner, Address: disk.Address, Lease: leaseOf(srv.Shares)}
+	wanted := timingOf(srv.Shares, !disk.PtraceOptIn)
+	r := &run{Owner: disk.Owner, Address: disk.Address, Lease: wanted.lease, Ganesha: version, ptrace: wanted.ptrace && ptraceIsTested(version)}
 	if !slices.Contains(srv.Addresses, r.Address) {
 		r.Address = srv.Addresses[0]
 	}
-	r.Grace = max(r.Lease, disk.Lease) // clients still count on the lease of the previous server
+	r.Grace = max(wanted.grace, disk.Lease) // clients still count on the lease of the previous server
 	disk.changed = disk.changed || disk.Address != r.Address || disk.Lease != r.Lease
 	disk.Address, disk.Lease = r.Address, r.Lease
 	exports, err := disk.exports(srv)

@@ -179,8 +179,8 @@ func writeAccounts(srv *backend.Server, id *identity, run *runState) error {
 		}
 	}
 	return errors.Join(
-		writeVolatile(filepath.Join(srv.RunDir, groupFile), group.String()),
-		writeVolatile(filepath.Join(srv.RunDir, passwdFile), passwd.String()),
+		writeWithMode(filepath.Join(srv.RunDir, groupFile), group.String(), 0o644),
+		writeWithMode(filepath.Join(srv.RunDir, passwdFile), passwd.String(), 0o644),
 		writeVolatile(filepath.Join(srv.RunDir, passwordsFile), passwords.String()),
 	)
 }

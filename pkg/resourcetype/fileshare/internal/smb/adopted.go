@@ -113,5 +113,5 @@ func remapGroupSIDs(ctx context.Context, srv *backend.Server, id *identity, run 
 
 // localNet runs the command net on the server's own databases.
 func localNet(ctx context.Context, srv *backend.Server, args ...string) (string, error) {
-	return runTool(ctx, environment(srv), "net", append([]string{"--configfile=" + filepath.Join(srv.RunDir, controlFile)}, args...)...)
+	return runServerTool(ctx, srv, "net", append([]string{"--configfile=" + filepath.Join(srv.RunDir, controlFile)}, args...)...)
 }

@@ -2,8 +2,8 @@
 //
 // The group's disk holds what must move with the group: identity.json (the server's SID, account ids and password hashes) and the
 // databases that clients and domain controllers change. Everything else is generated in the run directory at each start, so a
-// power cut cannot corrupt it and a full disk cannot prevent a start. smbd sees the group's accounts, and not the host's, through
-// nss_wrapper. It runs in a mount namespace in which each shared directory is a bind mount (see exportsDir).
+// power cut cannot corrupt it and a full disk cannot prevent a start. smbd runs in a mount namespace that has the group's accounts
+// instead of the host's (see replaceSystemFiles), and a bind mount of each shared directory (see exportsDir).
 package smb
 
 import (
@@ -11,8 +11,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -84,8 +84,12 @@ func (samba) Prepare(ctx context.Context, srv *backend.Server, share *backend.Sh
 }
 
 func (samba) Start(ctx context.Context, srv *backend.Server) error {
-	run := &runState{Name: netbiosName(srv), Addresses: srv.Addresses, Member: wantedMember(srv)}
-	err := withIdentity(ctx, srv, func(id *identity) error {
+	version, err := software.Version(ctx, findProgram("smbd"))
+	if err != nil {
+		return err
+	}
+	run := &runState{Name: netbiosName(srv), Addresses: srv.Addresses, Member: wantedMember(srv), Samba: version}
+	err = withIdentity(ctx, srv, func(id *identity) error {
 		if err := createRunDir(srv, id); err != nil {
 			return err
 		}
@@ -104,25 +108,16 @@ func (samba) Start(ctx context.Context, srv *backend.Server) error {
 	if err := run.Member.start(ctx, srv); err != nil {
 		return err
 	}
-	env := append(environment(srv), run.Member.environment(srv.RunDir)...)
-	if run.hidesWinbind() {
-		if err := os.RemoveAll(winbindLink(srv)); err != nil {
-			return err
-		}
-		env = append(env, "SELFTEST_WINBINDD_SOCKET_DIR="+filepath.Join(winbindLink(srv), "winbindd"))
-	}
-	if err := spawnServer(srv, env); err != nil {
+	if err := spawnServer(srv, run); err != nil {
 		return fmt.Errorf("starting smbd: %w", err)
 	}
 	return finishStart(ctx, srv, run)
 }
 
 func (samba) Resume(ctx context.Context, srv *backend.Server) error {
-	ns, err := openNamespace(srv) // only smbd has one
-	if err != nil {
-		return err
+	if !slices.ContainsFunc(srv.PIDs, isSMBD) {
+		return errors.New("smbd was not started")
 	}
-	defer ns.Close()
 	run, err := loadRunState(srv)
 	if err != nil {
 		return err
@@ -134,20 +129,24 @@ func (samba) Resume(ctx context.Context, srv *backend.Server) error {
 // id until it has asked a domain controller for that domain's SID, and smbd maps the guest's ids before it listens.
 func (r *runState) hidesWinbind() bool { return r.Member != nil && r.Member.IDs.Backend != "" }
 
-// winbindLink reveals winbindd. The path of a socket must be short.
-func winbindLink(srv *backend.Server) string { return filepath.Join(srv.RunDir, "w") }
+func isSMBD(pid int) bool {
+	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
+	return strings.HasPrefix(string(name), "smbd")
+}
 
 func finishStart(ctx context.Context, srv *backend.Server, run *runState) error {
 	if err := await(ctx, func() error { return probeAll(ctx, srv.Addresses) }); err != nil || !run.hidesWinbind() {
 		return err
 	}
-	if err := os.Symlink(".", winbindLink(srv)); !errors.Is(err, os.ErrExist) {
+	ns, err := openNamespace(srv)
+	if err != nil {
 		return err
 	}
-	return nil
+	defer ns.Close()
+	return proc.InNamespace(ns.File, revealWinbind)
 }
 
-func spawnServer(srv *backend.Server, env []string) error {
+func spawnServer(srv *backend.Server, run *runState) error {
 	ns, err := newNamespace(srv)
 	if err != nil {
 		return err
@@ -156,11 +155,13 @@ func spawnServer(srv *backend.Server, env []string) error {
 	if err := ns.mountExports(srv); err != nil {
 		return err
 	}
+	if run.hidesWinbind() {
+		if err := proc.InNamespace(ns.File, hideWinbind); err != nil {
+			return err
+		}
+	}
 	argv := []string{findProgram("smbd"), "--foreground", "--no-process-group", "--configfile=" + configPath(srv)}
-	return proc.InNamespace(ns.File, func() error {
-		_, err := srv.Spawn(argv, env)
-		return err
-	})
+	return ns.spawn(srv, argv, run.Member.environment(srv.RunDir))
 }
 
 func (samba) Apply(ctx context.Context, srv *backend.Server, before []backend.Share) error {

@@ -103,16 +103,12 @@ func (m *member) settings(dir string) []setting {
 		setting{own + "range", fmt.Sprintf("%d-%d", m.IDs.FirstID, m.IDs.LastID)})
 }
 
-// environment adds the domain's accounts to nss_wrapper, and replaces the host's Kerberos configuration.
+// environment replaces the host's Kerberos configuration.
 func (m *member) environment(dir string) []string {
 	if m == nil {
 		return nil
 	}
-	return []string{
-		"NSS_WRAPPER_MODULE_SO_PATH=" + findLibrary(nssWinbind),
-		"NSS_WRAPPER_MODULE_FN_PREFIX=winbind",
-		"KRB5_CONFIG=" + filepath.Join(dir, kerberosFile),
-	}
+	return []string{"KRB5_CONFIG=" + filepath.Join(dir, kerberosFile)}
 }
 
 func (m *member) writeKerberos(dir string) error {
@@ -157,7 +153,7 @@ func (m *member) start(ctx context.Context, srv *backend.Server) error {
 		return err
 	}
 	argv := []string{findProgram("winbindd"), "--foreground", "--no-process-group", "--configfile=" + filepath.Join(srv.RunDir, controlFile)}
-	if _, err := srv.Spawn(argv, append(environment(srv), m.environment(srv.RunDir)...)); err != nil {
+	if err := spawn(srv, argv, m.environment(srv.RunDir)); err != nil {
 		return fmt.Errorf("starting winbindd: %w", err)
 	}
 	return await(ctx, func() error {

@@ -121,7 +121,7 @@ func with(m map[string]string, key, value string) map[string]string {
 func wbinfo(ctx context.Context, srv *backend.Server, arg string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	return runTool(ctx, environment(srv), "wbinfo", arg)
+	return runServerTool(ctx, srv, "wbinfo", arg)
 }
 
 // checkClock reports a clock with which smbd refuses Kerberos tickets. Samba's own requests, and so the join, correct for it.

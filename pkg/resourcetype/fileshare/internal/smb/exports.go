@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// exportsDir holds a bind mount of each shared directory in smbd's namespace, and is empty on the host. smbd follows symbolic
+	// exportsDir holds a bind mount of each shared directory in smbd's namespace, and is not on the host. smbd follows symbolic
 	// links in a share's path whenever it changes to that directory, so no part of the path may be writable by a client. The mount
 	// option nosymfollow would not do, because smbd also resolves the path with readlink.
 	exportsDir = "/run/quorate-smb"

@@ -7,7 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/proc"
@@ -15,10 +15,20 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
-const nssWrapper = "libnss_wrapper.so"
+// An older Samba may not know "server smb encrypt", and would then serve a share without the encryption that it requires.
+var software = &backend.Software{Name: "Samba", Flag: "--version", Oldest: backend.Version{Major: 4, Minor: 15}}
 
-func (samba) Check(_ context.Context, spec *v1alpha1.FileShare) []resourcetype.Problem {
-	return append(missingParts(), missingForDomain(spec)...)
+func (samba) Check(ctx context.Context, spec *v1alpha1.FileShare) []resourcetype.Problem {
+	return slices.Concat(missingParts(), missingForDomain(spec), software.Check(ctx, findProgram("smbd")))
+}
+
+// versionSettings returns the global settings that not all versions know.
+func versionSettings(v backend.Version) []setting {
+	if v == (backend.Version{}) || v.Before(4, 22) {
+		return nil
+	}
+	// With a lease on a directory, a client would miss the changes that the agent, NFS clients and the host's programs make in it.
+	return []setting{{"smb3 directory leases", "no"}}
 }
 
 func missingParts() []resourcetype.Problem {
@@ -28,7 +38,6 @@ func missingParts() []resourcetype.Problem {
 		{"smbcontrol", findProgram("smbcontrol"), "samba-common-bin"},
 		{"net", findProgram("net"), "samba-common-bin"},
 		{"acl_xattr.so", findLibrary("samba/vfs/acl_xattr.so"), "samba-vfs-modules"},
-		{nssWrapper, findLibrary(nssWrapper), "libnss-wrapper"},
 	} {
 		if part.path == "" {
 			missing = append(missing, resourcetype.Problem{
@@ -58,20 +67,6 @@ func findLibrary(name string) string {
 		}
 	}
 	return ""
-}
-
-// environment is that of smbd and its helpers.
-func environment(srv *backend.Server) []string {
-	return []string{
-		"LD_PRELOAD=" + findLibrary(nssWrapper),
-		"NSS_WRAPPER_PASSWD=" + filepath.Join(srv.RunDir, passwdFile),
-		"NSS_WRAPPER_GROUP=" + filepath.Join(srv.RunDir, groupFile),
-		// smbd resolves its host name for each connection, which must not wait for a DNS server.
-		"NSS_WRAPPER_HOSTNAME=" + strings.ToLower(netbiosName(srv)),
-		"NSS_WRAPPER_HOSTS=" + filepath.Join(srv.RunDir, ownNameFile),
-		// Samba honours this variable under nss_wrapper. Without it, smbd would ask the host's winbindd about accounts.
-		"SELFTEST_WINBINDD_SOCKET_DIR=" + filepath.Join(srv.RunDir, "winbindd"),
-	}
 }
 
 // control sends a message to smbd, which passes it on to the process of each client.

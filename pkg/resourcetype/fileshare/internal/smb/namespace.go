@@ -1,6 +1,7 @@
 package smb
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -23,14 +24,11 @@ var systemPaths = []string{
 	"/usr/share", "/var/tmp",
 }
 
-// namespace is the mount namespace of smbd. Its mounts are invisible on the host, and end with smbd's last process.
+// namespace is the mount namespace of one of Samba's programs. Its mounts are invisible on the host, and end with its last process.
 type namespace struct{ *os.File }
 
-// newNamespace creates a namespace that has an empty exportsDir.
+// newNamespace creates a namespace that has the group's accounts and an empty exportsDir.
 func newNamespace(srv *backend.Server) (ns namespace, err error) {
-	if err := os.MkdirAll(exportsDir, 0o755); err != nil {
-		return ns, fmt.Errorf("creating the mount point of the SMB shares: %w", err)
-	}
 	err = proc.OnOwnThread(func() (err error) {
 		if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 			return err
@@ -41,7 +39,7 @@ func newNamespace(srv *backend.Server) (ns namespace, err error) {
 		if err := dropMounts(append([]string{exportsDir, srv.RunDir, srv.LogPath, srv.Cgroup, findProgram("smbd")}, systemPaths...)); err != nil {
 			return err
 		}
-		if err := unix.Mount("tmpfs", exportsDir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=0755"); err != nil {
+		if err := replaceSystemFiles(srv); err != nil {
 			return err
 		}
 		ns.File, err = os.Open(ownNamespace)
@@ -51,6 +49,56 @@ func newNamespace(srv *backend.Server) (ns namespace, err error) {
 		return ns, fmt.Errorf("creating the mount namespace of smbd: %w", err)
 	}
 	return ns, nil
+}
+
+// spawn starts one of Samba's daemons in a namespace of its own.
+func spawn(srv *backend.Server, argv, env []string) error {
+	ns, err := newNamespace(srv)
+	if err != nil {
+		return err
+	}
+	defer ns.Close()
+	return ns.spawn(srv, argv, env)
+}
+
+// spawn starts a daemon that has the same host name on every owner.
+func (ns namespace) spawn(srv *backend.Server, argv, env []string) error {
+	return proc.InNamespace(ns.File, func() error {
+		if err := unix.Unshare(unix.CLONE_NEWUTS); err != nil {
+			return fmt.Errorf("creating a UTS namespace: %w", err)
+		}
+		if err := unix.Sethostname([]byte(hostName(srv))); err != nil {
+			return fmt.Errorf("setting the server's host name: %w", err)
+		}
+		_, err := srv.Spawn(argv, env)
+		return err
+	})
+}
+
+// runServerTool is runTool for a program that needs the group's accounts or its winbindd.
+func runServerTool(ctx context.Context, srv *backend.Server, name string, args ...string) (out string, err error) {
+	ns, err := toolNamespace(srv)
+	if err != nil {
+		return "", err
+	}
+	defer ns.Close()
+	err = proc.InNamespace(ns.File, func() (err error) {
+		out, err = runTool(ctx, nil, name, args...)
+		return err
+	})
+	return out, err
+}
+
+// toolNamespace prefers the namespace of smbd, because a new one holds the disks of all groups for a moment.
+func toolNamespace(srv *backend.Server) (namespace, error) {
+	if ns, err := openNamespace(srv); err == nil {
+		usable := false
+		if proc.InNamespace(ns.File, func() error { usable = hasSystemFiles(); return nil }) == nil && usable {
+			return ns, nil
+		}
+		_ = ns.Close()
+	}
+	return newNamespace(srv)
 }
 
 // openNamespace returns the namespace of the running smbd, which Start has spawned last.

@@ -25,7 +25,6 @@ const (
 	passwdFile    = "passwd"
 	groupFile     = "group"
 	passwordsFile = "smbpasswd"
-	ownNameFile   = "own-name.hosts"
 	runFile       = "run.json"
 )
 
@@ -55,6 +54,8 @@ type runState struct {
 	GroupSIDs map[string]string `json:"groupSIDs,omitempty"`
 	// Member is nil for a standalone server.
 	Member *member `json:"member,omitempty"`
+	// Samba is the version that was started. Older agents did not record it.
+	Samba backend.Version `json:"samba,omitzero"`
 }
 
 func configPath(srv *backend.Server) string { return filepath.Join(srv.RunDir, configFile) }
@@ -103,9 +104,6 @@ func createRunDir(srv *backend.Server, id *identity) error {
 			return fmt.Errorf("linking Samba's database to the group's disk: %w", err)
 		}
 	}
-	if err := writeVolatile(filepath.Join(srv.RunDir, ownNameFile), "127.0.0.1 "+strings.ToLower(netbiosName(srv))+"\n"); err != nil {
-		return err
-	}
 	// Samba stores a SID for each NetBIOS name. It reads this file when it has none, so the SID survives a change of name.
 	return writeVolatile(filepath.Join(srv.RunDir, "MACHINE.SID"), id.SID+"\n")
 }
@@ -140,7 +138,7 @@ func configure(srv *backend.Server, id *identity, run *runState) error {
 	if err := writeAccounts(srv, id, run); err != nil {
 		return err
 	}
-	global := section("global", append(globalSettings(srv, run), run.Member.settings(srv.RunDir)...))
+	global := section("global", slices.Concat(globalSettings(srv, run), versionSettings(run.Samba), run.Member.settings(srv.RunDir)))
 	for name, content := range map[string]string{runFile: string(raw), controlFile: global, configFile: global + shares} {
 		if err := writeVolatile(filepath.Join(srv.RunDir, name), content); err != nil {
 			return err
@@ -152,11 +150,13 @@ func configure(srv *backend.Server, id *identity, run *runState) error {
 func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
 // writeVolatile replaces a file in the run directory atomically, unless it has that content.
-func writeVolatile(path, content string) error {
+func writeVolatile(path, content string) error { return writeWithMode(path, content, 0o600) }
+
+func writeWithMode(path, content string, mode os.FileMode) error {
 	if hasContent(path, []byte(content)) {
 		return nil
 	}
-	if err := durable.ReplaceVolatile(path, []byte(content), 0o600); err != nil {
+	if err := durable.ReplaceVolatile(path, []byte(content), mode); err != nil {
 		return fmt.Errorf("writing the SMB server's configuration: %w", err)
 	}
 	return nil
