@@ -123,7 +123,7 @@ func (c *Cluster) units() map[string]bool {
 
 // TestClassesAreDocumented: the table in the document has exactly the classes of the test.
 func TestClassesAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../docs/how-to/import-pacemaker.md")
+	text, err := os.ReadFile("../../docs/reference/import-pacemaker.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,10 +131,10 @@ func TestClassesAreDocumented(t *testing.T) {
 	table, _, _ = strings.Cut(table, "\n## ")
 	for _, c := range classes {
 		if !strings.Contains(table, "| `"+c.name+"` |") {
-			t.Errorf("docs/how-to/import-pacemaker.md does not tell of %s", c.name)
+			t.Errorf("docs/reference/import-pacemaker.md does not tell of %s", c.name)
 		}
 	}
 	if rows := strings.Count(table, "\n| `"); rows != len(classes) {
-		t.Errorf("docs/how-to/import-pacemaker.md has %d classes, the test %d", rows, len(classes))
+		t.Errorf("docs/reference/import-pacemaker.md has %d classes, the test %d", rows, len(classes))
 	}
 }
