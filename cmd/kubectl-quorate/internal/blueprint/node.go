@@ -30,7 +30,8 @@ func nodeWizard() *Wizard {
 			{Title: "Placement and quorum", Fields: []Field{{
 				Name: "role", Label: "Role", Type: OneOf, fallback: fixed(string(v1alpha1.NodeActive)), Hint: "When the node runs groups.",
 				Options: []Choice{
-					{string(v1alpha1.NodeActive), "Runs groups at any time"}, {string(v1alpha1.NodeStandby), "Takes groups that no active node can run"},
+					{string(v1alpha1.NodeActive), "Preferred for new groups"},
+					{string(v1alpha1.NodeStandby), "Kept free of new groups; while empty, preferred after a failure or drain"},
 				},
 			}, {
 				Name: "no-vote", Label: "No quorum vote", Type: Switch, Hint: "Leaves the node out when quorum is counted.",
