@@ -55,7 +55,7 @@ func importText(t *testing.T, configuration *tree) string {
 
 var credential = regexp.MustCompile(`(?i)pass|pwd|secret|token|key|community`)
 
-// hasNoMeaning is the list of changes that need not show. docs/how-to/import-pacemaker.md has the same list.
+// hasNoMeaning is the list of changes that need not show. docs/reference/import-pacemaker.md has the same list.
 func hasNoMeaning(e *tree, attribute string) bool {
 	switch attribute {
 	case "id":

@@ -16,7 +16,7 @@ type outcome struct {
 	all          struct{ before, theirs, ours map[string]string }
 }
 
-// class is a reason for which the two may differ. docs/how-to/import-pacemaker.md has the same names.
+// class is a reason for which the two may differ. docs/reference/import-pacemaker.md has the same names.
 type class struct {
 	name  string
 	holds func(o *outcome) bool

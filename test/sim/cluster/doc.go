@@ -5,5 +5,5 @@
 // disk array, the API server, the network, the guardian and package monitor are simulated.
 //
 // check.go checks the invariants S1 to S7 after every event, and L1 and S9 after the faults. A storm that hits only the API server
-// also checks S8. docs/development/testing.md explains how to read a failure, and how to extend the simulation.
+// also checks S8. docs/design/simulation.md explains how to read a failure, and how to extend the simulation.
 package cluster
