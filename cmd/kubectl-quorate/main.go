@@ -27,6 +27,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/remove"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/roll"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/support"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 func main() {
@@ -54,7 +55,8 @@ func balancerCommand(env *cli.Env) *cobra.Command {
 		GroupID: cli.GroupInspect,
 		Short:   "Inspect network load balancers, and suspend or resume their members",
 		Long: `Inspects and manages NetworkLoadBalancer resources. Each is a virtual IP that several hosts or
-containers serve at once. See docs/resources/balancer.md.`,
+containers serve at once.
+See ` + manual.URL + `resources/balancer.md.`,
 		Example: `  kubectl quorate nlb status
   kubectl quorate nlb suspend front-share node-b -n demo
   kubectl quorate nlb resume front-share node-b -n demo`,

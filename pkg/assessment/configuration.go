@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/policy"
 )
@@ -77,7 +78,7 @@ func votes(s *scene) []Finding {
 		return []Finding{fail(ref, "no node has a vote: set spec.votes to 1 on at least one Node")}
 	case voters%2 == 0 && s.Quorum.Spec.Witness == nil:
 		return []Finding{warning(ref, "%d nodes vote, and there is no witness: in an even network split at most one predetermined half keeps quorum, "+
-			"and if that half fails, all groups stop; add a witness (docs/how-to/witness.md), or remove one node's vote", voters)}
+			"and if that half fails, all groups stop; add a witness ("+manual.URL+"how-to/witness.md), or remove one node's vote", voters)}
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -145,7 +146,7 @@ func versionFindings(o *snapshot.Objects) []Finding {
 func clusterNext(o *snapshot.Objects, reason string) string {
 	switch reason {
 	case v1alpha1.ClusterReasonRecoveryNeeded:
-		return "kubectl quorate recover --host USER@HOST (see docs/how-to/recover.md); the groups keep running, so do not reboot the hosts"
+		return "kubectl quorate recover --host USER@HOST (see " + manual.URL + "how-to/recover.md); the groups keep running, so do not reboot the hosts"
 	case v1alpha1.ClusterReasonNoQuorumConfig:
 		return "apply a QuorumConfig named " + o.Name
 	case v1alpha1.ClusterReasonWaitingForNodes, v1alpha1.ClusterReasonForming:

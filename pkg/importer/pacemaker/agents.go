@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/ocfcatalog"
 )
 
@@ -155,7 +156,7 @@ func (im *importer) ocf(p *primitive) {
 	}
 	ocf.Promotable = &v1alpha1.OCFPromotable{Failover: v1alpha1.OCFFailoverManual}
 	im.report.add(Todo, p.at, "promote the current primary with kubectl quorate promote; for automatic failover as in Pacemaker, "+
-		"set ocf.promotable.failover to TrustScores, which loses unreplicated writes (docs/resources/ocf-agents.md)",
+		"set ocf.promotable.failover to TrustScores, which loses unreplicated writes ("+manual.URL+"resources/ocf-agents.md)",
 		"%s became a promotable resource with failover: Manual: Quorate promotes no instance by itself, even after a host failure", p.id)
 	if p.isDRBD() {
 		im.hold(p, p.at, "it keeps the DRBD agent, so remove Pacemaker's fence-peer handlers from its configuration first; "+
@@ -185,7 +186,7 @@ func (im *importer) ocfParameters(p *primitive, ocf *v1alpha1.OCF) {
 			"%s inherits the parameter %s from its group or clone", p.id, plain(a.name))
 	}
 	if len(secrets) > 0 {
-		im.addSecret(p, im.opts.Namespace, secretName, secrets, "docs/resources/ocf-agents.md")
+		im.addSecret(p, im.opts.Namespace, secretName, secrets, manual.URL+"resources/ocf-agents.md")
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // shape says on how many nodes a resource runs.
@@ -29,7 +31,7 @@ func (im *importer) classify() {
 		var do, why string
 		switch r.kind {
 		case kindBundle:
-			do, why = "write a resource of type Container (docs/resources/containers.md), or run the container with its own supervisor",
+			do, why = "write a resource of type Container ("+manual.URL+"resources/containers.md), or run the container with its own supervisor",
 				"Quorate has no equivalent of bundle "+r.id
 			im.record(r.at, false)
 		case kindClone:

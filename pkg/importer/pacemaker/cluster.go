@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // makeCluster makes the Cluster and its QuorumConfig of the cluster's properties.
@@ -57,20 +58,20 @@ func (im *importer) requireFencing(spec *v1alpha1.ClusterSpec) {
 	var at *element
 	if enabled := im.c.fencingProperty("enabled"); enabled != nil {
 		if at, enabled.used = enabled.at, isBool(enabled.value); !truth(enabled.value, true) {
-			im.tell(Changed, enabled, "see docs/concepts/fencing.md",
+			im.tell(Changed, enabled, "see "+manual.URL+"concepts/fencing.md",
 				"the Cluster does not require fencing, but hosts still fence themselves, and Quorate uses any imported fencing device")
 			return
 		}
 	}
 	spec.RequireFencing = slices.ContainsFunc(im.result.Nodes, func(n *v1alpha1.Node) bool { return len(n.Spec.Fencing) > 0 })
 	if !spec.RequireFencing {
-		im.report.add(Todo, at, "give each Node.spec.fencing, or a watchdog (docs/concepts/fencing.md), and set Cluster.spec.requireFencing",
+		im.report.add(Todo, at, "give each Node.spec.fencing, or a watchdog ("+manual.URL+"concepts/fencing.md), and set Cluster.spec.requireFencing",
 			"Pacemaker's fencing is enabled, but no device could be imported: the Cluster does not require fencing")
 		return
 	}
 	for i, n := range im.c.nodes {
 		if len(im.result.Nodes[i].Spec.Fencing) == 0 {
-			im.report.add(Todo, n.at, "set its spec.fencing, or give it a watchdog (docs/concepts/fencing.md)",
+			im.report.add(Todo, n.at, "set its spec.fencing, or give it a watchdog ("+manual.URL+"concepts/fencing.md)",
 				"node %s has no fencing device, and the Cluster requires fencing", n.name)
 		}
 	}
@@ -92,9 +93,9 @@ var properties = map[string]struct {
 	what, do string
 }{
 	"no-quorum-policy": {Changed, []string{"stop"}, "a node without quorum always stops its groups: there is no other policy",
-		"for two nodes add a witness (docs/how-to/witness.md) instead of ignoring quorum"},
+		"for two nodes add a witness (" + manual.URL + "how-to/witness.md) instead of ignoring quorum"},
 	"stonith-action":           {Note, []string{"reboot"}, "Node.spec.powerAfterFencing sets the power state of a fenced host", ""},
-	"stonith-watchdog-timeout": {Changed, []string{"0", "0s"}, "watchdog fencing is Cluster.spec.selfFence.watchdogDevice", "set it to the hosts' device (docs/concepts/fencing.md)"},
+	"stonith-watchdog-timeout": {Changed, []string{"0", "0s"}, "watchdog fencing is Cluster.spec.selfFence.watchdogDevice", "set it to the hosts' device (" + manual.URL + "concepts/fencing.md)"},
 	"stonith-max-attempts":     {Note, nil, "fencing is retried with backoff for as long as it is needed", ""},
 	"stonith-timeout":          {Note, nil, "each level has its own timeout: Node.spec.fencing[].timeout", ""},
 	"stonith-reaction":         {Note, []string{"stop"}, "a host that learns that it was fenced stops its resources", ""},
@@ -102,7 +103,7 @@ var properties = map[string]struct {
 	"concurrent-fencing":       {Note, yes, "hosts are always fenced independently of each other", ""},
 	"startup-fencing":          {Changed, yes, "a node that was never seen must be fenced or confirmed stopped like any other", ""},
 	"priority-fencing-delay":   {NotImported, []string{"0", "0s"}, "votes and the witness decide which partition survives, not a fencing race", ""},
-	"have-watchdog":            {Note, no, "hosts have watchdogs", "set Cluster.spec.selfFence.watchdogDevice (docs/concepts/fencing.md)"},
+	"have-watchdog":            {Note, no, "hosts have watchdogs", "set Cluster.spec.selfFence.watchdogDevice (" + manual.URL + "concepts/fencing.md)"},
 	"start-failure-is-fatal":   {Note, nil, "a failed start counts toward restart.threshold like any other failure", ""},
 	"stop-orphan-resources":    {Note, yes, "deleted resources are always taken offline first", ""},
 	"node-health-strategy":     {NotImported, []string{"none"}, "node health attributes are not monitored", "set Node.spec.availability to Drained from your host monitoring"},
@@ -137,10 +138,10 @@ func (im *importer) reportCorosync() {
 	two := truth(c.value("quorum.two_node"), false)
 	switch model := c.value("quorum.device.model"); {
 	case model != "":
-		im.report.add(Todo, c.at("quorum.device.model"), "add a witness: QuorumConfig.spec.witness, a disk, a file share or a Lease of another cluster (docs/how-to/witness.md)",
+		im.report.add(Todo, c.at("quorum.device.model"), "add a witness: QuorumConfig.spec.witness, a disk, a file share or a Lease of another cluster ("+manual.URL+"how-to/witness.md)",
 			"the quorum device (%s) is not carried over: without a witness an even number of nodes cannot survive an even split", model)
 	case two || c == nil && voters == 2:
-		im.report.add(Todo, c.at("quorum.two_node"), "add a witness: QuorumConfig.spec.witness, a disk, a file share or a Lease of another cluster (docs/how-to/witness.md)",
+		im.report.add(Todo, c.at("quorum.two_node"), "add a witness: QuorumConfig.spec.witness, a disk, a file share or a Lease of another cluster ("+manual.URL+"how-to/witness.md)",
 			"two nodes: without a witness, only the node with the lower ID keeps quorum when the other fails")
 	}
 	if token := c.value("totem.token"); token != "" {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // Bounds of the API.
@@ -164,7 +165,7 @@ func (im *importer) filesystem(u *unit, p *primitive) {
 }
 
 func (im *importer) diskByAgent(p *primitive, why string) {
-	im.report.add(Todo, p.at, "give every node a watchdog or power fencing, or replace it with one of Quorate's disks (docs/resources/disks.md)",
+	im.report.add(Todo, p.at, "give every node a watchdog or power fencing, or replace it with one of Quorate's disks ("+manual.URL+"resources/disks.md)",
 		"%s keeps its OCF agent, because %s: no reservation protects the disk", p.id, why)
 }
 

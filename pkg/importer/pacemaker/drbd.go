@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // firstDRBDPort is the port that DRBD's documentation starts with.
@@ -60,7 +61,7 @@ func (im *importer) replicatedDisk(drbd *primitive, m *mount, minor string) {
 	disk.Device = "/dev/disk/by-id/backing-device-of-" + m.made.Name
 	im.fold(drbd, m.primitive, "it replicates and mounts the disk")
 	im.report.add(Todo, drbd.at, "before you apply it, copy them from drbdadm dump and update the Cluster's allowedResourceTypes; they are immutable. "+
-		"Then follow \"Existing data\" in docs/resources/replicated-disks.md, which needs DRBD 8.4 with internal metadata",
+		"Then follow \"Existing data\" in "+manual.URL+"resources/replicated-disks.md, which needs DRBD 8.4 with internal metadata",
 		"the CIB does not have the configuration of DRBD resource %s: the %s placeholders in ReplicatedDisk %s", plain(name), guessed, m.made.Name)
 	im.hold(m.primitive, m.at, "its device is a placeholder")
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // Actions in order constraints.
@@ -151,7 +153,7 @@ func (im *importer) stopOrder(e *element, first, then step) {
 		return
 	}
 	im.alter(e, "replicate from the hosts' own addresses: for PostgreSQL, list the hosts in primary_conninfo, not the virtual IP, "+
-		"or the standbys miss the end of the log in a switchover (docs/resources/ocf-agents.md)",
+		"or the standbys miss the end of the log in a switchover ("+manual.URL+"resources/ocf-agents.md)",
 		"%s runs only with the promoted instance of %s, and stops before the demotion, not after it", then.ends[0].id, first.ends[0].id)
 }
 

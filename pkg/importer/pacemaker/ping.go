@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // A ping clone becomes the gateways of a network. Quorate's agents probe them, and move a virtual IP off a host that is cut off.
@@ -71,12 +72,12 @@ func (im *importer) gateways() {
 		if slices.ContainsFunc(l.targets, func(t target) bool { return !slices.ContainsFunc(t.unit().primitives(), follows) }) {
 			score, ok := parseScore(c.rule.get("score"))
 			im.skip(l, !ok || slices.ContainsFunc(l.targets, func(t target) bool { return l.restricts(t, score) }),
-				"give the group an IPAddress on the network that it needs, and set the network's gateways (docs/concepts/networks.md)",
+				"give the group an IPAddress on the network that it needs, and set the network's gateways ("+manual.URL+"concepts/networks.md)",
 				"the rule %s depends on %s: Quorate checks connectivity only for a group with a virtual IP on the network of the pinged hosts", c.rule.id(), c.ping.id)
 			im.cite(c.rule)
 			continue
 		}
-		im.alter(l.at, "see docs/concepts/networks.md", "%s became the check of the group's virtual IP: the group moves when its host hears "+
+		im.alter(l.at, "see "+manual.URL+"concepts/networks.md", "%s became the check of the group's virtual IP: the group moves when its host hears "+
 			"neither a gateway nor a node on network %s, and stays if no other host does", quote(c.rule), network)
 	}
 }
@@ -105,7 +106,7 @@ func (im *importer) addGateways(p *primitive) string {
 		im.cite(p.at)
 		return n.name
 	}
-	im.drop(p, "set the gateways of the Cluster's networks (docs/concepts/networks.md)",
+	im.drop(p, "set the gateways of the Cluster's networks ("+manual.URL+"concepts/networks.md)",
 		"%s: Quorate probes only up to %d addresses on the network of a virtual IP", p.id, maxGateways)
 	return ""
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // The importer evaluates a location rule once for each node. That works for node names and permanent attributes. It does not work
@@ -174,7 +176,7 @@ func (c *config) transient(name string) *unknowable {
 	}
 	return &unknowable{
 		fmt.Sprintf("no node in the CIB has the attribute %q, so it is set at run time", name),
-		"if the attribute tracks connectivity, list the gateways in the Cluster's networks (docs/concepts/networks.md); otherwise use a nodeSelector",
+		"if the attribute tracks connectivity, list the gateways in the Cluster's networks (" + manual.URL + "concepts/networks.md); otherwise use a nodeSelector",
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -32,7 +33,7 @@ func (im *importer) shares(all []*primitive) {
 		return
 	}
 	if obstacle != "" {
-		im.report.add(Note, exports[0].at, "see docs/resources/file-shares.md to use Quorate's NFS server",
+		im.report.add(Note, exports[0].at, "see "+manual.URL+"resources/file-shares.md to use Quorate's NFS server",
 			"the NFS exports of this group keep their OCF agents and the kernel's server, because %s", obstacle)
 		return
 	}
@@ -45,10 +46,10 @@ func (im *importer) shares(all []*primitive) {
 		for _, name := range []string{"directory", "clientspec", "options"} {
 			e.params.take(name)
 		}
-		im.report.add(Todo, e.at, "install NFS-Ganesha, disable the kernel's server, and mount the share again on every client (docs/resources/file-shares.md)",
+		im.report.add(Todo, e.at, "install NFS-Ganesha, disable the kernel's server, and mount the share again on every client ("+manual.URL+"resources/file-shares.md)",
 			"%s became a FileShare: clients mount ADDRESS:/%s over NFSv4, and old file handles are invalid; it starts after the group's addresses",
 			e.id, e.share.ShareName)
-		im.report.add(Todo, e.at, "list them with getfacl -Rs before you migrate (docs/resources/file-shares.md#posix-acls)",
+		im.report.add(Todo, e.at, "list them with getfacl -Rs before you migrate ("+manual.URL+"resources/file-shares.md#posix-acls)",
 			"the kernel's server enforces POSIX ACLs in %s, and Debian 12's NFS-Ganesha does not: there, a share with ACLs does not start", e.share.Path)
 		im.record(e.at, true)
 		if first == nil {

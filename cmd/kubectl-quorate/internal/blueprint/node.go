@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/nodename"
 )
 
@@ -129,7 +130,7 @@ func (d *draft) needAgents(nodes ...*v1alpha1.Node) {
 		hosts = append(hosts, n.HostNameOrDefault())
 	}
 	if len(hosts) > 0 {
-		d.prepare("Run the agent on each new host. Label a Kubernetes node as below; for any other host, see docs/install.md.",
+		d.prepare("Run the agent on each new host. Label a Kubernetes node as below; for any other host, see "+manual.URL+"install.md.",
 			"kubectl label node "+strings.Join(hosts, " ")+" quorate.io/agent=true")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 const (
@@ -168,7 +169,7 @@ func (d *draft) quorumSpec(cluster string) v1alpha1.QuorumConfigSpec {
 		current := d.currentWitness().Lease.KubeconfigSecretRef
 		ref := v1alpha1.SecretReference{Namespace: cmp.Or(current.Namespace, v1alpha1.SystemNamespace), Name: d.secretName("lease-secret", d.get("lease-secret"))}
 		if ref != current {
-			d.needSecret("Create the Secret with the other cluster's kubeconfig (docs/how-to/witness.md), and let the agents read it.",
+			d.needSecret("Create the Secret with the other cluster's kubeconfig ("+manual.URL+"how-to/witness.md), and let the agents read it.",
 				ref.Namespace, ref.Name, "--from-file=kubeconfig", "get")
 		}
 		spec.Witness = &v1alpha1.Witness{Lease: &v1alpha1.LeaseWitness{KubeconfigSecretRef: ref, Namespace: d.get("lease-namespace"), Name: d.get("lease-name")}}

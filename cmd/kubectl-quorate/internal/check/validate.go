@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/readiness"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/assessment/show"
 	"github.com/quorate/quorate/pkg/audit/report"
@@ -37,7 +38,7 @@ func validateCommand(env *cli.Env) *cobra.Command {
 		Long: `Checks that the nodes reach each other on every network, see the same disks and have what the groups
 need; that quorum and every group survive the loss of any node; and that the configuration is sound.
 It only reads what the agents and the API server already report, so it is safe on a cluster in use.
-docs/reference/validate.md describes each check and its fix.
+` + manual.URL + `reference/validate.md describes each check and its fix.
 
 With --storage it also tests fencing on a free, blank disk: between each pair of nodes it reserves the
 disk, preempts the holder, and checks that the disk refuses the fenced node's write. It refuses a disk

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // Env is the state that all commands share: the global flags and the clock.
@@ -56,7 +57,7 @@ func (env *Env) ClusterName(ctx context.Context, api client.Reader) (string, err
 		return names[0], nil
 	case len(names) == 0:
 		return "", fmt.Errorf("no Cluster found: create one, or select another API server with --kubeconfig or --context; " +
-			"after a loss of etcd, see docs/how-to/recover.md")
+			"after a loss of etcd, see " + manual.URL + "how-to/recover.md")
 	}
 	return "", fmt.Errorf("found several Clusters; select one with --cluster: %s", strings.Join(names, ", "))
 }

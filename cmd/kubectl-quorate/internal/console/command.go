@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/console/web"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/console/wizards"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 type options struct {
@@ -42,7 +43,8 @@ func Commands(env *cli.Env) []*cobra.Command {
 contains a random token: anyone on this machine who has it can act with your credentials.
 
 The console uses your kubeconfig, so RBAC and the audit log apply. With -f it needs no cluster: it
-simulates the manifests, and never changes them. See docs/how-to/console.md.
+simulates the manifests, and never changes them.
+See ` + manual.URL + `how-to/console.md.
 
 Exit codes:
   0  interrupted

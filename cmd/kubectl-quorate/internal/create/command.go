@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/blueprint"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/nearest"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -20,7 +21,8 @@ import (
 
 const commonHelp = `The command checks the values against the cluster, prints a plan, applies it and shows the progress.
 With --dry-run -o yaml it only prints the manifests; all other text goes to standard error. With -f
-it reads the cluster from manifests instead of the API server. See docs/how-to/create.md.
+it reads the cluster from manifests instead of the API server.
+See ` + manual.URL + `how-to/create.md.
 
 Exit codes:
   0  done; with --wait=false, requested; with --dry-run, possible

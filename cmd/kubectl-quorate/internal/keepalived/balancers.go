@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // Limits of a NetworkLoadBalancer.
@@ -140,7 +141,7 @@ func (im *importer) makeBalancer(b *balancer, from *group, a address, network st
 	if b.needs = append(b.needs, &from.scope); hasScripts {
 		im.drop(&b.scope, report.Todo, a.at, "add what the balancer needs to its group", "the trackers and notify scripts of the instance do not apply to the balancer that has this address")
 	}
-	im.add(report.Changed, servers[0], "remove the address from the hosts' loopback interfaces, and read docs/resources/balancer.md",
+	im.add(report.Changed, servers[0], "remove the address from the hosts' loopback interfaces, and read "+manual.URL+"resources/balancer.md",
 		"the address became a NetworkLoadBalancer that all real servers share; the services must listen on 0.0.0.0 or ::")
 	spec := &v1alpha1.NetworkLoadBalancer{Network: network, ClusterIP: a.prefix.String()}
 	id := "balancer-" + a.prefix.Addr().String()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/importer/report"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // maxHostAddresses leaves most of the networks to the virtual IPs.
@@ -151,7 +152,7 @@ func (im *importer) makeCluster() {
 	im.add(report.Todo, nil, "kubectl -n "+key.Namespace+" create secret generic "+key.Name+" --from-file=key=FILE, with 32 random bytes in FILE; "+
 		"let the agents read it (config/rbac/heartbeat_key.yaml)", "the import does not create the heartbeat key Secret")
 	if len(im.hosts) == 2 {
-		im.add(report.Todo, nil, "add a witness (docs/how-to/witness.md) or a third node",
+		im.add(report.Todo, nil, "add a witness ("+manual.URL+"how-to/witness.md) or a third node",
 			"if the node with the lower ID fails, the other of two nodes loses quorum and serves no address")
 	} else if len(im.hosts) > 2 {
 		im.add(report.Changed, nil, "", "addresses are served only while a majority of the nodes is connected; VRRP needs only one host")

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nearest"
 	"github.com/quorate/quorate/pkg/overview"
@@ -148,7 +149,7 @@ func pickClusters(clusters []*v1alpha1.Cluster, name string) ([]*snapshot.Object
 	switch {
 	case len(clusters) == 0:
 		return nil, errors.New("no Cluster found: create one, or select another API server with --kubeconfig or --context; " +
-			"after a loss of etcd, see docs/how-to/recover.md")
+			"after a loss of etcd, see " + manual.URL + "how-to/recover.md")
 	case len(found) == 0:
 		return nil, fmt.Errorf("flag --cluster: there is no Cluster %q%s", name, nearest.Hint(name, Names(clusters)))
 	}

@@ -5,11 +5,13 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/quorate/quorate/internal/manual"
 )
 
 func listError(kind string, err error) error {
 	if meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
-		return fmt.Errorf("listing %s: %w; install Quorate's CRDs, or see docs/how-to/recover.md if they were deleted", kind, err)
+		return fmt.Errorf("listing %s: %w; install Quorate's CRDs, or see "+manual.URL+"how-to/recover.md if they were deleted", kind, err)
 	}
 	return fmt.Errorf("listing %s: %w", kind, err)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
 	"github.com/quorate/quorate/internal/arbiter"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -60,7 +61,8 @@ func arbiterCommand(env *cli.Env) *cobra.Command {
 		Long: `Tests the arbiter from this machine, stores the key in a Secret, makes the arbiter the witness in
 place of any other, and waits until the cluster holds it. Groups keep running.
 
-"quorate-arbiter add NAME" prints this command with its arguments. See docs/how-to/arbiter.md.
+"quorate-arbiter add NAME" prints this command with its arguments.
+See ` + manual.URL + `how-to/arbiter.md.
 
 Exit codes:
   0  the arbiter is the witness; with --dry-run, the change is valid

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/internal/backup"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // maxListed limits the lines of a list in a message.
@@ -103,7 +104,7 @@ func (r *rebuilder) refill(ctx context.Context, all contents, wanted bool) error
 		return nil
 	}
 	if len(missing) == 0 {
-		r.say("To undo a deletion, restore the output of `quorate-agent backup --previous` (docs/how-to/recover.md).")
+		r.say("To undo a deletion, restore the output of `quorate-agent backup --previous` (" + manual.URL + "how-to/recover.md).")
 	}
 	for _, o := range missing {
 		if resource, ok := o.(*v1alpha1.Resource); ok && len(resource.Spec.Checkpoints) > 0 {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/internal/backup"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 const sharedHelp = `
@@ -25,7 +26,8 @@ command creates the others. The agents ignore the API until the last step, so no
 If the command is interrupted, run it again.
 
 It refuses, unless you give --force, if a group differs from the saved one, a Secret is missing, a host
-does not report, or a host runs a group that the saved objects lack. See docs/how-to/recover.md.
+does not report, or a host runs a group that the saved objects lack.
+See ` + manual.URL + `how-to/recover.md.
 
 Exit codes:
   0  done; with --dry-run, nothing in the API prevents it

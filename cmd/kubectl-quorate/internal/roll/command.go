@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -30,7 +31,8 @@ In COMMAND, {node}, {host} and {address} stand for the Node's name, host name an
 also in the variables QUORATE_NODE, QUORATE_HOST and QUORATE_ADDRESS.
 
 The roll stops at the first failure and leaves that host drained. No other roll can start until you
-continue or abort it. See docs/how-to/patch-hosts.md.
+continue or abort it.
+See ` + manual.URL + `how-to/patch-hosts.md.
 
 Exit codes:
   0  all hosts are done; with --dry-run, the roll can start
