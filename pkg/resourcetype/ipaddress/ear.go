@@ -2,18 +2,24 @@ package ipaddress
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"sync"
+	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // ear hears what machines on a wire say of addresses, for all that are checked there at the same time.
 type ear struct {
-	wire *wire
+	wire   *wire
+	socket syscall.RawConn
 
 	mu      sync.Mutex
+	frame   [1600]byte
 	waiting map[*check]struct{}
 	// err is why nothing is heard any more.
 	err error
@@ -31,7 +37,12 @@ func openEar(ifi *net.Interface, ip netip.Addr) (*ear, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &ear{wire: w, waiting: map[*check]struct{}{}}
+	socket, err := w.conn.SyscallConn()
+	if err != nil {
+		w.Close()
+		return nil, fmt.Errorf("listening on %s: %w", ifi.Name, err)
+	}
+	e := &ear{wire: w, socket: socket, waiting: map[*check]struct{}{}}
 	go e.listen()
 	return e, nil
 }
@@ -40,25 +51,67 @@ func (e *ear) close() { e.wire.Close() }
 
 // listen ends when the ear is closed, or hears nothing more because its interface is down.
 func (e *ear) listen() {
-	buf := make([]byte, 1600)
-	for {
-		size, _, err := e.wire.conn.ReadFrom(buf)
+	if err := e.socket.Read(e.receive); err != nil {
 		e.mu.Lock()
-		if err != nil {
-			e.err = fmt.Errorf("listening on %s: %w", e.wire.ifi.Name, err)
-		}
-		for c := range e.waiting {
-			if answer := e.about(c.ip, buf[:max(size, 0)]); answer != nil {
-				delete(e.waiting, c)
-				c.heard <- answer
-			}
-		}
-		e.mu.Unlock()
-		if err != nil {
-			return
+		defer e.mu.Unlock()
+		e.deliver(nil, err)
+	}
+}
+
+// receive passes all queued frames to the checks, and reports whether the socket has failed.
+func (e *ear) receive(fd uintptr) (failed bool) {
+	for {
+		if !e.receiveOne(fd) {
+			return e.deaf()
 		}
 	}
 }
+
+// receiveOne reports whether there may be another frame. It reads under the lock, so whoever finds the queue empty knows that all
+// earlier frames were delivered.
+func (e *ear) receiveOne(fd uintptr) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	size, err := unix.Read(int(fd), e.frame[:])
+	if errors.Is(err, unix.EAGAIN) {
+		return false
+	}
+	e.deliver(e.frame[:max(size, 0)], err)
+	return err == nil
+}
+
+// deliver ends the checks that a frame or a failed read decides. The caller holds e.mu.
+func (e *ear) deliver(frame []byte, err error) {
+	if err != nil {
+		e.err = fmt.Errorf("listening on %s: %w", e.wire.ifi.Name, err)
+	}
+	for c := range e.waiting {
+		if answer := e.about(c.ip, frame); answer != nil {
+			delete(e.waiting, c)
+			c.heard <- answer
+		}
+	}
+}
+
+// verdict ends a check that has timed out. On a busy host the reply may still be in the socket's queue.
+func (e *ear) verdict(c *check) error {
+	err := e.socket.Control(func(fd uintptr) {
+		for range maxQueuedFrames {
+			if !e.receiveOne(fd) {
+				return
+			}
+		}
+	})
+	select {
+	case answer := <-c.heard:
+		return answer
+	default:
+		return err
+	}
+}
+
+// maxQueuedFrames exceeds what a socket's default buffer holds. It keeps heavy traffic from prolonging a check.
+const maxQueuedFrames = 4096
 
 // about is what a frame says of the address, or why none can be heard.
 func (e *ear) about(ip netip.Addr, frame []byte) error {
@@ -118,12 +171,7 @@ func (e *ear) check(ctx context.Context, ip netip.Addr, timing Timing) error {
 		case <-time.After(wait):
 		}
 	}
-	select {
-	case err := <-c.heard:
-		return err
-	default:
-		return nil
-	}
+	return e.verdict(c)
 }
 
 // earRests is how long an ear stays open after its last check: where many addresses come, the next one comes soon.

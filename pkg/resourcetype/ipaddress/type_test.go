@@ -172,6 +172,30 @@ func TestConflict(t *testing.T) {
 	}
 }
 
+// On a busy host, a check can time out before the listener has read the reply. Here the listener never runs.
+func TestConflictWithStarvedListener(t *testing.T) {
+	for name, tc := range families {
+		t.Run(name, func(t *testing.T) {
+			p := netpair.New(t)
+			p.AddPeerAddress(t, tc.address)
+			ip := netip.MustParsePrefix(tc.address).Addr()
+			w, err := openWire(interfaceOf(p.Link), ip)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer w.Close()
+			socket, err := w.conn.SyscallConn()
+			if err != nil {
+				t.Fatal(err)
+			}
+			e := &ear{wire: w, socket: socket, waiting: map[*check]struct{}{}}
+			if err := e.check(t.Context(), ip, DefaultTiming()); !errors.As(err, new(*ConflictError)) {
+				t.Errorf("check() = %v, want a conflict", err)
+			}
+		})
+	}
+}
+
 // TestRefused: whatever is wrong, nothing is left.
 func TestRefused(t *testing.T) {
 	tests := map[string]struct {
