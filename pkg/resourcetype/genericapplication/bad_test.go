@@ -45,9 +45,10 @@ func TestBadPrograms(t *testing.T) {
 				t.Errorf("the end of the process was seen after %s", took)
 			}
 			if err == nil {
-				failed, watching := app.Watch(ctx, inst)
-				must(t, watching)
-				err = <-failed
+				var failed <-chan error
+				if failed, err = app.Watch(ctx, inst); err == nil { // Watch itself reports a process that has just exited
+					err = <-failed
+				}
 				must(t, app.Terminate(ctx, inst))
 			}
 			if err == nil || !strings.Contains(err.Error()+outlog.Last(inst), tc.want) {

@@ -76,6 +76,10 @@ func Await(
 		}
 		select {
 		case err := <-exited:
+			// A start that times out is cancelled and then killed. The failing check is the cause, and the exit only the result.
+			if ctx.Err() != nil {
+				return false, ctx.Err(), last
+			}
 			return err == nil, err, last
 		case <-time.After(max(interval, min(time.Since(began)/50, pollSlowest))):
 			if check == nil {
