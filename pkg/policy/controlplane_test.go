@@ -18,6 +18,7 @@ func TestControlPlaneStartsOnARestrictedNode(t *testing.T) {
 		"quarantined":         {func(s *model.Snapshot) { s.Nodes[0].Quarantined = true }, true},
 		"node maintenance":    {func(s *model.Snapshot) { s.Nodes[0].Maintenance = true }, true},
 		"cluster maintenance": {func(s *model.Snapshot) { s.Cluster.Maintenance = true }, true},
+		"unusable new disk":   {func(s *model.Snapshot) { s.Groups[0].Promotable, s.Groups[1].Promotable = true, true }, true},
 		"shutting down":       {func(s *model.Snapshot) { s.Nodes[0].Availability, s.Nodes[0].ShuttingDown = model.Drained, true }, false},
 		"no quorum":           {func(s *model.Snapshot) { s.View.Quorate = false }, false},
 		"cannot record":       {func(s *model.Snapshot) { s.Nodes[0].CannotRecord = true }, false},
