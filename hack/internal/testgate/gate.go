@@ -126,6 +126,9 @@ func (g *gate) abandon(match func(testID) bool) {
 }
 
 func (g *gate) record(r result, output string) {
+	if r.failed() {
+		r.Messages = headlines(output)
+	}
 	g.results = append(g.results, r)
 	if r.failed() && !g.verbose {
 		g.print(output)

@@ -111,3 +111,10 @@ func TestInvalidSkipRules(t *testing.T) {
 		}
 	}
 }
+
+func TestHeadlines(t *testing.T) {
+	got := headlines("=== RUN   TestA\n    a_test.go:7: timed out\n    dump.go:9: the log:\n        b.go:1: a line of it\n--- FAIL: TestA\n")
+	if want := "    a_test.go:7: timed out\n    dump.go:9: the log:\n"; got != want {
+		t.Errorf("headlines() = %q, want %q", got, want)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -37,6 +38,20 @@ type result struct {
 	Seconds float64
 	// Reason explains a failure other than a failed assertion, or a skip that the summary lists.
 	Reason string `json:",omitempty"`
+	// Messages are the headlines of a failed test's output.
+	Messages string `json:",omitempty"`
+}
+
+// maxHeadlines is how many messages of a failed test the summary repeats.
+const maxHeadlines = 25
+
+var headline = regexp.MustCompile(`(?m)^    \w+\.go:\d+: .{1,300}`)
+
+// headlines returns the first lines of a test's last messages. In the test's own output, the logs of its lab bury them.
+func headlines(output string) string {
+	lines := headline.FindAllString(output, -1)
+	last := lines[max(0, len(lines)-maxHeadlines):]
+	return strings.Join(append(last, ""), "\n")
 }
 
 func (r result) failed() bool { return r.Outcome == failed }
@@ -91,7 +106,7 @@ func summarize(out io.Writer, results []result) error {
 		}
 		count[r.Outcome]++
 		if r.failed() {
-			failures.WriteString(r.line())
+			failures.WriteString(r.line() + r.Messages)
 		}
 		if r.Test != "" && r.Outcome != skipped && !strings.Contains(r.Test, "/") {
 			tests = append(tests, r)
