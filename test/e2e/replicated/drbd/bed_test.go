@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
@@ -44,6 +43,7 @@ type bed struct {
 	// ctx ends early if a guest goes down by itself.
 	ctx   context.Context //nolint:containedctx // it is the context of one test
 	abort context.CancelCauseFunc
+	limit time.Duration
 
 	lab             *lab.Lab
 	cluster         *observe.Cluster
@@ -55,19 +55,29 @@ type bed struct {
 // newBed applies the sample's cluster and nodes. The guests have no power yet.
 func newBed(t *testing.T) *bed {
 	t.Helper()
-	need.Test(t, need.Cluster)
-	b := &bed{bin: cmp.Or(os.Getenv("QUORATE_BIN"), "../../../../bin"), dir: t.TempDir()}
+	b := newGuests(t, e2etest.UpWithoutCluster(t, lab.Options{Name: "drbd", Hosts: 2}))
+	var err error
+	b.cluster, err = observe.New(b.lab.Kubeconfig(), "demo")
+	beside.Must(t, err)
+	for _, g := range b.guests {
+		g.provision(t)
+	}
+	b.createCluster(t)
+	return b
+}
+
+// newGuests returns a bed without a cluster, whose guests have no disks yet.
+func newGuests(t *testing.T, l *lab.Lab) *bed {
+	t.Helper()
+	b := &bed{lab: l, limit: limit, bin: cmp.Or(os.Getenv("QUORATE_BIN"), "../../../../bin"), dir: t.TempDir()}
 	b.ctx, b.abort = context.WithCancelCause(t.Context())
 	var err error
 	b.image, err = machine.Find(b.bin)
 	beside.Must(t, err)
-	build := exec.CommandContext(b.ctx, "go", "build", "-ldflags", "-s -w", "-o", filepath.Join(b.dir, "helper"), "./internal/helper")
+	build := exec.CommandContext(b.ctx, "go", "build", "-ldflags", "-s -w", "-o", b.dir+"/", "./internal/...")
 	build.Env, build.Stderr = append(os.Environ(), "CGO_ENABLED=0"), os.Stderr
 	beside.Must(t, build.Run())
 
-	b.lab = e2etest.UpWithoutCluster(t, lab.Options{Name: "drbd", Hosts: 2})
-	b.cluster, err = observe.New(b.lab.Kubeconfig(), "demo")
-	beside.Must(t, err)
 	b.http = &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
@@ -75,11 +85,9 @@ func newBed(t *testing.T) *bed {
 	}}}
 	for i := range b.guests {
 		b.guests[i] = &guest{bed: b, name: fmt.Sprintf("node-%c", 'a'+i), number: 21 + i}
-		b.guests[i].provision(t)
 		t.Cleanup(b.guests[i].powerCut)
 	}
 	b.guests[0].peer, b.guests[1].peer = b.guests[1], b.guests[0]
-	b.createCluster(t)
 	return b
 }
 
@@ -120,7 +128,7 @@ func (b *bed) kubectl(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
 	program := filepath.Join(cmp.Or(os.Getenv("KUBEBUILDER_ASSETS"), filepath.Join(b.bin, "controlplane")), "kubectl")
 	if args[0] == "quorate" {
-		program, args = filepath.Join(b.bin, "kubectl-quorate"), append(args[1:], "-n", "demo", "--timeout", limit.String())
+		program, args = filepath.Join(b.bin, "kubectl-quorate"), append(args[1:], "-n", "demo", "--timeout", b.limit.String())
 	}
 	cmd := exec.CommandContext(b.ctx, program, args...)
 	cmd.Stdin, cmd.Env = strings.NewReader(stdin), []string{"KUBECONFIG=" + b.lab.AdminKubeconfig(), "HOME=" + b.dir}
@@ -134,7 +142,7 @@ func (b *bed) kubectl(t *testing.T, stdin string, args ...string) string {
 // instance waits until the guest's instance of a disk meets a condition, and returns it.
 func (g *guest) instance(t *testing.T, disk, what string, met func(v1alpha1.ResourceInstance) bool) (found v1alpha1.ResourceInstance) {
 	t.Helper()
-	g.must(t, observe.Wait(g.ctx, limit, fmt.Sprintf("%s on %s %s", disk, g.name, what), func(ctx context.Context) (bool, string, error) {
+	g.must(t, observe.Wait(g.ctx, g.limit, fmt.Sprintf("%s on %s %s", disk, g.name, what), func(ctx context.Context) (bool, string, error) {
 		time.Sleep(200 * time.Millisecond)
 		r, err := g.cluster.Resource(ctx, disk)
 		if err != nil {
@@ -163,7 +171,7 @@ func (g *guest) reports(t *testing.T, disk, reason string, parts ...string) {
 // mirrored waits until the group is online and its disk, GROUP-disk, has a replica in sync. It returns the primary.
 func (b *bed) mirrored(t *testing.T, group string) (primary *guest) {
 	t.Helper()
-	b.must(t, observe.Wait(b.ctx, limit, group+" is online and in sync", func(ctx context.Context) (bool, string, error) {
+	b.must(t, observe.Wait(b.ctx, b.limit, group+" is online and in sync", func(ctx context.Context) (bool, string, error) {
 		time.Sleep(500 * time.Millisecond)
 		g, groupErr := b.cluster.Group(ctx, group)
 		r, err := b.cluster.Resource(ctx, group+"-disk")

@@ -1,3 +1,4 @@
 // Package drbd tests ReplicatedDisk on Debian's DRBD module. Two emulated guests run the agents of the sample
-// replicated-file-server; a lab provides the API server, the manager, the witness and the clients.
+// replicated-file-server; a lab provides the API server, the manager, the witness and the clients. In TestStandalone the guests
+// form a standalone cluster instead.
 package drbd

@@ -74,15 +74,21 @@ func (g *guest) provision(t *testing.T) {
 // powerOn boots the guest without waiting for it. prepare runs before the agent starts.
 func (g *guest) powerOn(t *testing.T, prepare string) {
 	t.Helper()
-	log, err := os.OpenFile(g.lab.LogFile(g.name, "guest"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	beside.Must(t, err)
-	spec := machine.Spec{
-		Dir: g.image, Script: fmt.Sprintf(bootScript, g.name, prepare, g.number), Output: log, Limit: time.Hour,
-		Disks: []string{g.file("-state.img"), g.file("-data.img")},
+	g.boot(t, machine.Spec{
+		Script: fmt.Sprintf(bootScript, g.name, prepare, g.number),
 		Files: map[string]string{
 			"quorate-agent": filepath.Join(g.bin, "quorate-agent"), "helper": filepath.Join(g.dir, "helper"), "kubeconfig": g.file(".kubeconfig"),
 		},
-	}
+	})
+}
+
+// boot adds the guest's disks, networks and log to spec, and starts it.
+func (g *guest) boot(t *testing.T, spec machine.Spec) {
+	t.Helper()
+	log, err := os.OpenFile(g.lab.LogFile(g.name, "guest"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	beside.Must(t, err)
+	spec.Dir, spec.Output, spec.Limit = g.image, log, time.Hour
+	spec.Disks = []string{g.file("-state.img"), g.file("-data.img")}
 	for i, network := range []string{"hb", "lan", "mgmt"} {
 		tap, err := g.lab.Tap(network)
 		beside.Must(t, err)
@@ -134,7 +140,7 @@ func (g *guest) post(ctx context.Context, port int, body string) (string, error)
 // sh runs a script in the guest and returns its output.
 func (g *guest) sh(t *testing.T, script string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(g.ctx, limit)
+	ctx, cancel := context.WithTimeout(g.ctx, g.limit)
 	defer cancel()
 	out, err := g.post(ctx, shellPort, script)
 	g.must(t, err)
@@ -144,7 +150,7 @@ func (g *guest) sh(t *testing.T, script string) string {
 // until waits until a script succeeds in the guest.
 func (g *guest) until(t *testing.T, script string) {
 	t.Helper()
-	g.must(t, observe.Wait(g.ctx, limit, g.name+": "+script, func(ctx context.Context) (bool, string, error) {
+	g.must(t, observe.Wait(g.ctx, g.limit, g.name+": "+script, func(ctx context.Context) (bool, string, error) {
 		_, err := g.post(ctx, shellPort, script)
 		if err != nil {
 			time.Sleep(time.Second) // processes are expensive under emulation
