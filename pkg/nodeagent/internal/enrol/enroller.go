@@ -268,11 +268,13 @@ func (e *Enroller) refreshKeys(ctx context.Context, w *apicache.Reader, cluster 
 	e.keysTried = e.cfg.Now()
 	keys, err := readKeys(ctx, w, ref)
 	if err != nil {
-		e.cfg.Problems.SetOne(v1alpha1.ProblemNoKey, ref.Namespace+"/"+ref.Name, err.Error())
 		e.cfg.Log.Error(err, "Failed to read the heartbeat key")
 		e.syncAgainIn(keyRetry)
 		if before := e.Settings(); e.keys == nil && before != nil {
 			e.keys = before.Keys
+		}
+		if e.keys == nil || !apicache.IsOutage(err) {
+			e.cfg.Problems.SetOne(v1alpha1.ProblemNoKey, ref.Namespace+"/"+ref.Name, err.Error())
 		}
 		return
 	}

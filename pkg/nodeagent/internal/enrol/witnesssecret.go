@@ -42,15 +42,12 @@ func (e *Enroller) credentials(ctx context.Context, w *apicache.Reader, q *v1alp
 	c := state.Credentials{Keys: e.keys}
 	switch {
 	case spec.Lease != nil:
-		c.Kubeconfig = e.refreshWitnessSecret(ctx, w, secretEntry{spec.Lease.KubeconfigSecretRef, kubeconfigInSecret})
-		if c.Kubeconfig == nil {
-			c.Kubeconfig = before.Kubeconfig
-		}
+		c.Kubeconfig = e.refreshWitnessSecret(ctx, w, secretEntry{spec.Lease.KubeconfigSecretRef, kubeconfigInSecret}, before.Kubeconfig)
 	case spec.Arbiter != nil:
-		c.ArbiterKey = e.refreshWitnessSecret(ctx, w, secretEntry{spec.Arbiter.KeySecretRef, spec.Arbiter.KeyName})
-		if c.ArbiterKey == nil && before.URL == spec.Arbiter.URL {
-			c.ArbiterKey = before.Key
+		if before.URL != spec.Arbiter.URL {
+			before.Key = nil
 		}
+		c.ArbiterKey = e.refreshWitnessSecret(ctx, w, secretEntry{spec.Arbiter.KeySecretRef, spec.Arbiter.KeyName}, before.Key)
 	default:
 		e.witnessSecret = witnessSecret{}
 		e.cfg.Problems.SetOne(state.ProblemKubeconfig, "", "")
@@ -58,15 +55,17 @@ func (e *Enroller) credentials(ctx context.Context, w *apicache.Reader, q *v1alp
 	return c
 }
 
-// refreshWitnessSecret reads the entry again from time to time. It returns the last content that it has read, or nil.
-func (e *Enroller) refreshWitnessSecret(ctx context.Context, w *apicache.Reader, entry secretEntry) []byte {
+// refreshWitnessSecret reads the entry again from time to time. It returns the last content that it has read, or else stored.
+func (e *Enroller) refreshWitnessSecret(ctx context.Context, w *apicache.Reader, entry secretEntry, stored []byte) []byte {
 	s, now := &e.witnessSecret, e.cfg.Now()
 	if s.entry != entry {
 		*s = witnessSecret{entry: entry}
 	}
 	if now >= s.due {
 		if content, err := entry.read(ctx, w); err != nil {
-			e.cfg.Problems.SetOne(state.ProblemKubeconfig, entry.Namespace+"/"+entry.Name, err.Error())
+			if hasCopy := s.content != nil || stored != nil; !hasCopy || !apicache.IsOutage(err) {
+				e.cfg.Problems.SetOne(state.ProblemKubeconfig, entry.Namespace+"/"+entry.Name, err.Error())
+			}
 			s.due = now + keyRetry
 		} else {
 			e.cfg.Problems.SetOne(state.ProblemKubeconfig, "", "")
@@ -74,6 +73,9 @@ func (e *Enroller) refreshWitnessSecret(ctx context.Context, w *apicache.Reader,
 		}
 	}
 	e.syncAgainIn(s.due - now)
+	if s.content == nil {
+		return stored
+	}
 	return s.content
 }
 

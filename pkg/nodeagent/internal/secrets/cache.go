@@ -204,10 +204,12 @@ func (c *Cache) refresh(ctx context.Context, w *apicache.Reader) bool {
 			err = ref.check(data)
 		}
 		if err != nil {
-			problems = append(problems, ref.problem(err))
 			c.mu.Lock()
 			data = c.known[ref.key.String()]
 			c.mu.Unlock()
+			if hasCopy := data != nil && ref.check(data) == nil; !hasCopy || !apicache.IsOutage(err) {
+				problems = append(problems, ref.problem(err))
+			}
 		}
 		if data != nil {
 			next[ref.key.String()], current[ref.key.String()] = data, err == nil

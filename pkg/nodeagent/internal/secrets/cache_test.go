@@ -29,10 +29,10 @@ func TestNameKeys(t *testing.T) {
 	stranger.Spec.NetworkName.DNS.TSIGSecretRef.Name = "theirs"
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "tsig"}, Data: map[string][]byte{"name": []byte("key"), "secret": []byte("c2VjcmV0")}}
 	api := agenttest.NewClient(t, group, name, stranger, secret)
-	gone, reads := false, 0
+	gone, reads, failure := false, 0, error(context.DeadlineExceeded)
 	direct := interceptor.NewClient(api, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error {
 		if reads++; gone {
-			return errors.New("no route to host")
+			return failure
 		}
 		return c.Get(ctx, key, obj, opts...)
 	}})
@@ -48,6 +48,10 @@ func TestNameKeys(t *testing.T) {
 		t.Errorf("after %d reads: %+v", reads, k.cfg.Problems.List())
 	}
 	gone = true
+	if k.refresh(t.Context(), w); len(k.cfg.Problems.List()) != 0 {
+		t.Errorf("during an outage, with a stored copy: %+v", k.cfg.Problems.List())
+	}
+	failure = errors.New("forbidden")
 	if !k.refresh(t.Context(), w) {
 		t.Error("the names are not known")
 	}
