@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"net"
 	"time"
 
 	"k8s.io/utils/clock"
@@ -41,13 +42,21 @@ func serveWebhook(mgr ctrl.Manager, opts Options, reader *inventory.Reader, prec
 	if err := mgr.Add(keeper); err != nil {
 		return fmt.Errorf("setting up the webhook's certificate rotation: %w", err)
 	}
-	server := webhook.NewServer(webhook.Options{Port: opts.WebhookPort, TLSOpts: []func(*tls.Config){func(c *tls.Config) {
+	server := webhook.NewServer(webhook.Options{Host: webhookHost(names), Port: opts.WebhookPort, TLSOpts: []func(*tls.Config){func(c *tls.Config) {
 		c.GetCertificate, c.MinVersion = keeper.GetCertificate, tls.VersionTLS13
 	}}})
 	hook := &webhook.Admission{Handler: &changes.Handler{Inventory: reader, Clock: clock.RealClock{}, Precedence: precedence}}
 	// A panic ends the connection, which lets the change through. Recovered, it would be an answer that refuses it.
 	server.Register(changes.Path, hook.WithRecoverPanic(false))
 	return mgr.Add(persistent{server: server, retry: webhookRetry})
+}
+
+// webhookHost returns the address to listen on: the webhook's only name if that is a loopback address, or else "" for all addresses.
+func webhookHost(names []string) string {
+	if len(names) == 1 && net.ParseIP(names[0]).IsLoopback() {
+		return names[0]
+	}
+	return ""
 }
 
 // persistent serves the webhook again and again: the manager of a failover does not end because a port is taken.

@@ -49,6 +49,11 @@ func TestWebhookOfManager(t *testing.T) {
 		return err != nil && strings.Contains(err.Error(), "resources form a dependency cycle")
 	})
 	t.Logf("the webhook answered after %s", took)
+	other, err := net.Listen("tcp", fmt.Sprintf("127.0.0.2:%d", port))
+	if err != nil {
+		t.Fatalf("the webhook listens on more than 127.0.0.1: %v", err)
+	}
+	defer other.Close()
 	if err := manager.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
