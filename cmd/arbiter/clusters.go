@@ -63,14 +63,18 @@ func listCommand() *cobra.Command {
 		}
 		table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 3, ' ', 0)
 		_, _ = fmt.Fprintln(table, "NAME\tLAST WRITE")
+		var damaged []error
 		for _, c := range clusters {
+			if c.KeyError != nil {
+				damaged = append(damaged, fmt.Errorf("%s is refused: %w; restore the file, or run `quorate-arbiter add %[1]s --new-key`", c.Name, c.KeyError))
+			}
 			last := "never"
 			if !c.LastWrite.IsZero() {
 				last = time.Since(c.LastWrite).Round(time.Second).String() + " ago"
 			}
 			_, _ = fmt.Fprintf(table, "%s\t%s\n", c.Name, last)
 		}
-		return table.Flush()
+		return errors.Join(append(damaged, table.Flush())...)
 	})
 }
 

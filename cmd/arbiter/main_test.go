@@ -61,6 +61,10 @@ func TestLifeOfACluster(t *testing.T) {
 	stop()
 	serve(t, dir, address)
 	run(t, first, "")
+	for _, damaged := range []string{"", `{"format":1}`} {
+		os.WriteFile(filepath.Join(dir, "clusters/east/key.json"), []byte(damaged), 0o600)
+		run(t, "list"+in, "add east --new-key")
+	}
 	second := checkOf(run(t, add+" --new-key", ""))
 	run(t, first, "does not know this cluster name and key")
 	run(t, second, "")

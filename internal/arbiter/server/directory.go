@@ -94,6 +94,8 @@ type Cluster struct {
 	Name string
 	// LastWrite is zero if the cluster has never written.
 	LastWrite time.Time
+	// KeyError is why the key file is unusable. The server then refuses the cluster.
+	KeyError error
 }
 
 // Clusters lists the registered clusters by name.
@@ -102,6 +104,7 @@ func (d Directory) Clusters() ([]Cluster, error) {
 	clusters := make([]Cluster, len(names))
 	for i, name := range names {
 		clusters[i].Name = name
+		_, clusters[i].KeyError = d.readKey(name)
 		if info, err := os.Stat(d.objects(name)); err == nil {
 			clusters[i].LastWrite = info.ModTime()
 		}
@@ -124,12 +127,20 @@ func namesIn(dir string, pattern *regexp.Regexp) ([]string, error) {
 	return names, nil
 }
 
+func (d Directory) readKey(name string) (storedKey, error) {
+	stored, err := keyFile.Read(d.keyPath(name))
+	if err == nil && len(stored.SHA256) != sha256.Size {
+		err = fmt.Errorf("%s has no SHA-256 hash", d.keyPath(name))
+	}
+	return stored, err
+}
+
 // admits reports whether this is the key of a registered cluster. A key file that cannot be read admits no key.
 func (d Directory) admits(name, key string) bool {
 	if CheckName(name) != nil {
 		return false
 	}
-	stored, err := keyFile.Read(d.keyPath(name))
+	stored, err := d.readKey(name)
 	sum := sha256.Sum256([]byte(key))
 	return err == nil && subtle.ConstantTimeCompare(stored.SHA256, sum[:]) == 1
 }
