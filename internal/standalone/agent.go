@@ -28,7 +28,7 @@ const (
 	saveTimer     = "quorate-save.timer"
 )
 
-var namesCluster = regexp.MustCompile(`(?m)^QUORATE_CLUSTER=["']?\w`)
+var namesCluster = regexp.MustCompile(`(^|[\r\n])[ \t]*QUORATE_CLUSTER[ \t]*=[ \t]*["']?\w`)
 
 // checkNoAgent refuses a host whose agent was set up by other means.
 func checkNoAgent() error {
@@ -48,6 +48,7 @@ func withIdentity(defaults, cluster, node string) string {
 	if node != "" {
 		identity += "QUORATE_NODE=" + node + "\n"
 	}
+	defaults = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(defaults) // systemd ends a line at either character
 	var out strings.Builder
 	for line := range strings.Lines(defaults) {
 		switch name, _, _ := strings.Cut(line, "="); strings.TrimSpace(name) {

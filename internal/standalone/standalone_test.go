@@ -64,6 +64,11 @@ func TestDefaultsKeepOtherLines(t *testing.T) {
 	if !namesCluster.MatchString(joined) || withIdentity(joined, "prod", "a") != joined || withIdentity(joined, "", "") != shipped {
 		t.Errorf("got %q", joined)
 	}
+	for _, edited := range []string{"A=1\rQUORATE_CLUSTER=prod\rB=2\r", "A=1\r\n  QUORATE_CLUSTER = 'prod'\r\nB=2"} {
+		if got := withIdentity(edited, "", ""); !namesCluster.MatchString(edited) || got != "A=1\nQUORATE_CLUSTER=\nB=2\n" {
+			t.Errorf("%q: got %q", edited, got)
+		}
+	}
 	if got := withIdentity("A=1", "prod", "a"); got != "A=1\nQUORATE_CLUSTER=prod\nQUORATE_NODE=a\n" {
 		t.Errorf("got %q", got)
 	}
