@@ -72,5 +72,11 @@ func createsAnApplication(t *testing.T, w *controllertest.World) {
 		t.Errorf("the manager has not accepted the resource: %+v", r.Status)
 	}
 	look(t, 1, line, "ResourceGroup look/wiki already exists")
+	const blog = "create application blog -n look --command /bin/blog"
+	group := &v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "look", Name: "blog"}, Spec: v1alpha1.ResourceGroupSpec{ClusterName: w.Name}}
+	w.Create(group) // as an interrupted command leaves it
+	w.Settle()
+	look(t, 2, blog+" --timeout 1ms", "Resource look/blog-app: create", "delete rg/blog -n look --cascade")
+	w.Settle()
 	look(t, 1, "create cluster look --client-network 192.168.7.0/24", "Cluster look already exists")
 }

@@ -2,6 +2,7 @@ package blueprint
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -32,6 +33,8 @@ type Result struct {
 
 	// defaulted are the Objects as the API server would store them.
 	defaulted *snapshot.Objects
+	// resumed is true if an interrupted run has created some of the Objects.
+	resumed bool
 }
 
 // Problem is an error or a warning.
@@ -51,6 +54,11 @@ type Instruction struct {
 
 // Build returns the objects that the form describes, and everything that is wrong with them.
 func (f *Form) Build() *Result {
+	r := f.buildNew()
+	return cmp.Or(f.resume(r.Objects), r)
+}
+
+func (f *Form) buildNew() *Result {
 	d := &draft{Form: f}
 	if !d.checkText() {
 		return &d.Result
@@ -121,9 +129,11 @@ func (f *Form) Plan(r *Result) *operation.Plan {
 	if existing := f.Edits(); existing != nil {
 		return operation.Edit(existing, operation.Find(r.defaulted, existing))
 	}
-	objects := make([]client.Object, len(r.Objects))
-	for i, object := range r.Objects {
-		objects[i] = operation.Find(r.defaulted, object)
+	var objects []client.Object
+	for _, object := range r.Objects {
+		if !r.resumed || !f.exists(object) {
+			objects = append(objects, operation.Find(r.defaulted, object))
+		}
 	}
 	return operation.Create(objects...)
 }

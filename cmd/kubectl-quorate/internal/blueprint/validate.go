@@ -143,11 +143,3 @@ func (d *draft) refuseTypes(types []string) {
 	d.fail(NamespaceField, "Cluster %s does not allow %s in namespace %s. Choose another namespace, or add `{%s}` to %s",
 		d.objects.Name, list, namespace, entry, d.allowList())
 }
-
-// deleteHint names the way out for a user who repeats a wizard after a mistake.
-func deleteHint(object client.Object) string {
-	if _, isGroup := object.(*v1alpha1.ResourceGroup); !isGroup {
-		return ""
-	}
-	return ", or stop and remove it with `kubectl quorate delete rg/" + object.GetName() + " -n " + object.GetNamespace() + " --cascade`"
-}

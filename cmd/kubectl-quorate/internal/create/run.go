@@ -78,6 +78,9 @@ func (o *options) execute(c *cobra.Command, plan *operation.Plan, result *bluepr
 	if err == nil {
 		err = plan.Hold(c.Context(), api, out, o.hold)
 	}
+	if undo := result.Undo(); err != nil && len(undo) > 0 {
+		return fmt.Errorf("%w\nto repeat the command with other values, first remove what it has created:\n  %s", err, strings.Join(undo, "\n  "))
+	}
 	if err == nil && result.Usage.Text != "" {
 		_, err = io.WriteString(out, "\n"+instruction("", result.Usage))
 	}

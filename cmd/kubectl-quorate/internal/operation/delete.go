@@ -37,6 +37,11 @@ func Delete(object client.Object, cascade bool) *Plan {
 	return r
 }
 
+// DeleteCommand returns the command line that deletes a group or a resource with its dependents.
+func DeleteCommand(object client.Object) string {
+	return "kubectl quorate delete " + reference(object) + " --cascade"
+}
+
 // adopt describes a deletion in the terms of a Plan.
 func (r *Plan) adopt(o *snapshot.Objects, p *deletion.Plan) {
 	r.deletion, r.Follows = p, whatif.Step{Event: r.Verb, Quorate: true, Actions: p.Follows}
