@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
+	"github.com/quorate/quorate/internal/pki"
 	"github.com/quorate/quorate/internal/remedy"
 	"github.com/quorate/quorate/pkg/nodeagent"
 )
@@ -68,7 +69,11 @@ func printTable(w io.Writer, s *nodeagent.LocalStatus) error {
 	row("Reaches the API", fmt.Sprintf("%v, reporter %s", s.ReachesAPI, s.Reporter))
 	if s.APIError != "" {
 		row("API error", s.APIErrorReason+": "+s.APIError)
-		row("", "next: "+remedy.ForAPIError(s.APIErrorReason))
+		next := remedy.ForAPIError
+		if standalone := (pki.Host{Dir: pki.HostDir}).HasKey(); standalone {
+			next = remedy.ForStandaloneAPIError
+		}
+		row("", "next: "+next(s.APIErrorReason))
 	}
 	if s.Journal != "" {
 		row("Using the journal", "the hosts decide for themselves until a manager has recorded their journal (details: -o json)")

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 
@@ -28,6 +30,11 @@ func TestStandaloneSpelling(t *testing.T) {
 	}
 	if got := run("status", "--help"); !strings.Contains(got, "  quorate kubectl get quorate -A") {
 		t.Errorf("kubectl is not run through quorate:\n%s", got)
+	}
+	closed := httptest.NewServer(nil)
+	closed.Close()
+	if got := run("status", "--kubeconfig", os.DevNull, "--server", closed.URL); !strings.Contains(got, "quorate control-plane start") {
+		t.Errorf("no advice for an API that is down:\n%s", got)
 	}
 	const text = "see kubectl quorate status"
 	if got := run("create", "cluster", "x", "--client-network", "10.0.0.0/24", "--description", text, "--dry-run", "-o", "yaml"); !strings.Contains(got, text) {

@@ -439,3 +439,24 @@ func TestDocumented(t *testing.T) {
 		}
 	}
 }
+
+func TestControlPlaneAdvice(t *testing.T) {
+	o := healthy()
+	group, labels := o.Groups[0], map[string]string{snapshot.ControlPlaneLabel: o.Name}
+	for _, r := range o.Resources {
+		if r.Spec.GroupName == group.Name {
+			r.Namespace, r.Labels = v1alpha1.SystemNamespace, labels
+			r.Spec.GroupName, r.Spec.PossibleOwners = snapshot.ControlPlaneGroup, []string{"node-a"}
+		}
+	}
+	group.Namespace, group.Name, group.Labels = v1alpha1.SystemNamespace, snapshot.ControlPlaneGroup, labels
+	o.Sort()
+	if got := texts(Run(FactsOf(o), Options{}).Findings); !strings.Contains(got, "control-plane store") || strings.Contains(got, "add possible owners") {
+		t.Errorf("pinned:\n%s", got)
+	}
+	disks := agent(o, "node-a").Disks
+	disks[slices.IndexFunc(disks, func(d v1alpha1.AgentDisk) bool { return d.Device == wwn })].Visible = false
+	if got := texts(Run(FactsOf(o), Options{}).Findings); !strings.Contains(got, "connect the disk") || strings.Contains(got, "from possibleOwners") {
+		t.Errorf("without its disk:\n%s", got)
+	}
+}

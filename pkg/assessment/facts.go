@@ -64,6 +64,9 @@ func FactsOf(o *snapshot.Objects) *Facts {
 // resourceFacts leaves out the status, except for a warning about the resource's data.
 func resourceFacts(r *v1alpha1.Resource) *v1alpha1.Resource {
 	out := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Name}, Spec: r.Spec}
+	if snapshot.IsControlPlane(r) {
+		out.Labels = map[string]string{snapshot.ControlPlaneLabel: r.Labels[snapshot.ControlPlaneLabel]}
+	}
 	if nfsconf.WarnsOfACLs(r) {
 		out.Status.Message = nfsconf.ACLWarning
 	}

@@ -27,7 +27,7 @@ func software(s *scene) []Finding {
 			}
 			needed, here := s.neededBy(n, &p)
 			if here {
-				found = append(found, fail(append([]string{nodeRef(n)}, needed...), "%s (%s): %s", p.Message, p.Reason, remedy(p.Reason, n.Name)))
+				found = append(found, fail(append([]string{nodeRef(n)}, needed...), "%s (%s): %s", p.Message, p.Reason, s.softwareAdvice(p.Reason, n.Name, needed)))
 			}
 		}
 	}
@@ -49,14 +49,15 @@ func unenforcedACLs(s *scene) []Finding {
 	return found
 }
 
-func remedy(reason, node string) string {
+func (s *scene) softwareAdvice(reason, node string, resources []string) string {
+	orExclude := s.ifEditable(", or remove it from possibleOwners", resources...)
 	switch reason {
 	case typespec.ProblemInvalidSpec:
 		return "correct the resource's spec, or remove " + node + " from possibleOwners"
 	case typespec.ProblemPortInUse:
-		return "free the port on " + node + ", or remove it from possibleOwners"
+		return "free the port on " + node + orExclude
 	}
-	return "install what is missing on " + node + ", or remove it from possibleOwners"
+	return "install what is missing on " + node + orExclude
 }
 
 // neededBy names the resources that a problem of a host may keep from running, and says whether any of them may come there. Agents look at

@@ -108,7 +108,8 @@ func visibility(s *scene) []Finding {
 				untold = append(untold, v.ref)
 			case !v.seen.Visible:
 				found = append(found, fail([]string{v.ref, resourceRef(r)},
-					"%s does not see %s (%s): connect the disk to the host, or remove the node from possibleOwners", v.node.Name, snapshot.Disk(r), v.seen.Message))
+					"%s does not see %s (%s): connect the disk to the host%s", v.node.Name, snapshot.Disk(r), v.seen.Message,
+					s.ifEditable(", or remove the node from possibleOwners", resourceRef(r))))
 			}
 		}
 		if len(untold) > 0 {

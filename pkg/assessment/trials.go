@@ -134,6 +134,7 @@ func (s *scene) failures(losses map[string][]string, what string) []Finding {
 			if strings.HasPrefix(why, string(model.ReasonNotPromotable)) {
 				advice = "use synchronous replication, or be ready to run kubectl quorate promote"
 			}
+			advice = s.adviceWithPinnedAPI(advice, groups)
 			found = append(found, warning(refs, "if %s %s fails, no node can run %s (%s): %s", what, name, some(groups), why, advice))
 		}
 	}

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/decision/decisiontest"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 func TestProblemsGetTheirCure(t *testing.T) {
@@ -43,5 +45,30 @@ func TestFullEtcdReplacesTheSilences(t *testing.T) {
 	v := Of(large(3, 1), Options{Now: now, Silence: Silence{Manager: now, Reporter: now, EtcdFull: true}})
 	if len(v.Findings) != 1 || v.Findings[0].Reason != v1alpha1.ReasonEtcdFull || v.Health != Unknown || !v.Stale {
 		t.Errorf("%s: %+v", v.Health, v.Findings)
+	}
+}
+
+func TestStandaloneAdvice(t *testing.T) {
+	o, now := large(3, 1), decisiontest.Now
+	o.Cluster.Spec.AllowedResourceTypes[0] = v1alpha1.AllowedResourceTypes{Name: snapshot.ControlPlaneGroup, Namespaces: []string{v1alpha1.SystemNamespace}}
+	disk := &v1alpha1.Resource{Spec: v1alpha1.ResourceSpec{Type: v1alpha1.TypePhysicalDisk}}
+	disk.Namespace, disk.Labels = v1alpha1.SystemNamespace, map[string]string{snapshot.ControlPlaneLabel: o.Name}
+	disk.Spec.PhysicalDisk = &v1alpha1.PhysicalDisk{Device: "/dev/lun"}
+	o.Resources = append(o.Resources, disk)
+	o.Nodes[0].Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.NodeReasonDown}}
+	o.Nodes[1].Status.Agent.Problems = []v1alpha1.AgentProblem{
+		{Reason: v1alpha1.ProblemMissingDevice, Object: "/dev/lun"}, {Reason: v1alpha1.ProblemCertificateExpiring},
+	}
+	unsuitable := regexp.MustCompile(`pod|possibleOwners|etcdctl|kubeconfig`)
+	for _, silence := range []Silence{{}, {Manager: now}, {Manager: now, EtcdFull: true}} {
+		found := append(Of(o, Options{Now: now, Silence: silence}).Findings, Stale(o, silence)...)
+		if len(found) == 0 {
+			t.Errorf("%+v: no findings", silence)
+		}
+		for _, f := range found {
+			if unsuitable.MatchString(f.Next) {
+				t.Errorf("%s: %s", f.Reason, f.Next)
+			}
+		}
 	}
 }

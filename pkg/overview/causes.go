@@ -47,7 +47,7 @@ func nodeFindings(o *snapshot.Objects, n *v1alpha1.Node) []Finding {
 		for _, p := range agent.Problems {
 			list = append(list, Finding{
 				Severity: Warning, Kind: "Node", Name: n.Name, Reason: p.Reason, Message: strings.TrimPrefix(p.Object+": "+p.Message, ": "),
-				Next: problemNext(n.Name, p),
+				Next: problemNext(o, n.Name, p),
 			})
 		}
 	}

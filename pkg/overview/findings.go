@@ -231,7 +231,7 @@ func marginNext(o *snapshot.Objects) string {
 		return "repair the disk of each node that reports StateNotWritable, and bring back any node that is down"
 	case o.Quorum.Spec.Witness != nil:
 		return "bring back the nodes that are down, or repair the witness"
-	case slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return snapshot.IsControlPlane(g) }):
+	case o.Standalone():
 		return "bring back any node that is down, or add a third vote: run `quorate-arbiter add " + o.Name + "` on another machine"
 	}
 	return "bring back the nodes that are down, or give the cluster a witness"

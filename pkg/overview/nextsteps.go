@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // checkManagers is the next step when no manager is at work. The objects do not show whether the managers run as pods or on hosts.
@@ -12,17 +13,23 @@ const checkManagers = "check that quorate-manager is running and reaches the API
 	v1alpha1.SystemNamespace + " -l app.kubernetes.io/name=quorate-manager -o wide"
 
 // checkAgent is the next step when a node's agent may not be running. The agent is either a systemd service or a pod.
-const checkAgent = "check the agent: systemctl status quorate-agent on the host, or if it runs as a pod: kubectl get pods -n " +
+const checkAgent = checkAgentService + ", or if it runs as a pod: kubectl get pods -n " +
 	v1alpha1.SystemNamespace + " -l app.kubernetes.io/name=quorate-agent -o wide"
+
+const (
+	checkAgentService = "check the agent: systemctl status quorate-agent on the host"
+	issueCertificate  = "issue a new certificate, and put it into the agent's kubeconfig"
+	orExcludeNode     = ", or remove the node from possibleOwners"
+)
 
 // problemRemedies has the usual fix for an agent's problem, by reason.
 var problemRemedies = map[string]string{
 	v1alpha1.ProblemWrongKey:            "check that all agents can read the Secret in spec.heartbeat.keySecretRef of the Cluster",
 	v1alpha1.ProblemNoKey:               "create the Secret in spec.heartbeat.keySecretRef of the Cluster, and allow the agents to read it",
 	v1alpha1.ProblemOtherVersion:        "compare the agents with kubectl quorate version, and finish the upgrade",
-	v1alpha1.ProblemMissingTool:         "install it on the host, or remove the node from possibleOwners",
-	v1alpha1.ProblemMissingDevice:       "check the storage and the host's paths to it, or remove the node from possibleOwners",
-	v1alpha1.ProblemMissingImage:        "pull or import the image on the host, or remove the node from possibleOwners",
+	v1alpha1.ProblemMissingTool:         "install it on the host" + orExcludeNode,
+	v1alpha1.ProblemMissingDevice:       "check the storage and the host's paths to it" + orExcludeNode,
+	v1alpha1.ProblemMissingImage:        "pull or import the image on the host" + orExcludeNode,
 	v1alpha1.ProblemContainerd:          "run systemctl status containerd on the host",
 	v1alpha1.ProblemMissingAddress:      "configure the address on the host, or correct spec.addresses of the Node",
 	v1alpha1.ProblemPoorLink:            "check the network's cables, switches and load",
@@ -39,7 +46,7 @@ var problemRemedies = map[string]string{
 	v1alpha1.ProblemExcluded:            "check the host's state directory, TCP to the other hosts on spec.heartbeat.port, and its access to the API server",
 	v1alpha1.ProblemMeshBlocked:         "allow TCP between the hosts on spec.heartbeat.port of the Cluster, in both directions",
 	v1alpha1.ProblemJournalPending:      "start a manager if none leads, and fix the other problems that the nodes report",
-	v1alpha1.ProblemCertificateExpiring: "issue a new certificate; put it into the agent's kubeconfig, or for the witness into its Secret",
+	v1alpha1.ProblemCertificateExpiring: issueCertificate,
 	v1alpha1.ProblemStrayCopy:           "unless this copy is intended, stop it on the host, and find out what started it",
 	v1alpha1.ProblemStrayCopyStopped:    "find out what started it on the host, such as a package script, a timer or an operator; this warning clears by itself",
 	v1alpha1.ProblemUnitEnabled:         "run the command in the message on the host, so that only Quorate starts the unit",
@@ -47,7 +54,7 @@ var problemRemedies = map[string]string{
 }
 
 // problemNext is the next step for a problem that a node's agent reports: the usual fix, if there is one, and the agent's log.
-func problemNext(node string, p v1alpha1.AgentProblem) string {
+func problemNext(o *snapshot.Objects, node string, p v1alpha1.AgentProblem) string {
 	if p.Reason == v1alpha1.ProblemMissingDevice && strings.HasPrefix(p.Message, "the disk answers again") {
 		return "wait: this warning clears by itself"
 	}
@@ -57,7 +64,13 @@ func problemNext(node string, p v1alpha1.AgentProblem) string {
 	if p.Reason == v1alpha1.ProblemDataDiskFull {
 		return "delete files on the disk, or make it larger; moving the group does not help"
 	}
+	if p.Reason == v1alpha1.ProblemCertificateExpiring && p.Object == "witness" {
+		return "issue a new certificate, and put it into the witness's Secret"
+	}
 	if remedy, ok := problemRemedies[p.Reason]; ok {
+		if concernsControlPlane(o, p) {
+			remedy = strings.TrimSuffix(remedy, orExcludeNode)
+		}
 		return remedy + "; " + readAgentLog(node)
 	}
 	return readAgentLog(node)

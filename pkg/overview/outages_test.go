@@ -58,7 +58,7 @@ func TestStoragePauseIsAWarning(t *testing.T) {
 
 func TestReturnedDiskNeedsNoAction(t *testing.T) {
 	for message, want := range map[string]string{"the disk answers again after an outage": "wait", "no such device": "check the storage"} {
-		if next := problemNext("a", v1alpha1.AgentProblem{Reason: v1alpha1.ProblemMissingDevice, Message: message}); !strings.HasPrefix(next, want) {
+		if next := problemNext(large(3, 1), "a", v1alpha1.AgentProblem{Reason: v1alpha1.ProblemMissingDevice, Message: message}); !strings.HasPrefix(next, want) {
 			t.Errorf("%s: got %q", message, next)
 		}
 	}

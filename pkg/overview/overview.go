@@ -155,7 +155,7 @@ func Of(o *snapshot.Objects, opts Options) *Overview {
 	if o.Cluster != nil {
 		v.FunctionalLevel = o.Cluster.Status.FunctionalLevel
 	}
-	v.Findings, v.Replicated = append(v.Findings, findings(o, opts.Now)...), replicatedOf(o)
+	v.Findings, v.Replicated = append(v.Findings, adaptSteps(o, findings(o, opts.Now))...), replicatedOf(o)
 	v.applySilence(o, opts)
 	v.Health = v.judge(o)
 	return v

@@ -31,7 +31,9 @@ type Silence struct {
 }
 
 // Stale returns the reasons why the states in the objects cannot be trusted, or nil if they are current.
-func Stale(o *snapshot.Objects, s Silence) []Finding {
+func Stale(o *snapshot.Objects, s Silence) []Finding { return adaptSteps(o, staleFindings(o, s)) }
+
+func staleFindings(o *snapshot.Objects, s Silence) []Finding {
 	var list []Finding
 	add := func(since time.Time, reason, message, next string) {
 		if !since.IsZero() {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"time"
 
 	"github.com/go-logr/logr"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -18,10 +20,24 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/remedy"
 	"github.com/quorate/quorate/pkg/apiservers"
 )
 
 var errNoServer = errors.New("no API server is configured: set KUBECONFIG, or use --kubeconfig, --context or --server")
+
+// standaloneDialTimeout limits both attempts to connect to each address of a standalone cluster. While its API is down, no host
+// answers for the virtual IP. A server that is only slow is not affected, because the kernel accepts its connections.
+const standaloneDialTimeout = time.Second
+
+// ExplainOutage adds the next steps to the error of a request that did not reach the API server.
+func (env *Env) ExplainOutage(err error) error {
+	if !env.standalone {
+		return fmt.Errorf("%w; while the API server is unreachable, run `quorate-agent status` on a host", err)
+	}
+	return fmt.Errorf("the cluster's API is unreachable; workloads do not need it: see `quorate-agent status` on a host\nnext: %s\ncause: %w",
+		remedy.ForStandaloneAPIError(apiservers.Reason(err)), err)
+}
 
 // RESTConfig returns the client configuration. Its transport fails over between the API servers in the kubeconfig,
 // unless --server names one.
@@ -48,6 +64,9 @@ func (env *Env) RESTConfig() (*rest.Config, error) {
 		if others, err = apiservers.OtherServers(raw, *env.connection.Context); err != nil {
 			return nil, err
 		}
+	}
+	if env.standalone && len(others) > 0 {
+		config.Dial = (&net.Dialer{Timeout: standaloneDialTimeout}).DialContext
 	}
 	servers, err := apiservers.New(config, others)
 	if err != nil {

@@ -22,6 +22,8 @@ type Env struct {
 	Now func() time.Time
 
 	connection *genericclioptions.ConfigFlags
+	// standalone is true if the program runs as the `quorate` command of a standalone cluster.
+	standalone bool
 	// waiting is nil until NewRoot provides a stream for it.
 	waiting *waitNotice
 	// changes is shared by all copies of the Env.

@@ -36,9 +36,14 @@ func NewRoot(name string, env *Env) *cobra.Command {
 	}
 	root.SetOut(printable.NewWriter(os.Stdout))
 	root.SetErr(printable.NewWriter(os.Stderr))
-	env.waiting = &waitNotice{print: func(host string) {
+	env.standalone = name == standaloneName
+	delay := waitNoticeDelay
+	if env.standalone {
+		delay = standaloneDialTimeout
+	}
+	env.waiting = &waitNotice{delay: delay, print: func(host string) {
 		root.PrintErrf("waiting for the API server at %s, which has not responded for %s; set a limit with --request-timeout, "+
-			"or run `quorate-agent status` on a host\n", host, waitNoticeDelay)
+			"or run `quorate-agent status` on a host\n", host, delay)
 	}}
 	flags := root.PersistentFlags()
 	flags.StringVar(&env.Cluster, "cluster", "", "name of the Quorate Cluster, if there are several")

@@ -40,6 +40,11 @@ func respell(out io.Writer, text string) string {
 	if _, respells := out.(respeller); !respells {
 		return text
 	}
+	return StandaloneSpelling(text)
+}
+
+// StandaloneSpelling returns the text with its commands as they are typed on a host of a standalone cluster.
+func StandaloneSpelling(text string) string {
 	text = strings.ReplaceAll(text, pluginName, standaloneName)
 	return kubectlCommand.ReplaceAllString(text, standaloneName+" $1")
 }

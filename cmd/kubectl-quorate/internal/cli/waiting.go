@@ -12,6 +12,7 @@ const waitNoticeDelay = 3 * time.Second
 // waitNotice tells the user, once, that the API server has not responded yet. client-go retries a failed connection for
 // many seconds, and waits indefinitely for a server that accepts the connection and then hangs.
 type waitNotice struct {
+	delay time.Duration
 	print func(host string)
 
 	mu  sync.Mutex
@@ -33,7 +34,7 @@ func (w *waitNotice) begin(host string) (end func(answered bool)) {
 		return func(bool) {}
 	}
 	if w.due.IsZero() {
-		w.due = time.Now().Add(waitNoticeDelay)
+		w.due = time.Now().Add(w.delay)
 	}
 	pending := true
 	timer := time.AfterFunc(time.Until(w.due), func() {

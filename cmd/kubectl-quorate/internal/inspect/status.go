@@ -3,7 +3,6 @@ package inspect
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"net/url"
 
@@ -89,7 +88,7 @@ func (o *statusOptions) runLive(c *cobra.Command) error {
 	}
 	clusters, err := g.List(c.Context())
 	if _, unreached := errors.AsType[*url.Error](err); unreached {
-		return fmt.Errorf("%w; while the API server is unreachable, run `quorate-agent status` on a host", err)
+		return o.ExplainOutage(err)
 	}
 	if err != nil {
 		return err

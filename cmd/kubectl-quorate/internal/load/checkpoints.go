@@ -37,7 +37,12 @@ func (g *Lister) notableResources(ctx context.Context, clusters []*snapshot.Obje
 // unsavedResources returns the resources whose checkpoint is not Saved, and those with instances. They are usually Online in a Ready
 // group, and no field selector finds them. A user who may not list resources gets none.
 func (g *Lister) unsavedResources(ctx context.Context, clusters []*snapshot.Objects) ([]v1alpha1.Resource, error) {
-	if !slices.ContainsFunc(clusters, g.searchesCheckpoints) && !slices.ContainsFunc(clusters, hasInstances) {
+	options := []client.ListOption{client.InNamespace(g.Namespace), client.UnsafeDisableDeepCopy}
+	switch {
+	case slices.ContainsFunc(clusters, g.searchesCheckpoints), slices.ContainsFunc(clusters, hasInstances):
+	case slices.ContainsFunc(clusters, (*snapshot.Objects).Standalone):
+		options = append(options, client.HasLabels{snapshot.ControlPlaneLabel})
+	default:
 		return nil, nil
 	}
 	api := g.API
@@ -45,7 +50,7 @@ func (g *Lister) unsavedResources(ctx context.Context, clusters []*snapshot.Obje
 		api = partial.Reader // the partial list leaves out Online resources
 	}
 	var list v1alpha1.ResourceList
-	if err := api.List(ctx, &list, client.InNamespace(g.Namespace), client.UnsafeDisableDeepCopy); err != nil && !apierrors.IsForbidden(err) {
+	if err := api.List(ctx, &list, options...); err != nil && !apierrors.IsForbidden(err) {
 		return nil, fmt.Errorf("listing Resources: %w", err)
 	}
 	return slices.DeleteFunc(list.Items, func(r v1alpha1.Resource) bool {

@@ -56,3 +56,18 @@ func TestStatusReportsTheCheckpointOfAReadyGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeClusterShowsThePinnedAPI(t *testing.T) {
+	all := decisiontest.Large(3, 1)
+	all.Cluster.Spec.AllowedResourceTypes[0] = v1alpha1.AllowedResourceTypes{Name: snapshot.ControlPlaneGroup, Namespaces: []string{v1alpha1.SystemNamespace}}
+	server := all.Resources[0]
+	all.Groups[0].Namespace, server.Namespace = v1alpha1.SystemNamespace, v1alpha1.SystemNamespace
+	server.Labels, server.Spec.PossibleOwners = map[string]string{snapshot.ControlPlaneLabel: all.Name}, []string{"a"}
+	g := &Lister{API: objectLists{Objects: all}, Omitted: map[string]*overview.Others{all.Name: {Groups: firstGroups + 1}}}
+	clusters := []*snapshot.Objects{{Name: all.Name, Cluster: all.Cluster}}
+	resources, err := g.notableResources(t.Context(), clusters)
+	attachResources(clusters, pointers(resources))
+	if host := clusters[0].ControlPlaneHost(); host != "a" || err != nil {
+		t.Errorf("the API is pinned to %q, %v", host, err)
+	}
+}

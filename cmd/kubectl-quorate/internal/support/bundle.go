@@ -3,6 +3,7 @@ package support
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -225,6 +226,11 @@ func (b *collector) decisions(ctx context.Context, clusters []*snapshot.Objects)
 
 // logs adds the logs of our pods, and of the containers before them that have ended.
 func (b *collector) logs(ctx context.Context) {
+	if api, err := b.Client(); err == nil && (&logsOptions{Env: b.Env}).controlPlane(ctx, api) != nil {
+		b.add("logs", "logs of managers and agents", nil,
+			errors.New("add the output of `quorate logs --tail -1`, and of `journalctl -u quorate-agent` from the hosts"))
+		return
+	}
 	own, err := newPodClient(b.Env)
 	if err != nil {
 		b.add("logs", "logs of managers and agents", nil, err)

@@ -24,9 +24,11 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/output"
 	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/internal/remedy"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // agentRunDir is where agents keep what runs, and its output, unless they are told otherwise.
@@ -85,15 +87,15 @@ func (o *logsOptions) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	ctx, out := c.Context(), c.OutOrStdout()
+	api, err := o.Client()
+	if err != nil {
+		return err
+	}
 	if len(args) == 0 && o.node != "" {
 		return errNodeFlag
 	}
 	if len(args) == 0 {
-		return withHostHint(o.managers(ctx, out, own), "if the manager runs as a service, run on its host: journalctl -u quorate-manager")
-	}
-	api, err := o.Client()
-	if err != nil {
-		return err
+		return withHostHint(o.managers(c, api, own), "if the manager runs as a service, run on its host: journalctl -u quorate-manager")
 	}
 	ref, err := o.ParseRef(args[0], cli.KindNode, cli.KindGroup, cli.KindResource)
 	if err != nil {
@@ -145,16 +147,32 @@ func withHostHint(err error, hint string) error {
 }
 
 // managers shows the logs of the managers, or says where they are.
-func (o *logsOptions) managers(ctx context.Context, out io.Writer, own *podClient) error {
+func (o *logsOptions) managers(c *cobra.Command, api client.Client, own *podClient) error {
+	ctx, out := c.Context(), c.OutOrStdout()
 	managers, err := own.list(ctx, managerLabel)
 	if err != nil {
 		return err
 	}
 	if len(managers) == 0 {
+		if w := o.controlPlane(ctx, api); w != nil {
+			if o.follow || o.since > 0 {
+				return errors.New("--follow and --since do not apply to a standalone cluster's manager; on the API's host, run: tail -f " + remedy.ControlPlaneLog)
+			}
+			return o.showWorkload(c, api, w)
+		}
 		_, err := fmt.Fprintln(out, "No manager runs as a pod in "+v1alpha1.SystemNamespace+". On a manager's host, run: journalctl -u quorate-manager")
 		return err
 	}
 	return o.show(ctx, out, own, managers)
+}
+
+// controlPlane returns the group that runs a standalone cluster's manager, or nil.
+func (o *logsOptions) controlPlane(ctx context.Context, api client.Reader) *workload {
+	w, err := o.findGroup(ctx, api, cli.Ref{Namespace: v1alpha1.SystemNamespace, Name: snapshot.ControlPlaneGroup})
+	if err != nil || !snapshot.IsControlPlane(w.group) {
+		return nil
+	}
+	return w
 }
 
 // agent shows the log of a node's agent, or says where it is.
@@ -170,7 +188,11 @@ func (o *logsOptions) agent(ctx context.Context, out io.Writer, api client.Reade
 	host := cmp.Or(n.Spec.HostName, n.Name)
 	agents = slices.DeleteFunc(agents, func(p corev1.Pod) bool { return p.Spec.NodeName != host })
 	if len(agents) == 0 {
-		_, err := fmt.Fprintf(out, "The agent of %s does not run as a pod. On its host, run: journalctl -u quorate-agent\n", node)
+		how := "does not run as a pod"
+		if o.controlPlane(ctx, api) != nil {
+			how = "is a systemd service"
+		}
+		_, err := fmt.Fprintf(out, "The agent of %s %s. On its host, run: journalctl -u quorate-agent\n", node, how)
 		return err
 	}
 	return o.show(ctx, out, own, agents)

@@ -7,13 +7,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	corev1fake "k8s.io/client-go/kubernetes/typed/core/v1/fake"
 	clienttesting "k8s.io/client-go/testing"
+	clientfake "sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // fakePods are two managers; a fake log is "fake logs".
@@ -61,5 +65,23 @@ func TestLogOfAShare(t *testing.T) {
 	r.Namespace, r.Spec.GroupName, r.Spec.FileShare = "demo", "files", &v1alpha1.FileShare{Protocol: "SMB"}
 	if got := hostCommand(r, []string{"node-a"}); !strings.Contains(got, "on node-a: tail -n 100 /run/quorate/shares/demo.files.smb.log") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestStandaloneManagerLogIsTheGroups(t *testing.T) {
+	scheme, err := cli.NewScheme()
+	if err != nil {
+		t.Fatal(err)
+	}
+	api := clientfake.NewClientBuilder().WithScheme(scheme).WithObjects(&v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{
+		Namespace: v1alpha1.SystemNamespace, Name: snapshot.ControlPlaneGroup, Labels: map[string]string{snapshot.ControlPlaneLabel: "site"},
+	}}).Build()
+	var out strings.Builder
+	c := &cobra.Command{}
+	c.SetOut(&out)
+	c.SetContext(t.Context())
+	noPods := &podClient{api: &corev1fake.FakeCoreV1{Fake: &clienttesting.Fake{}}}
+	if err := (&logsOptions{tail: 1}).managers(c, api, noPods); err != nil || !strings.Contains(out.String(), "control-plane has not run") {
+		t.Errorf("got %q, %v", out.String(), err)
 	}
 }
