@@ -29,7 +29,7 @@ func TestNameKeys(t *testing.T) {
 	stranger.Spec.NetworkName.DNS.TSIGSecretRef.Name = "theirs"
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "tsig"}, Data: map[string][]byte{"name": []byte("key"), "secret": []byte("c2VjcmV0")}}
 	api := agenttest.NewClient(t, group, name, stranger, secret)
-	gone, reads, failure := false, 0, error(context.DeadlineExceeded)
+	gone, reads, failure := false, 0, context.DeadlineExceeded
 	direct := interceptor.NewClient(api, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error {
 		if reads++; gone {
 			return failure
