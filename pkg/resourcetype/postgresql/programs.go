@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"strings"
 
@@ -56,4 +57,22 @@ func (s *server) acceptPrograms(ctx context.Context) error {
 func (s *server) programsChanged() bool {
 	started := cmp.Or(s.state.StartedFrom, pgconf.BinDir(&v1alpha1.PostgreSQL{Version: s.spec.Version}))
 	return s.state.Programs.Directory != "" && s.state.Programs.Directory != started
+}
+
+// otherInstallations names the host's other program directories, for the end of a message. It knows the layouts of Debian, of the
+// PostgreSQL project's RPMs and of RHEL.
+func otherInstallations(root fs.FS, except string) string {
+	var dirs []string
+	for _, pattern := range []string{"usr/lib/postgresql/*/bin", "usr/pgsql-*/bin", "usr/bin"} {
+		servers, _ := fs.Glob(root, pattern+"/postgres") // the patterns are valid
+		for _, server := range servers {
+			if dir := "/" + filepath.Dir(server); dir != except {
+				dirs = append(dirs, dir)
+			}
+		}
+	}
+	if len(dirs) == 0 {
+		return ""
+	}
+	return " (this host has PostgreSQL in " + strings.Join(dirs, ", ") + ")"
 }

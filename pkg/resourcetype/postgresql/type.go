@@ -170,7 +170,8 @@ func (t *Type) Check(_ context.Context, raw json.RawMessage) []resourcetype.Prob
 func checkInstalled(spec *v1alpha1.PostgreSQL) error {
 	for _, name := range []string{"postgres", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} {
 		if _, err := os.Stat(filepath.Join(pgconf.BinDir(spec), name)); err != nil {
-			return fmt.Errorf("%s is missing in %s: install the package postgresql-%d, or set postgreSQL.binDirectory", name, pgconf.BinDir(spec), spec.Version)
+			return fmt.Errorf("%s is missing in %s: install the package postgresql-%d, or set postgreSQL.binDirectory%s",
+				name, pgconf.BinDir(spec), spec.Version, otherInstallations(os.DirFS("/"), pgconf.BinDir(spec)))
 		}
 	}
 	_, err := serverAccount()

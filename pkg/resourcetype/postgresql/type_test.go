@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
@@ -116,5 +117,12 @@ func TestCheckNamesTheMissingPackage(t *testing.T) {
 	problems := New().Check(t.Context(), json.RawMessage(`{"postgreSQL": {"version": 1, "dataDirectory": "/srv/db"}}`))
 	if len(problems) != 1 || problems[0].Reason != resourcetype.ReasonToolMissing || !strings.Contains(problems[0].Message, "package postgresql-1") {
 		t.Errorf("%+v", problems)
+	}
+}
+
+func TestOtherInstallationsAreNamed(t *testing.T) {
+	root := fstest.MapFS{"usr/lib/postgresql/17/bin/postgres": {}, "usr/lib/postgresql/16/bin/psql": {}, "usr/pgsql-15/bin/postgres": {}, "usr/bin/postgres": {}}
+	if got := otherInstallations(root, "/usr/bin"); got != " (this host has PostgreSQL in /usr/lib/postgresql/17/bin, /usr/pgsql-15/bin)" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
@@ -145,5 +146,11 @@ func (*Type) Check(_ context.Context, raw json.RawMessage) []resourcetype.Proble
 			problems = append(problems, resourcetype.Problem{Reason: resourcetype.ReasonToolMissing, Object: tool, Message: tool + " is not installed: " + err.Error()})
 		}
 	}
-	return append(problems, (&disk{spec: spec, device: drbd.Device{Minor: spec.Minor}}).faults().Problems()...)
+	device := drbd.Device{Minor: spec.Minor}
+	if _, err := device.Status(); errors.Is(err, drbd.ErrVersion) {
+		problems = append(problems, resourcetype.Problem{
+			Reason: typespec.ProblemUnsupported, Object: "drbd", Message: err.Error() + ": load the module that comes with the kernel",
+		})
+	}
+	return append(problems, (&disk{spec: spec, device: device}).faults().Problems()...)
 }

@@ -36,9 +36,10 @@ var fatalLine = regexp.MustCompile(`:(?:FATAL|CONFIG :CRIT) :(.{1,300})`)
 
 // exitReason returns the first fatal error in a log, or nil. The end of the log does not show it, because a backtrace follows.
 func exitReason(log []byte) error {
-	match := fatalLine.FindSubmatch(log)
-	if match == nil {
-		return nil
+	for _, match := range fatalLine.FindAllSubmatch(log, -1) {
+		if !bytes.Contains(match[1], []byte("Unknown parameter")) { // harmless, but logged at the level of the other errors
+			return backend.ExitReason(printable.Line(string(match[1])))
+		}
 	}
-	return backend.ExitReason(printable.Line(string(match[1])))
+	return nil
 }
