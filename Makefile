@@ -99,7 +99,7 @@ image: ## Build the container image into bin/quorate-image.tar, with a bill of m
 browser: ## Install Chromium and fonts, for the web console's tests (QUORATE_CHROMIUM=path uses another build).
 	@hack/setup.sh browser
 
-.PHONY: setup-if-possible source-controlplane etcdutl prometheus stock-host-pacemaker stock-host-servers gcc
+.PHONY: setup-if-possible source-controlplane etcdutl prometheus stock-host-pacemaker stock-host-servers stock-host-debian13 gcc
 setup-if-possible:
 	@. hack/env.sh; hack/setup.sh || [ $$? -eq $$UNFIT ]
 
@@ -117,6 +117,9 @@ stock-host-pacemaker: setup nfpm
 
 stock-host-servers: setup nfpm
 	@hack/stock-host.sh servers
+
+stock-host-debian13: setup nfpm
+	@hack/stock-host.sh debian13
 
 gcc:
 	@hack/setup.sh gcc:/usr/bin/gcc libc6-dev:/usr/include/stdlib.h
@@ -142,6 +145,10 @@ test-replicated: ## All test-replicated suites.
 .PHONY: test-contract
 test-contract: ## All test-contract suites: one table of rules against every resource type.
 	@hack/test-full.sh $(filter test-contract-%,$(SUITES))
+
+.PHONY: test-debian13
+test-debian13: ## All test-debian13 suites: Debian 13 hosts, alone and together with Debian 12.
+	@hack/test-full.sh $(filter test-debian13-%,$(SUITES))
 
 .PHONY: explore
 explore: test-explore ## The same as test-explore.

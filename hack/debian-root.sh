@@ -7,9 +7,13 @@ suite=bookworm
 build_debian_root() {
   local file sources=()
   "$ROOT/hack/setup.sh" mmdebstrap:/usr/bin/mmdebstrap debian-archive-keyring:/usr/share/keyrings/debian-archive-keyring.gpg
-  # Use this machine's Debian mirror if it serves the suite, and mmdebstrap's default otherwise.
+  # Use this machine's Debian mirror if it has one, and mmdebstrap's default otherwise.
   for file in /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list; do
-    if grep -qsw "$suite" "$file"; then sources=("$file") && break; fi
+    if grep -qswE 'bookworm|trixie' "$file"; then
+      sources=("$1.${file##*.}")
+      sed -E "s/\b(bookworm|trixie)\b/$suite/g" "$file" >"${sources[0]}"
+      break
+    fi
   done
   # A mount namespace of its own, so that an interrupted build leaves nothing mounted.
   "${as_root[@]}" unshare --mount mmdebstrap "${@:2}" "$suite" "$1" "${sources[@]}" >"$1.log" 2>&1 ||

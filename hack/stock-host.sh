@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Usage: hack/stock-host.sh [pacemaker|servers]
+# Usage: hack/stock-host.sh [pacemaker|servers|debian13]
 # Builds the Debian root file system that `quorate-lab up --systemd` boots, and links it as bin/stock-host. The first build takes about two
 # minutes; the result is kept in the tool cache. The lab adds each host's own configuration in an overlay (test/lab/internal/stockhost).
 # With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync and the OCF agents.
 # With "servers" it builds bin/stock-host-servers, which also has containerd, the OCF agents, Samba and NFS-Ganesha.
+# With "debian13" it builds bin/stock-host-debian13: the same from Debian 13, with winbind and the file servers' clients.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/debian-root.sh"
 
@@ -22,13 +23,19 @@ case "${1:-}" in
     packages+=(pacemaker pacemaker-cli-utils corosync kmod) # the OCF agent Filesystem needs kmod
     disabled+=(pacemaker corosync)
     ;;
-  servers)
-    name=stock-host-servers
+  servers | debian13)
+    name=stock-host-$1
     packages+=(containerd runc busybox-static resource-agents bind9-dnsutils kmod)
-    packages+=(samba samba-vfs-modules libnss-wrapper nfs-ganesha nfs-ganesha-vfs)
+    packages+=(samba samba-vfs-modules nfs-ganesha nfs-ganesha-vfs)
     disabled+=(smbd nmbd nfs-ganesha)
+    if [ "$1" = debian13 ]; then
+      suite=trixie
+      packages+=(winbind libnss-winbind smbclient libnfs-utils rpcbind acl attr krb5-user)
+      disabled+=(winbind)
+      kept=("${kept[@]/%-15/-17}")
+    fi
     ;;
-  *) fail "unknown variant $1: use pacemaker, servers, or no argument" ;;
+  *) fail "unknown variant $1: use pacemaker, servers, debian13, or no argument" ;;
 esac
 options=(
   --mode=root --variant=minbase --include="${packages[*]}"

@@ -165,6 +165,20 @@ stage_contract() { RUN="^$1\$/${RUN:-^${2:-}}" go_test ./test/e2e/contract; }
 
 stage_standalone() { go_test ./test/e2e/standalone -skip '^TestHost'; }
 
+# QUORATE_HOST_ROOT makes the nodes of every lab boot that root file system.
+stage_debian13_shares() {
+  go_test -exec "'$ROOT/hack/in-root.sh' '$QUORATE_HOST_ROOT'" ./test/e2e/shares/nfsserver
+  go_test -p 1 ./test/e2e/shares/{smb,domain}
+}
+
+# The file servers alternate between node-b, with Debian 12, and node-c, with Debian 13.
+stage_debian13_mixed() { QUORATE_HOST_ROOT="$BIN/stock-host-debian13:$BIN/stock-host-servers" go_test ./test/e2e/shares/failover; }
+
+stage_debian13_clusters() {
+  only ./test/e2e/replicated/postgres TestOperations TestStaleStandbysWaitForThePrimary
+  only ./test/e2e/standalone TestPowerCuts
+}
+
 stage_ui() { each_below ./test/e2e/ui; }
 
 stage_resilience() {

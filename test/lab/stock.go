@@ -1,13 +1,13 @@
 package lab
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 
 	"github.com/quorate/quorate/test/lab/protocol"
 )
@@ -34,13 +34,19 @@ func completeSystemd(o *Options) error {
 	case o.Kubelet:
 		return errors.New("hosts with systemd run no kubelet: choose one of --systemd and --kubelet")
 	}
-	var err error
-	if o.HostRoot, err = filepath.Abs(cmp.Or(o.HostRoot, filepath.Join(repository(), "bin", "stock-host"))); err != nil {
-		return err
+	roots := filepath.SplitList(o.HostRoot)
+	if len(roots) == 0 {
+		roots = []string{filepath.Join(repository(), "bin", "stock-host")}
 	}
-	if _, err := os.Stat(filepath.Join(o.HostRoot, "lib/systemd/systemd")); err != nil {
-		return fmt.Errorf("%w: build the hosts' root file system with make stock-host, or name another with --host-root", err)
+	for i := range roots {
+		if _, err := os.Stat(filepath.Join(roots[i], "lib/systemd/systemd")); err != nil {
+			return fmt.Errorf("%w: build the hosts' root file system with make stock-host, or name another with --host-root", err)
+		}
+		if err := resolvePath("--host-root", &roots[i]); err != nil {
+			return err
+		}
 	}
+	o.HostRoot = strings.Join(roots, string(filepath.ListSeparator))
 	return errors.Join(resolvePath("--package", &o.Package), resolvePath("--packages", &o.Packages))
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/internal/replicatedpg"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -139,7 +140,7 @@ func fileShare(protocol string, port int, directory, program, settings, use stri
 	}
 }
 
-const postgresBin = "/usr/lib/postgresql/15/bin/"
+var postgresBin = "/usr/lib/postgresql/" + replicatedpg.Version() + "/bin/"
 
 var fixtures = []*fixture{
 	{
@@ -241,7 +242,7 @@ END`,
 		support: []support{address},
 		spec: `possibleOwners: [node-a, node-b]
 postgreSQL:
-  version: 15
+  version: ` + replicatedpg.Version() + `
   dataDirectory: $MOUNT
   port: $PORT
   clients: [10.77.2.0/24]

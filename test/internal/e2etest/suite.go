@@ -129,6 +129,10 @@ func (s *Suite) boot(ctx context.Context, manifests string) error {
 	o.Name = fmt.Sprintf("%s-%d", o.Name, os.Getpid())
 	o.BinDir = cmp.Or(o.BinDir, os.Getenv("QUORATE_BIN"))
 	o.Manifests = manifests
+	if root := os.Getenv("QUORATE_HOST_ROOT"); root != "" { // the same tests on another distribution
+		o.Systemd = true
+		o.HostRoot = root
+	}
 	l, err := lab.Up(ctx, o, s.OnProgress)
 	if err != nil {
 		return err

@@ -177,7 +177,8 @@ func (l Lab) OnOwner(ctx context.Context, g Group, command ...string) (string, e
 
 // StartRPCBind starts rpcbind, which NFSv3 needs, on a host. It runs until the host loses power.
 func (l Lab) StartRPCBind(ctx context.Context, host string) error {
-	if _, err := l.Exec(ctx, host, "sh", "-ec", "mkdir -p /run/rpcbind; rpcbind"); err != nil {
+	const start = "if grep -qx systemd /proc/1/comm; then systemctl start rpcbind; else mkdir -p /run/rpcbind; rpcbind; fi"
+	if _, err := l.Exec(ctx, host, "sh", "-ec", start); err != nil {
 		return err
 	}
 	return observe.Wait(ctx, Timeout, "rpcbind answers on "+host, func(ctx context.Context) (bool, string, error) {

@@ -70,9 +70,24 @@ func (d *Database) Create(ctx context.Context) error {
 	return err
 }
 
-// Apply applies the unchanged sample as the administrator, because it has a Secret and a Role.
+// Version is the hosts' major version of PostgreSQL: that of QUORATE_HOST_ROOT, or else the sample's.
+func Version() string {
+	if root := os.Getenv("QUORATE_HOST_ROOT"); root != "" {
+		if installed, _ := os.ReadDir(filepath.Join(root, "usr/lib/postgresql")); len(installed) > 0 {
+			return installed[0].Name()
+		}
+	}
+	return "15"
+}
+
+// Apply applies the sample with the hosts' Version. It does so as the administrator, because the sample has a Secret and a Role.
 func (d *Database) Apply(ctx context.Context) error {
-	_, err := d.Kubectl(ctx, "apply", "-f", filepath.Join(d.Samples, Sample), "--kubeconfig", d.Lab.AdminKubeconfig())
+	sample, err := os.ReadFile(filepath.Join(d.Samples, Sample))
+	if err != nil {
+		return err
+	}
+	input := strings.Replace(string(sample), "version: 15", "version: "+Version(), 1)
+	_, err = d.kubectl(ctx, input, "apply", "-f", "-", "--kubeconfig", d.Lab.AdminKubeconfig())
 	return err
 }
 
@@ -94,8 +109,13 @@ func (d *Database) Delete(ctx context.Context) error {
 
 // Kubectl runs kubectl as the lab's operator, in the sample's namespace, and returns all its output.
 func (d *Database) Kubectl(ctx context.Context, args ...string) (string, error) {
+	return d.kubectl(ctx, "", args...)
+}
+
+func (d *Database) kubectl(ctx context.Context, input string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(lab.ControlPlaneDir(), "kubectl"), append(args, "-n", d.Cluster.Namespace)...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+d.Lab.Kubeconfig(), "PATH="+os.Getenv("QUORATE_BIN")+":"+os.Getenv("PATH"))
+	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
@@ -105,7 +125,7 @@ func (d *Database) Kubectl(ctx context.Context, args ...string) (string, error) 
 
 // SQL runs a statement as the superuser on a host.
 func (d *Database) SQL(ctx context.Context, host, statement string) (string, error) {
-	const psql = `/usr/lib/postgresql/15/bin/psql -XAtq -v ON_ERROR_STOP=1 -h /run/quorate-postgresql/*/socket -p $1 -U postgres -d $2 -c "$3"`
+	psql := `/usr/lib/postgresql/` + Version() + `/bin/psql -XAtq -v ON_ERROR_STOP=1 -h /run/quorate-postgresql/*/socket -p $1 -U postgres -d $2 -c "$3"`
 	out, err := d.Lab.Exec(ctx, host, "sh", "-c", psql, "sh", Port, User, statement)
 	return strings.TrimSpace(out), err
 }

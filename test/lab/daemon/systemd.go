@@ -40,7 +40,9 @@ func (d *Daemon) provision(h *hostState) error {
 		return nil
 	}
 	own, system := d.layout.Host(h.name), d.systemdOf(h)
-	if err := stockhost.MountRoot(d.options.HostRoot, system.Root); err != nil {
+	roots := filepath.SplitList(d.options.HostRoot)
+	index := int(h.name[len(h.name)-1] - 'a')
+	if err := stockhost.MountRoot(roots[index%len(roots)], system.Root); err != nil {
 		return fmt.Errorf("host %s: %w", h.name, err)
 	}
 	return errors.Join(

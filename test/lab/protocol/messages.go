@@ -43,7 +43,7 @@ type Options struct {
 	Chart string `json:"chart,omitempty"`
 	// Systemd boots the nodes from a Debian root file system with systemd as process 1, and installs the agent from its package.
 	Systemd bool `json:"systemd,omitempty"`
-	// HostRoot is that root file system; bin/stock-host of the checkout if empty.
+	// HostRoot is that root file system; bin/stock-host of the checkout if empty. The nodes take several, separated by colons, in turn.
 	HostRoot string `json:"hostRoot,omitempty"`
 	// Package is the agent's Debian package; if empty, one is built from the agent in BinDir.
 	Package string `json:"package,omitempty"`

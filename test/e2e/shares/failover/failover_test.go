@@ -84,7 +84,7 @@ func (cl *clients) moveWithUndeliveredReplies(c *e2etest.Test) {
 	run := c.Host(owner).Exec
 	cl.disrupt(c, func() {
 		run("nft", "add table ip lossy; add chain ip lossy out { type filter hook postrouting priority 0; }; "+
-			"add rule ip lossy out ip daddr "+guestAddress+" tcp sport 2049 drop")
+			"add rule ip lossy out ip daddr "+guestAddress+" tcp sport 2049 ip length > 80 drop") // a large request needs its ACKs
 		defer run("nft", "delete table ip lossy")
 		c.Await("each NFS connection has an undelivered reply", func(context.Context) (bool, string, error) {
 			sockets := run("ss", "-Htn", "state", "established", "sport", "2049", "dst", guestAddress)

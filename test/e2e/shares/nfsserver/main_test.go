@@ -230,6 +230,7 @@ func (g *group) read(version int, share, options string) (finish func()) {
 	return func() {
 		g.t.Helper()
 		rest, _ := io.ReadAll(out)
+		rest = bytes.ReplaceAll(rest, []byte("reconnect reset waitpdu queues\n"), nil) // libnfs 5 prints this among the data
 		if err := cmd.Wait(); err != nil || !bytes.Equal(append(head, rest...), content) {
 			g.t.Fatalf("the NFSv%d client of %s read %d of %d bytes: %v %s", version, share, 1+len(rest), len(content), err, &errors)
 		}
