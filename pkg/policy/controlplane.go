@@ -20,7 +20,7 @@ func (p *planner) lastResort(g *groupState) *nodeState {
 		return nil
 	}
 	waived := liftedThroughAPI
-	if pinned := len(g.PossibleOwners) == 1; pinned {
+	if pinnedControlPlane(g) {
 		waived = slices.Concat(waived, aboutNewDisk)
 	}
 	for i := range p.nodes {
@@ -37,3 +37,5 @@ func (p *planner) lastResort(g *groupState) *nodeState {
 func (p *planner) hasControlPlane() bool {
 	return slices.ContainsFunc(p.s.Groups, func(g model.Group) bool { return g.ControlPlane })
 }
+
+func pinnedControlPlane(g *groupState) bool { return g.ControlPlane && len(g.PossibleOwners) == 1 }

@@ -42,6 +42,9 @@ func (f *filter) sentence(p *planner, g *groupState, n *nodeState) string {
 
 // forbiddenBy names the resources whose lists leave the node out.
 func forbiddenBy(_ *planner, g *groupState, n *nodeState) string {
+	if pinnedControlPlane(g) {
+		return "the API's data is on " + g.PossibleOwners[0] + " until `quorate control-plane store` moves it to a disk"
+	}
 	var lists []string
 	for _, l := range g.OwnerLists {
 		if !slices.Contains(l.Owners, n.Name) {
