@@ -129,6 +129,9 @@ func wantManagerWorking(c *e2etest.Test) {
 	c.AwaitUp(c.Hosts...)
 }
 
+// healthyAndPinned succeeds if the only finding is that the API cannot fail over.
+const healthyAndPinned = "quorate status | tee /tmp/status; grep -x 'quorate: Healthy, 1 notice' /tmp/status; grep ControlPlanePinned /tmp/status"
+
 const agentPID = "systemctl show -p MainPID quorate-agent"
 
 func renewalWithoutRestart(c *e2etest.Test) {
@@ -146,7 +149,7 @@ func renewalWithoutRestart(c *e2etest.Test) {
 		awaitCertificate(c, host, allExpired)
 	}
 	wantManagerWorking(c)
-	c.Host("node-a").Run("quorate status | grep -x 'quorate: Healthy'")
+	c.Host("node-a").Run(healthyAndPinned)
 	if after := processes(); after != before {
 		c.Errorf("the processes changed from %q to %q", before, after)
 	}
@@ -161,7 +164,7 @@ func recoveryFromExpiry(c *e2etest.Test) {
 	for _, host := range c.Hosts {
 		awaitCertificate(c, host, allExpired)
 	}
-	c.Host("node-b").Eventually("quorate status | grep -x 'quorate: Healthy'")
+	c.Host("node-b").Eventually(healthyAndPinned)
 	wantManagerWorking(c)
 }
 

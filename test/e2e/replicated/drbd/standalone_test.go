@@ -158,8 +158,8 @@ func (g *guest) initCluster(outside *e2etest.Test) string {
 		printed <- out
 	}()
 	const kubectl = nativeCLI + "test -e $KUBECONFIG && /usr/lib/quorate/kubectl "
-	g.await(t, "the Cluster is slowed down", func(ctx context.Context) error {
-		_, err := g.lab.Exec(ctx, g.name, "sh", "-c", kubectl+"patch clusters.quorate.io quorate --type merge -p "+machine.Quote(slowCluster))
+	g.await(t, "the Cluster is slowed down", func(context.Context) error {
+		_, err := outside.Host(g.name).Try(kubectl+`patch clusters.quorate.io quorate --request-timeout 20s --type merge -p "$1"`, slowCluster)
 		return err
 	})
 	g.sh(t, "touch /run/agent-may-start")
