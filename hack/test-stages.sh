@@ -172,7 +172,7 @@ stage_debian13_shares() {
 }
 
 # The file servers alternate between node-b, with Debian 12, and node-c, with Debian 13.
-stage_debian13_mixed() { QUORATE_HOST_ROOT="$BIN/stock-host-debian13:$BIN/stock-host-servers" go_test ./test/e2e/shares/failover; }
+stage_debian13_mixed() { QUORATE_HOST_ROOT="$BIN/stock-host-debian13:$BIN/stock-host-servers" go_test -p 1 ./test/e2e/shares/{nfs,failover}; }
 
 stage_debian13_clusters() {
   only ./test/e2e/replicated/postgres TestOperations TestStaleStandbysWaitForThePrimary

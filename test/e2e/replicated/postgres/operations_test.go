@@ -80,8 +80,12 @@ func (s *scene) undisturbed(hosts []string, action func()) {
 func restartAgents(s *scene) {
 	s.undisturbed(pg.Hosts, func() {
 		for _, host := range pg.Hosts {
-			s.Must(s.StopProcess(s.Ctx, host, "agent"))
-			s.Must(s.StartProcess(s.Ctx, host, "agent"))
+			if s.Host(host).Run("cat /proc/1/comm") == "systemd" { // stopping the unit would drain the node
+				s.Host(host).Run("systemctl restart quorate-agent")
+			} else {
+				s.Must(s.StopProcess(s.Ctx, host, "agent"))
+				s.Must(s.StartProcess(s.Ctx, host, "agent"))
+			}
 			s.settle()
 			s.Must(s.KillProcess(s.Ctx, host, "agent"))
 			s.settle()
