@@ -31,6 +31,8 @@ type document struct {
 	failure *Problem
 	// lost describes text that kubectl would drop without a message.
 	lost *Problem
+	// explained is set once reportPasteProblem has searched the text.
+	explained bool
 
 	parse   sync.Once
 	root    *yaml.Node
@@ -54,6 +56,7 @@ func (d *document) decode() {
 	repeats, err := decode()
 	if err != nil {
 		d.content, d.failure = nil, new(d.syntaxProblem(err))
+		d.explainFailure()
 		return
 	}
 	if !repeats {

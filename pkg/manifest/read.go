@@ -68,6 +68,9 @@ func Read(sources []Source, opts Options) (*Set, []Problem) {
 	}
 	inParallel(r.pending, (*entry).admit)
 	for _, e := range r.pending {
+		if len(e.problems) > 0 {
+			e.reportPasteProblem()
+		}
 		e.file.problems = append(e.file.problems, e.problems...)
 		set.warnings = append(set.warnings, e.warnings...)
 	}
@@ -149,8 +152,12 @@ func (r *reader) readFile(f *file) {
 	ours, others := r.ours, r.counts.Skipped
 	var broken bool
 	for _, d := range f.documents {
+		before := len(f.problems)
 		r.readDocument(d)
-		broken = broken || d.failure != nil || d.lost != nil
+		if len(f.problems) > before {
+			d.reportPasteProblem()
+		}
+		broken = broken || f.pasted || d.failure != nil || d.lost != nil
 	}
 	if f.Discovered && r.ours == ours && (!broken || !mentionsAPI.Match(withoutNUL(f.Content))) {
 		f.problems = nil

@@ -24,6 +24,10 @@ type file struct {
 	warnings  []Problem
 	problems  []Problem
 	documents []*document
+	// pasted is true if a Markdown fence or a false space has been reported.
+	pasted bool
+	// tail is the length that the last three bytes have after the conversion of line ends.
+	tail int
 }
 
 func (f *file) warn(line int, message string) {
@@ -46,6 +50,8 @@ func (f *file) normalize() error {
 	if bytes.IndexByte(text, 0) >= 0 {
 		return errors.New("the file is binary, UTF-32, or UTF-16 without a byte order mark: save it as UTF-8")
 	}
+	last := text[max(0, len(text)-(utf8.UTFMax-1)):]
+	f.tail = len(last) - bytes.Count(last, []byte("\r\n"))
 	if bytes.IndexByte(text, '\r') >= 0 {
 		text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	}
@@ -78,7 +84,7 @@ func (f *file) split() iter.Seq[*document] {
 			case errors.Is(err, io.EOF):
 				return
 			case err != nil:
-				if start, found := yamlStart(rest); found && count < 2 {
+				if start, found := f.yamlStart(rest); found && count < 2 {
 					f.splitYAML(rest[start:], line+countLines(rest[:start]), yield)
 					return
 				}
@@ -97,8 +103,8 @@ func (f *file) split() iter.Seq[*document] {
 
 // yamlStart returns where kubectl continues with YAML in a text that is not JSON: after the white space of the first line. kubectl reads
 // four bytes for each character there, and reports the JSON error if fewer are left or if it meets the replacement character.
-func yamlStart(text []byte) (start int, found bool) {
-	for len(text)-start >= utf8.UTFMax {
+func (f *file) yamlStart(text []byte) (start int, found bool) {
+	for len(text)-start > f.tail {
 		r, size := utf8.DecodeRune(text[start:])
 		if len(bytes.TrimSpace(text[start:start+size])) > 0 {
 			return start, r != utf8.RuneError

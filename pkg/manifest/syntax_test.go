@@ -34,6 +34,7 @@ var syntaxCases = map[string]struct {
 	"JSON, then YAML":          {jsonGroup("a", "") + "---\n" + aGroup + "  mode: x\n", 2, "x.yaml:9: ResourceGroup default/web: spec.mode"},
 	"JSON, then a comment":     {jsonGroup("a", "") + "# end\n", 1, ""},
 	"JSON, then a short line":  {jsonGroup("a", "") + "#\n", 1, "x.yaml:3: invalid JSON"},
+	"the same with CRLF":       {strings.ReplaceAll(jsonGroup("a", "")+"#\n", "\n", "\r\n"), 1, ""},
 	"separator after a brace":  {strings.TrimSpace(jsonGroup("a", "")) + " ---\n" + aGroup + "  mode: x\n", 2, "x.yaml:8: ResourceGroup default/web: spec.mode"},
 	"truncated JSON stream":    {jsonGroup("a", "") + jsonGroup("b", "") + `{"kind":`, 2, "x.yaml:5: invalid JSON"},
 	"JSON stream as YAML":      {"# c\n{kind: A, apiVersion: v1}\n{kind: B, apiVersion: v1}\n", 0, "kubectl would ignore the text"},
@@ -169,7 +170,7 @@ func TestShortTexts(t *testing.T) {
 		if parts == 0 || t.Failed() {
 			return
 		}
-		for _, part := range []string{" ", "\t", "\n", "\u00a0", "\ufffd", "#", "a", "b: 1\n", "b: |\n", "---", "{}", "{c}"} {
+		for _, part := range []string{" ", "\t", "\n", "\r\n", "\u00a0", "\ufffd", "#", "a", "b: 1\n", "b: |\n", "---", "{}", "{c}"} {
 			extend(text+part, parts-1)
 		}
 	}
@@ -182,7 +183,11 @@ func compareWithKubectl(t *testing.T, text []byte) {
 	t.Helper()
 	normal := &file{Source: Source{Content: text}}
 	if values, err := Decode(text); err == nil && normal.normalize() == nil {
-		if want, err := decodeAsKubectl(string(normal.Content)); err != nil || !reflect.DeepEqual(values, want) {
+		given := string(normal.Content)
+		if strings.ReplaceAll(string(text), "\r\n", "\n") == given {
+			given = string(text) // kubectl converts only the encoding before it decodes
+		}
+		if want, err := decodeAsKubectl(given); err != nil || !reflect.DeepEqual(values, want) {
 			t.Errorf("%q: got %#v, and kubectl's decoder %#v, %v", text, values, want, err)
 		}
 	}
