@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/importer/unrendered"
 )
 
 // corosync is a corosync.conf: sections of settings, by corosync.conf(5).
@@ -97,6 +99,8 @@ func parseCorosync(data []byte) (*corosync, error) {
 		}
 		switch {
 		case text == "" || strings.HasPrefix(text, "#"):
+		case unrendered.Index(text) >= 0:
+			return nil, wrong(line, "%s", unrendered.Message)
 		case strings.HasSuffix(text, "{"):
 			name := strings.TrimSpace(strings.TrimSuffix(text, "{"))
 			if name == "" || strings.ContainsAny(name, ":{}") {

@@ -73,7 +73,7 @@ func parseElements(data []byte) (*element, error) {
 		case errors.Is(err, io.EOF):
 			return complete(doc.root, line)
 		case err != nil:
-			return nil, syntaxError(err, line)
+			return nil, cmp.Or(renderedAt(line, data), syntaxError(err, line))
 		}
 		switch t := token.(type) {
 		case xml.StartElement:
@@ -136,7 +136,7 @@ func complete(root *element, line int) (*element, error) {
 	if root == nil {
 		return nil, wrong(line, "no XML element: this is not a CIB; export one with `cibadmin --query`")
 	}
-	return root, nil
+	return root, root.rendered()
 }
 
 func newElement(start *xml.StartElement, line int) *element {

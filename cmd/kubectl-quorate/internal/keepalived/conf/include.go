@@ -4,6 +4,8 @@ import (
 	"path"
 	"regexp"
 	"strings"
+
+	"github.com/quorate/quorate/internal/importer/unrendered"
 )
 
 func (p *parser) readFile(name string) error {
@@ -43,8 +45,15 @@ func (p *parser) physicalLine(raw string) error {
 		p.defining = "" // in keepalived's VRRP process, an empty line or a comment ends a multi-line definition
 		return nil
 	}
+	// The markup may contain # or !, so only its start must be outside the comment.
+	if at := unrendered.Index(strings.TrimLeft(raw, " \t")); at >= 0 && at < len(line) && !nestedAlternatives.MatchString(line) {
+		return p.at.Errorf("%s", unrendered.Message)
+	}
 	return p.line(line)
 }
+
+// nestedAlternatives matches an include of a pattern such as {{a,b},{c,d}}.
+var nestedAlternatives = regexp.MustCompile(`include\w?\s+\S*\{\{[^\s}]*,`)
 
 var includeLine = regexp.MustCompile(`^include[rmwba]?[ \t]+(.*)$`)
 
