@@ -31,6 +31,10 @@ type Client struct {
 	Server string
 	// Key signs everything; nil: nothing is signed.
 	Key *Key
+	// Kerberos, if not nil, signs the updates instead of Key. Queries are then unsigned.
+	Kerberos *Kerberos
+	// Refresh makes Publish write records that are already correct, which renews their timestamps in Active Directory.
+	Refresh bool
 	// Timeout of one exchange; 0 means 2s.
 	Timeout time.Duration
 }
@@ -53,8 +57,8 @@ func (c *Client) Publish(ctx context.Context, e *Entry, m Mark, may func() error
 		if s, err = c.read(ctx, e); err != nil {
 			return false, err
 		}
-		if s.is(e, m) {
-			return false, nil
+		if s.is(e, m) && (changed || !c.Refresh) {
+			return changed, nil
 		}
 		if err := s.writable(e, m); err != nil {
 			return false, err
@@ -62,7 +66,9 @@ func (c *Client) Publish(ctx context.Context, e *Entry, m Mark, may func() error
 		if err := may(); err != nil {
 			return false, err
 		}
-		if err = c.update(ctx, e.Zone, s.publish(e, m)); !errors.Is(err, errChanged) {
+		err = c.update(ctx, e.Zone, s.publish(e, m))
+		changed = errors.Is(err, errUnconfirmed)
+		if !changed && !errors.Is(err, errChanged) {
 			return err == nil, err
 		}
 	}
@@ -77,14 +83,16 @@ func (c *Client) Withdraw(ctx context.Context, e *Entry, m Mark) (removed bool, 
 			return false, err
 		}
 		if !s.marked(m) {
-			return false, nil
+			return removed, nil
 		}
 		msg := new(dns.Msg)
 		msg.SetUpdate(e.Zone)
 		msg.Used(copies(s.marks))
 		msg.Remove(copies(e.Records))
 		msg.RemoveRRset(s.marks)
-		if err = c.update(ctx, e.Zone, msg); !errors.Is(err, errChanged) {
+		err = c.update(ctx, e.Zone, msg)
+		removed = errors.Is(err, errUnconfirmed)
+		if !removed && !errors.Is(err, errChanged) {
 			return err == nil, err
 		}
 	}
@@ -231,7 +239,7 @@ func (c *Client) ask(ctx context.Context, zone, name string, rrtype uint16) (*dn
 	if err != nil {
 		return nil, err
 	}
-	failed := &AnswerError{Server: c.Server, Zone: zone, Rcode: answer.Rcode, Key: c.keyName(), TSIG: tsigError(answer), Query: true}
+	failed := &AnswerError{Server: c.Server, Zone: zone, Rcode: answer.Rcode, Key: c.keyName(), Account: c.accountName(), TSIG: tsigError(answer), Query: true}
 	switch {
 	case answer.Rcode != dns.RcodeSuccess && answer.Rcode != dns.RcodeNameError:
 		return nil, failed
@@ -253,7 +261,7 @@ func (c *Client) update(ctx context.Context, zone string, msg *dns.Msg) error {
 	case dns.RcodeNXRrset, dns.RcodeYXRrset, dns.RcodeYXDomain, dns.RcodeNameError:
 		return errChanged
 	}
-	return &AnswerError{Server: c.Server, Zone: zone, Rcode: answer.Rcode, Key: c.keyName(), TSIG: tsigError(answer)}
+	return &AnswerError{Server: c.Server, Zone: zone, Rcode: answer.Rcode, Key: c.keyName(), Account: c.accountName(), TSIG: tsigError(answer)}
 }
 
 func (c *Client) keyName() string {
@@ -261,6 +269,13 @@ func (c *Client) keyName() string {
 		return ""
 	}
 	return c.Key.String()
+}
+
+func (c *Client) accountName() string {
+	if c.Kerberos == nil {
+		return ""
+	}
+	return c.Kerberos.Account.String()
 }
 
 func tsigError(m *dns.Msg) uint16 {
@@ -272,6 +287,9 @@ func tsigError(m *dns.Msg) uint16 {
 
 // exchange sends one message and returns the answer; over TCP when one of them does not fit into a datagram.
 func (c *Client) exchange(ctx context.Context, msg *dns.Msg) (*dns.Msg, error) {
+	if c.Kerberos != nil && msg.Opcode == dns.OpcodeUpdate {
+		return c.Kerberos.send(ctx, c.Server, msg)
+	}
 	timeout := c.Timeout
 	if timeout == 0 {
 		timeout = defaultTimeout

@@ -39,6 +39,8 @@ type AnswerError struct {
 	// Key is the name of the key that has signed; empty: none. TSIG is the server's error about it.
 	Key  string
 	TSIG uint16
+	// Account is the domain account that signs instead of a key.
+	Account string
 	// Query says that it was about a question and not about an update.
 	Query bool
 }
@@ -67,7 +69,10 @@ func tsigWord(code uint16) string {
 
 // advice says what to do.
 func (e *AnswerError) advice(zone string) string {
-	signed := "the updates are not signed: set dns.tsigSecretRef to the Secret with the zone's TSIG key"
+	signed := "the updates are not signed: set dns.tsigSecretRef to the Secret with the zone's TSIG key, or dns.kerberos for Active Directory"
+	if e.Account != "" {
+		signed = "the updates are signed as " + e.Account
+	}
 	if e.Key != "" {
 		signed = fmt.Sprintf("the updates are signed with the key %q", e.Key)
 	}
@@ -82,6 +87,8 @@ func (e *AnswerError) advice(zone string) string {
 		return fmt.Sprintf("it is not the primary server of the zone %s, or does not accept the signature; %s", zone, signed)
 	case e.Rcode == dns.RcodeRefused && e.Query:
 		return fmt.Sprintf("allow this host to query the zone %s (BIND: allow-query); %s", zone, signed)
+	case e.Rcode == dns.RcodeRefused && e.Account != "":
+		return fmt.Sprintf("%s may not write the name: delete the records if another account owns them, and allow secure updates in the zone %s", e.Account, zone)
 	case e.Rcode == dns.RcodeRefused:
 		return fmt.Sprintf("allow updates of A, AAAA and TXT records in the zone %s (BIND: update-policy or allow-update); %s", zone, signed)
 	case e.Rcode == dns.RcodeNotZone:

@@ -26,6 +26,9 @@ type registration struct {
 	// done is closed when the name is registered for the first time.
 	done chan struct{}
 	once sync.Once
+	// signedBy and signedAt describe the last update. They belong to run.
+	signedBy *dnsupdate.Kerberos
+	signedAt time.Time
 
 	mu sync.Mutex
 	// rec is what is to be written; it is replaced, never changed.
@@ -199,16 +202,28 @@ func (r *registration) write(ctx context.Context) error {
 	if len(addresses) == 0 {
 		return nil // they are going or coming; the next look sees them
 	}
-	client, err := r.opts.client(ctx, rec)
+	client, err := r.typ.client(ctx, rec)
 	if err != nil {
 		return err
 	}
+	if err := r.publish(ctx, client, rec, addresses); err != nil {
+		return err
+	}
+	return r.refresh(ctx, client, rec)
+}
+
+// publish writes the name and the PTR records of its addresses, and removes those of its former addresses.
+func (r *registration) publish(ctx context.Context, client *dnsupdate.Client, rec *record, addresses []netip.Addr) error {
 	entry, err := dnsupdate.Addresses(rec.Name, rec.Zone, rec.TTL, addresses)
 	if err != nil {
 		return err
 	}
-	if _, err := client.Publish(ctx, entry, rec.Mark, r.inst.MayStart); err != nil {
+	changed, err := client.Publish(ctx, entry, rec.Mark, r.inst.MayStart)
+	if err != nil {
 		return err
+	}
+	if changed {
+		r.signedBy, r.signedAt = client.Kerberos, time.Now()
 	}
 	for _, a := range addresses {
 		err := pointer(ctx, client, rec, a, func(e *dnsupdate.Entry) error {
@@ -238,14 +253,18 @@ func (r *registration) write(ctx context.Context) error {
 }
 
 // client is one for the server, with the key as it is last known.
-func (o *Options) client(ctx context.Context, rec *record) (*dnsupdate.Client, error) {
-	client := &dnsupdate.Client{Server: rec.Server, Timeout: o.Timing.Exchange}
+func (t *Type) client(ctx context.Context, rec *record) (*dnsupdate.Client, error) {
+	client := &dnsupdate.Client{Server: rec.Server, Timeout: t.opts.Timing.Exchange}
 	if rec.Secret == "" {
 		return client, nil
 	}
-	data, err := o.Secret(ctx, rec.Namespace, rec.Secret)
+	data, err := t.opts.Secret(ctx, rec.Namespace, rec.Secret)
 	if err != nil {
 		return nil, err
+	}
+	if rec.Realm != "" {
+		client.Kerberos, err = t.signer(rec, data)
+		return client, err
 	}
 	if client.Key, err = dnsupdate.ParseKey(data); err != nil {
 		return nil, fmt.Errorf("the Secret %s/%s is not a valid TSIG key: %w", rec.Namespace, rec.Secret, err)

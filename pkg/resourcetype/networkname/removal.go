@@ -60,7 +60,7 @@ func (t *Type) resume() {
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		if !strings.HasSuffix(e.Name(), ".json") {
-			_ = os.Remove(path) // half written
+			_ = os.RemoveAll(path) // half written, or the Kerberos tickets of an interrupted update
 			continue
 		}
 		rec, err := readRemoval(path)
@@ -119,7 +119,7 @@ func (t *Type) removing(ctx context.Context, opts *Options, rec *record) bool {
 		if tick.Sleep(ctx, pause) != nil {
 			return false
 		}
-		removed, err := opts.withdraw(ctx, rec)
+		removed, err := t.withdraw(ctx, rec)
 		switch {
 		case ctx.Err() != nil:
 			return false
@@ -140,8 +140,8 @@ func (t *Type) removing(ctx context.Context, opts *Options, rec *record) bool {
 }
 
 // withdraw removes what bears the record's mark, and nothing else.
-func (o *Options) withdraw(ctx context.Context, rec *record) (removed bool, err error) {
-	client, err := o.client(ctx, rec)
+func (t *Type) withdraw(ctx context.Context, rec *record) (removed bool, err error) {
+	client, err := t.client(ctx, rec)
 	if err != nil {
 		return false, err
 	}

@@ -69,6 +69,7 @@ type Type struct {
 	registrations map[string]*registration
 	removals      map[string]context.CancelFunc
 	problems      map[string]resourcetype.Problem
+	signers       map[string]*dnsupdate.Kerberos
 	closed        bool
 }
 
@@ -76,7 +77,7 @@ type Type struct {
 func New() *Type {
 	return &Type{
 		local: ipaddress.IsLocal, registrations: map[string]*registration{}, removals: map[string]context.CancelFunc{},
-		problems: map[string]resourcetype.Problem{},
+		problems: map[string]resourcetype.Problem{}, signers: map[string]*dnsupdate.Kerberos{},
 	}
 }
 
@@ -124,6 +125,8 @@ type record struct {
 	Required  bool           `json:"required,omitempty"`
 	Addresses []netip.Addr   `json:"addresses,omitempty"`
 	Mark      dnsupdate.Mark `json:"mark"`
+	// Realm is set if Secret holds a domain account instead of a TSIG key.
+	Realm string `json:"realm,omitempty"`
 }
 
 // parameters reads the spec; the record is without addresses and mark.
@@ -154,6 +157,9 @@ func parameters(spec json.RawMessage, namespace string) (*record, error) {
 	r.Zone, r.TTL, r.Required, r.Namespace = p.DNS.Zone, uint32(min(ttl/time.Second, 1<<31-1)), p.DNS.Required, namespace
 	if p.DNS.TSIGSecretRef != nil {
 		r.Secret = p.DNS.TSIGSecretRef.Name
+	}
+	if k := p.DNS.Kerberos; k != nil {
+		r.Secret, r.Realm = k.SecretRef.Name, cmp.Or(k.Realm, p.DNS.Zone)
 	}
 	return r, nil
 }
@@ -279,7 +285,7 @@ func (t *Type) IsAlive(_ context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	r.look()
-	if rec, err := r.wanted(), r.trouble(); err != nil && rec.Required {
+	if rec, err := r.wanted(), r.trouble(); err != nil && rec.Required && !errors.Is(err, errNotRefreshed) {
 		return fmt.Errorf("%s is not registered, and dns.required is set: %w", rec.Name, err)
 	}
 	return nil
@@ -296,8 +302,9 @@ func (t *Type) Check(_ context.Context, spec json.RawMessage) []resourcetype.Pro
 	if spec == nil {
 		return nil
 	}
-	if _, err := parameters(spec, ""); err != nil {
+	rec, err := parameters(spec, "")
+	if err != nil {
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonInvalidSpec, Message: err.Error()}}
 	}
-	return nil
+	return missingTools(rec)
 }

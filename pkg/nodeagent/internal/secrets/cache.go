@@ -235,6 +235,8 @@ type secretRef struct {
 	// signs says that it signs names; keys are what variables want of it.
 	signs bool
 	keys  []string
+	// logsOn is true for the domain account that registers a name.
+	logsOn bool
 	// pulls is true for an image pull Secret.
 	pulls bool
 	// fences is true for the credentials of a fence device.
@@ -246,6 +248,11 @@ type secretRef struct {
 func (r *secretRef) check(data map[string][]byte) error {
 	if r.signs {
 		if _, err := dnsupdate.ParseKey(data); err != nil {
+			return err
+		}
+	}
+	if r.logsOn {
+		if _, err := dnsupdate.ParseAccount(data, ""); err != nil {
 			return err
 		}
 	}
@@ -278,10 +285,17 @@ func (r *secretRef) problem(err error) v1alpha1.AgentProblem {
 	if r.fences {
 		p.Reason, p.Message = v1alpha1.ProblemFencing, "this node cannot refresh the credentials of a fence device: "+err.Error()
 	}
-	if r.signs {
+	if r.signs || r.logsOn {
 		p.Reason, p.Message = v1alpha1.ProblemNameKey, "this node cannot use the Secret to register DNS names: "+err.Error()
 	}
 	return p
+}
+
+func dnsOf(spec *v1alpha1.ResourceSpec) v1alpha1.DNSRegistration {
+	if spec.NetworkName == nil || spec.NetworkName.DNS == nil {
+		return v1alpha1.DNSRegistration{}
+	}
+	return *spec.NetworkName.DNS
 }
 
 // secretRefs are the Secrets that resources of a cluster name, sorted. Those of variables are of no interest where the group never runs.
@@ -307,8 +321,11 @@ func secretRefs(w *apicache.Reader, cluster string, self *state.Settings) ([]*se
 	}
 	owners := state.PossibleOwners(resources)
 	for _, r := range resources {
-		if n := r.Spec.NetworkName; n != nil && n.DNS != nil && n.DNS.TSIGSecretRef != nil {
-			at(r.Namespace, n.DNS.TSIGSecretRef.Name).signs = true
+		switch dns := dnsOf(&r.Spec); {
+		case dns.Kerberos != nil:
+			at(r.Namespace, dns.Kerberos.SecretRef.Name).logsOn = true
+		case dns.TSIGSecretRef != nil:
+			at(r.Namespace, dns.TSIGSecretRef.Name).signs = true
 		}
 		if !state.MayOwn(owners[snapshot.GroupKeyOf(r)], self) {
 			continue
