@@ -50,6 +50,12 @@ func (e *AnswerError) Error() string {
 	return fmt.Sprintf("the DNS server %s returned %s: %s", e.Server, e.word(), e.advice(zone))
 }
 
+// DeniesAccount reports whether Active Directory has denied an update. Samba answers SERVFAIL if another account owns the records.
+func (e *AnswerError) DeniesAccount() bool {
+	denied := e.Rcode == dns.RcodeRefused || e.Rcode == dns.RcodeServerFailure
+	return denied && e.Account != "" && !e.Query
+}
+
 func (e *AnswerError) word() string {
 	if e.TSIG != 0 {
 		return dns.RcodeToString[e.Rcode] + " (" + tsigWord(e.TSIG) + ")"
@@ -87,7 +93,7 @@ func (e *AnswerError) advice(zone string) string {
 		return fmt.Sprintf("it is not the primary server of the zone %s, or does not accept the signature; %s", zone, signed)
 	case e.Rcode == dns.RcodeRefused && e.Query:
 		return fmt.Sprintf("allow this host to query the zone %s (BIND: allow-query); %s", zone, signed)
-	case e.Rcode == dns.RcodeRefused && e.Account != "":
+	case e.DeniesAccount():
 		return fmt.Sprintf("%s may not write the name: delete the records if another account owns them, and allow secure updates in the zone %s", e.Account, zone)
 	case e.Rcode == dns.RcodeRefused:
 		return fmt.Sprintf("allow updates of A, AAAA and TXT records in the zone %s (BIND: update-policy or allow-update); %s", zone, signed)

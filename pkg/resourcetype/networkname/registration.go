@@ -296,6 +296,9 @@ func pointer(ctx context.Context, client *dnsupdate.Client, rec *record, a netip
 	if errors.As(err, &taken) || errors.As(err, &newer) {
 		return nil
 	}
+	if errors.As(err, &answer) && answer.DeniesAccount() {
+		return nil
+	}
 	if errors.As(err, &answer) && (answer.Rcode == dns.RcodeRefused || answer.Rcode == dns.RcodeNotAuth || answer.Rcode == dns.RcodeNotImplemented) {
 		return nil
 	}
