@@ -21,6 +21,11 @@ func TestShareDomains(t *testing.T) {
 		}
 		return r
 	}
+	netBIOS := func(on string) *v1alpha1.Resource {
+		r := share("a", "", on)
+		r.Spec.FileShare.SMB.NetBIOS = &v1alpha1.NetBIOS{}
+		return r
+	}
 	const long = "sixteen-letters1"
 	for what, c := range map[string]struct {
 		shares []*v1alpha1.Resource
@@ -30,6 +35,10 @@ func TestShareDomains(t *testing.T) {
 		"two names, no domain": {[]*v1alpha1.Resource{share("a", "", "files"), share("b", "", long)}, ""},
 		"no name":              {[]*v1alpha1.Resource{share("a", "ad.test", "shop-ip")}, "add a NetworkName"},
 		"long name":            {[]*v1alpha1.Resource{share("a", "ad.test", long)}, "at most 15"},
+		"NetBIOS":              {[]*v1alpha1.Resource{netBIOS("files"), share("b", "", "shop-ip")}, ""},
+		"NetBIOS, no name":     {[]*v1alpha1.Resource{netBIOS("shop-ip")}, "add a NetworkName"},
+		"NetBIOS, long name":   {[]*v1alpha1.Resource{netBIOS(long)}, "too long for NetBIOS"},
+		"NetBIOS, two names":   {[]*v1alpha1.Resource{netBIOS("files"), share("b", "", long)}, "one NetBIOS name"},
 		"two domains":          {[]*v1alpha1.Resource{share("a", "ad.test", "files"), share("b", "other.test", "files")}, "b: spec.fileShare.smb.domain"},
 		"two names":            {[]*v1alpha1.Resource{share("a", "ad.test", "files"), share("b", "", long)}, "b: spec.dependsOn"},
 	} {

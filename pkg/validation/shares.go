@@ -30,7 +30,7 @@ func shares(s *scope) []Finding {
 		field, message := s.unusableShare(r)
 		return aboutResource(r, field, v1alpha1.ReasonInvalid, message), message != ""
 	}))
-	return slices.Concat(found, s.note(s.shareNamesTwice()), s.note(s.shareDomains()), s.note(s.shareIdentities()),
+	return slices.Concat(found, s.note(s.shareNamesTwice()), s.note(s.shareDomains()), s.note(s.netBIOSNames()), s.note(s.shareIdentities()),
 		s.sharesWithoutCommonDisk())
 }
 

@@ -73,7 +73,7 @@ func (samba) Prepare(ctx context.Context, srv *backend.Server, share *backend.Sh
 		if err := prepareAccounts(srv, id, &share.Spec, users, usersErr); err != nil {
 			return err
 		}
-		if missing := missingForDomain(&share.Spec); len(missing) > 0 {
+		if missing := append(missingForDomain(&share.Spec), missingForNetBIOS(&share.Spec)...); len(missing) > 0 {
 			return errors.New(missing[0].Message)
 		}
 		if err := prepareDomain(ctx, srv, id, share, inst); err != nil {
@@ -106,6 +106,9 @@ func (samba) Start(ctx context.Context, srv *backend.Server) error {
 		return err
 	}
 	if err := run.Member.start(ctx, srv); err != nil {
+		return err
+	}
+	if err := startNetBIOS(srv, run); err != nil {
 		return err
 	}
 	if err := spawnServer(srv, run); err != nil {
@@ -184,7 +187,7 @@ func (samba) Apply(ctx context.Context, srv *backend.Server, before []backend.Sh
 		if err != nil {
 			return err
 		}
-		if err := restartFor(srv, run.Member); err != nil {
+		if err := errors.Join(restartFor(srv, run.Member), restartForNetBIOS(srv, run, before)); err != nil {
 			return err
 		}
 		if err := remapGroupSIDs(ctx, srv, id, run); err != nil {
@@ -230,7 +233,11 @@ func (samba) Probe(ctx context.Context, srv *backend.Server, share *backend.Shar
 }
 
 func (samba) Maintain(ctx context.Context, srv *backend.Server, share *backend.Share, _ *resourcetype.Instance) error {
-	return errors.Join(checkMounts(srv), maintainUsers(ctx, srv, share), maintainDomain(ctx, srv, &share.Spec))
+	err := errors.Join(checkMounts(srv), maintainUsers(ctx, srv, share), maintainDomain(ctx, srv, &share.Spec))
+	if errors.Is(err, backend.ErrOutdated) {
+		return err // the update must not wait for NetBIOS
+	}
+	return errors.Join(err, checkNetBIOS(ctx, srv, share))
 }
 
 // maintainUsers applies changes of the users' Secret. smbd reads the account files at each logon, so it needs no reload.

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -62,6 +63,11 @@ func (m *member) join(ctx context.Context, srv *backend.Server, id *identity, sh
 	if _, err := m.net(ctx, dir, nil, "setlocalsid", id.SID); err != nil {
 		return err
 	}
+	if !smbconf.Options(&share.Spec).Domain.TakeOverAccount {
+		if err := m.claimAccount(ctx, srv, dir, credentials); err != nil {
+			return err
+		}
+	}
 	args := []string{"ads", "join", "--no-dns-updates", "dnshostname=" + m.hostName()}
 	if unit := smbconf.Options(&share.Spec).Domain.OrganizationalUnit; unit != "" {
 		args = append(args, "createcomputer="+unit)
@@ -82,7 +88,31 @@ func (m *member) join(ctx context.Context, srv *backend.Server, id *identity, sh
 	if err := durable.Replace(m.secretsPath(srv), secrets, 0o600); err != nil {
 		return fmt.Errorf("saving the machine account: %w", err)
 	}
-	return nil
+	return os.RemoveAll(m.claimPath(srv))
+}
+
+// claimPath is an empty file on the group's disk. It says that the account, if it exists, is from an unfinished join of this server.
+func (m *member) claimPath(srv *backend.Server) string {
+	return filepath.Join(srv.StateDir, "joining-"+m.key())
+}
+
+// joinedHost matches the attribute that a join sets. An account that an administrator has created in advance lacks it.
+var joinedHost = regexp.MustCompile(`(?mi)^dNSHostName: (.+)$`)
+
+// claimAccount refuses an account with which a machine has joined, because the join would reset that machine's password.
+func (m *member) claimAccount(ctx context.Context, srv *backend.Server, dir string, credentials []string) error {
+	if _, err := os.Lstat(m.claimPath(srv)); err == nil {
+		return nil
+	}
+	entry, err := m.net(ctx, dir, credentials, "ads", "search", "(sAMAccountName="+m.Name+"$)", "dNSHostName")
+	if err != nil {
+		return fmt.Errorf("looking for an existing account: %w%s", err, joinAdvice(err.Error()))
+	}
+	if host := joinedHost.FindStringSubmatch(entry); host != nil {
+		return fmt.Errorf("the computer account %s$ belongs to the machine %q: choose another network name, or set smb.domain.takeOverAccount "+
+			"if this server replaces that machine", m.Name, host[1])
+	}
+	return durable.Replace(m.claimPath(srv), nil, 0o600)
 }
 
 // joinCredentials returns the environment that gives net its user and password. It reads the Secret only now, so that no host
@@ -110,6 +140,9 @@ func joinCredentials(ctx context.Context, srv *backend.Server, share *backend.Sh
 func joinAdvice(message string) string {
 	for _, known := range []struct{ text, advice string }{
 		{"logon is invalid", "check username and password in the Secret of joinSecretRef"},
+		{"preauthentication failed", "check username and password in the Secret of joinSecretRef"},
+		{"invalid credentials", "check username and password in the Secret of joinSecretRef"},
+		{"no logon servers", "check smb.domain.realm, and that this host's DNS servers know the domain"},
 		{"clock skew", "synchronise this host's clock with the domain controller's"},
 		{"time difference", "synchronise this host's clock with the domain controller's"},
 		{"failed to find dc", "check smb.domain.realm, and that this host's DNS servers know the domain"},

@@ -19,7 +19,7 @@ import (
 var software = &backend.Software{Name: "Samba", Flag: "--version", Oldest: backend.Version{Major: 4, Minor: 15}}
 
 func (samba) Check(ctx context.Context, spec *v1alpha1.FileShare) []resourcetype.Problem {
-	return slices.Concat(missingParts(), missingForDomain(spec), software.Check(ctx, findProgram("smbd")))
+	return slices.Concat(missingParts(), missingForDomain(spec), missingForNetBIOS(spec), software.Check(ctx, findProgram("smbd")))
 }
 
 // versionSettings returns the global settings that not all versions know.
