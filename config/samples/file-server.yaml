@@ -1,6 +1,6 @@
 # An active/active file server: two groups, each with its own disk, address, name and users, an SMB share and an NFS share.
 # sales runs on node-b and design on node-c. If either host fails, both groups run on the other one, and they part again when
-# it returns. Every host needs the Debian packages samba, samba-vfs-modules, libnss-wrapper, nfs-ganesha and
+# it returns. Every host needs the Debian packages samba, samba-vfs-modules, nfs-ganesha and
 # nfs-ganesha-vfs, with their own services disabled.
 #
 # Change the passwords, then apply the file to the demo cluster with `kubectl apply -f config/samples/file-server.yaml`.
@@ -94,7 +94,7 @@ spec:
     path: /srv/quorate/sales/data
     shareName: data
     clients: [{client: 10.77.2.0/24}]
-    nfs: {leaseSeconds: 15} # after a failover, clients wait at most this long for others to reclaim their locks
+    nfs: {leaseSeconds: 10} # after a failover, clients wait at most this long for others to reclaim their locks
 ---
 apiVersion: quorate.io/v1alpha1
 kind: ResourceGroup
@@ -156,4 +156,4 @@ spec:
     path: /srv/quorate/design/data
     shareName: data
     clients: [{client: 10.77.2.0/24}]
-    nfs: {leaseSeconds: 15} # after a failover, clients wait at most this long for others to reclaim their locks
+    nfs: {leaseSeconds: 10} # after a failover, clients wait at most this long for others to reclaim their locks

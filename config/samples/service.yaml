@@ -1,32 +1,28 @@
-# A web server that is a systemd service of the hosts, with an address of its own. On both hosts: apt-get install nginx, then
-# systemctl disable --now nginx. The Cluster must allow the types:
-#   allowedResourceTypes: [{name: web, namespaces: [web], types: [GenericService, IPAddress]}]
-apiVersion: v1
-kind: Namespace
-metadata: {name: web}
----
+# nginx as a systemd service of the hosts, with a virtual IP. On every host: apt-get install nginx, then
+# systemctl disable --now nginx. Apply it to the demo cluster with `kubectl apply -f config/samples/service.yaml`. For another
+# cluster, change clusterName, the namespace and the address, and allow the types GenericService and IPAddress.
 apiVersion: quorate.io/v1alpha1
 kind: ResourceGroup
-metadata: {name: front, namespace: web}
+metadata: {name: nginx, namespace: demo}
 spec:
-  clusterName: prod
+  clusterName: demo
   description: The web server
 ---
 apiVersion: quorate.io/v1alpha1
 kind: Resource
-metadata: {name: front-ip, namespace: web}
+metadata: {name: nginx-ip, namespace: demo}
 spec:
-  groupName: front
+  groupName: nginx
   type: IPAddress
-  ipAddress: {network: lan, address: 192.168.7.70/24}
+  ipAddress: {network: lan, address: 10.77.2.163/24}
 ---
 apiVersion: quorate.io/v1alpha1
 kind: Resource
-metadata: {name: front-nginx, namespace: web}
+metadata: {name: nginx-service, namespace: demo}
 spec:
-  groupName: front
+  groupName: nginx
   type: GenericService
-  dependsOn: [{name: front-ip}]
+  dependsOn: [{name: nginx-ip}]
   health:
-    looksAlive: {http: {host: 192.168.7.70, port: 80, path: /}}
+    looksAlive: {http: {host: 10.77.2.163, port: 80, path: /}}
   genericService: {unit: nginx.service}

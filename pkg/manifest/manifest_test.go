@@ -156,6 +156,7 @@ func TestBetween(t *testing.T) {
 func TestSamples(t *testing.T) {
 	for name, patterns := range map[string][]string{
 		"demo": {"demo/*.yaml"}, "two-node": {"two-node/*.yaml"}, "three-plus-one": {"three-plus-one/*.yaml"},
+		"more for the demo": {"demo/*.yaml", "service.yaml", "wins.yaml", "balancer-mixed.yaml"},
 		"added to the demo": {
 			"demo/*.yaml", "load-balanced.yaml", "postgresql-process.yaml", "postgresql-ocf.yaml", "licence-server.yaml", "dhcp.yaml", "file-sync.yaml",
 		},

@@ -56,4 +56,4 @@ spec:
     path: /srv/quorate/files/data
     shareName: data
     clients: [{client: 10.77.2.0/24}]
-    nfs: {leaseSeconds: 15} # after a failover, clients wait at most this long for others to reclaim their locks
+    nfs: {leaseSeconds: 10} # after a failover, clients wait at most this long for others to reclaim their locks

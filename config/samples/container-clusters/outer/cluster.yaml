@@ -20,7 +20,7 @@ spec:
     containerClusterSupport: true # whoever can create Resources in the namespace is root on the hosts
     mountRoots: [/srv/quorate]
     exclusivePaths: true
-    devices: [/array/disk-1.img, /array/disk-2.img]
+    devices: [/array/disk-1.img, /array/disk-2.img, /array/disk-3.img, /array/disk-4.img]
 ---
 apiVersion: quorate.io/v1alpha1
 kind: QuorumConfig
