@@ -215,7 +215,13 @@ func (p *planner) lossText(g *groupState) string {
 	return g.Assignment.Node + " is down"
 }
 
+// nodeFailure is nil if the owner is back after a planned shutdown.
 func (p *planner) nodeFailure(g *groupState) *model.Failure {
+	owner := &p.nodes[g.owner]
+	planned := owner.LastShutdown != 0 && owner.LastShutdown == g.Assignment.Generation
+	if planned && owner.member {
+		return nil
+	}
 	return &model.Failure{Kind: model.FailureNode, Node: g.Assignment.Node, Time: p.now}
 }
 
