@@ -3,6 +3,7 @@ package auditor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +21,8 @@ import (
 type Options struct {
 	// Cluster is the Cluster's name; "demo" if empty.
 	Cluster string
+	// ForeignHosts are hosts of the lab that belong to another cluster.
+	ForeignHosts []string
 	// Interval between looks; 500 ms if zero.
 	Interval time.Duration
 	// Tell is called with each finding as soon as it is certain; nil tells nobody.
@@ -57,7 +60,7 @@ func Start(ctx context.Context, l *lab.Lab, o Options) (*Beside, error) {
 	b := &Beside{cancel: cancel, done: make(chan struct{}), auditor: audit.New(audit.Options{})}
 	collectors := &collect.Collectors{
 		API:   (&apiobjects.Reader{Client: api, Cluster: o.Cluster}).Objects,
-		Hosts: func(ctx context.Context) ([]audit.Host, []audit.Unseen) { return hosts(ctx, l) },
+		Hosts: func(ctx context.Context) ([]audit.Host, []audit.Unseen) { return hosts(ctx, l, o.ForeignHosts) },
 		Disks: func(ctx context.Context, _ *snapshot.Objects) ([]audit.Disk, []audit.Unseen) { return disks(ctx, l) },
 		Addresses: func(ctx context.Context, o *snapshot.Objects) ([]audit.Answer, []audit.Unseen) {
 			return answers(ctx, l, o)
@@ -108,8 +111,8 @@ func (b *Beside) Stop() *audit.Verdict {
 	return b.Verdict()
 }
 
-// hosts looks at every host that has power.
-func hosts(ctx context.Context, l *lab.Lab) ([]audit.Host, []audit.Unseen) {
+// hosts looks at every host of the cluster that has power.
+func hosts(ctx context.Context, l *lab.Lab, foreign []string) ([]audit.Host, []audit.Unseen) {
 	status, err := l.Status(ctx)
 	if err != nil {
 		return nil, []audit.Unseen{{Source: audit.SourceHosts, Message: err.Error()}}
@@ -117,7 +120,7 @@ func hosts(ctx context.Context, l *lab.Lab) ([]audit.Host, []audit.Unseen) {
 	var all []audit.Host
 	var unseen []audit.Unseen
 	for _, h := range status.Hosts {
-		if len(h.Paths) == 0 || h.State == protocol.HostDown {
+		if len(h.Paths) == 0 || h.State == protocol.HostDown || slices.Contains(foreign, h.Name) {
 			continue // the client and the API server have no groups, and a dead host has nothing
 		}
 		facts, err := host(ctx, l, h.Name)

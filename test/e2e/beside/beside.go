@@ -20,10 +20,10 @@ func Audit(t *testing.T, l *lab.Lab) {
 	AuditCluster(t, l, "demo")
 }
 
-// AuditCluster is Audit for a Cluster of another name.
-func AuditCluster(t *testing.T, l *lab.Lab, cluster string) {
+// AuditCluster is Audit for a Cluster of another name, or for one that does not include all hosts of the lab.
+func AuditCluster(t *testing.T, l *lab.Lab, cluster string, foreignHosts ...string) {
 	t.Helper()
-	beside, err := auditor.Start(context.Background(), l, auditor.Options{Cluster: cluster})
+	beside, err := auditor.Start(context.Background(), l, auditor.Options{Cluster: cluster, ForeignHosts: foreignHosts})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,8 @@ func newCluster(plane *innerPlane, name, address, firstHost, secondHost string) 
 }
 
 func TestContainerClusters(t *testing.T) {
-	c := bed.Begin(t)
+	c := bed.BeginUnaudited(t, "replaced by an audit of the outer cluster's two hosts")
+	beside.AuditCluster(t, c.Lab, "demo", physicalHost)
 	prepareHosts(c)
 	plane := startInnerPlane(c)
 
@@ -60,6 +61,7 @@ func TestContainerClusters(t *testing.T) {
 		inner.stopOwner(c)
 		inner.stopAll(c)
 	})
+	c.Step("host and container", func(c *e2etest.Test) { hostAndContainer(c, plane) })
 	c.Step("two hosts", func(c *e2etest.Test) {
 		inner := newCluster(plane, "blog", "10.77.2.180", "node-a", "node-b")
 		inner.create(c, "two-hosts")
@@ -75,6 +77,12 @@ func TestContainerClusters(t *testing.T) {
 // create applies a sample, and waits until the inner cluster can survive the loss of a node.
 func (inner *cluster) create(c *e2etest.Test, sample string) {
 	c.Helper()
+	inner.apply(c, sample)
+	inner.settle(c)
+}
+
+func (inner *cluster) apply(c *e2etest.Test, sample string) {
+	c.Helper()
 	c.OnFailure(inner.logNodes)
 	// The lab shares the machine's kernel, so no agent in it may even try a real reset. The package scsi tests that in a guest.
 	edit := strings.NewReplacer(append(inner.edits, "[quorate-agent, run,", "[quorate-agent, run, --sysrq-trigger=,")...)
@@ -88,7 +96,6 @@ func (inner *cluster) create(c *e2etest.Test, sample string) {
 		c.Host(host).Run(`mkdir -p $1; printf %s "$2" >$1/kubeconfig`, "/srv/quorate/nodes/"+node+"/etc", kubeconfig)
 	}
 	c.Apply(read("containers.yaml"))
-	inner.settle(c)
 }
 
 func (inner *cluster) logNodes(c *e2etest.Test) {
@@ -128,6 +135,9 @@ func (inner *cluster) visit(c *e2etest.Test) beside.Visit {
 		c.Fatalf("%s counts %d visits after %d were acknowledged", v.Host, v.Count, inner.visits)
 	}
 	inner.visits = v.Count
+	if v.Host == physicalHost { // the page gives the host name, which only in a container is that of the node
+		v.Host = physicalNode
+	}
 	return v
 }
 
@@ -202,7 +212,7 @@ func (inner *cluster) preemptOwner(c *e2etest.Test) {
 	inner.freeze(c, owner)
 	inner.failsOver(c, owner)
 	_, err := c.Host(inner.hosts[owner]).Try(
-		"echo late | dd conv=fsync of=/proc/$(head -n 1 " + cgroup(c, owner) + "/init/cgroup.procs)/root/srv/quorate/blog/late")
+		"echo late | dd conv=fsync of=/proc/$(head -n 1 " + cgroup(c, owner) + "/init/cgroup.procs)/root/srv/quorate/" + inner.site.Group + "/late")
 	if err == nil || !strings.Contains(err.Error(), "Input/output error") && !strings.Contains(err.Error(), "Read-only") {
 		c.Errorf("a write through the old owner's mount: %v", err)
 	}

@@ -32,9 +32,15 @@ const (
 	samples = config + "/samples/container-clusters"
 )
 
-var bed = &e2etest.Suite{Options: lab.Options{Name: "nested", Hosts: 2}, Samples: "container-clusters/outer", Timeout: 8 * time.Minute}
+var bed = &e2etest.Suite{Timeout: 10 * time.Minute}
 
-func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
+func TestMain(m *testing.M) {
+	os.Exit(beside.Main(m, lab.Options{Name: "nested", Hosts: 3}, samples+"/outer", func(ctx context.Context, b *beside.Bed) error {
+		b.Hosts = b.Hosts[:2] // physicalHost is not in the outer cluster
+		bed.Bed = b
+		return b.Home(ctx)
+	}))
+}
 
 // prepareHosts gives each host a bridge on the clients' network, containerd and the nodes' image.
 func prepareHosts(c *e2etest.Test) {
@@ -56,6 +62,7 @@ func nodeImage(c *e2etest.Test) containertest.Image {
 	for _, program := range []string{"quorate-agent", "quorate-visits"} {
 		image.Files["bin/"+program] = filepath.Join(os.Getenv("QUORATE_BIN"), program)
 	}
+	image.Files["opt/quorate/bin/quorate-visits"] = image.Files["bin/quorate-visits"]
 	for _, tool := range []string{"mkfs.ext4", "e2fsck", "resize2fs"} {
 		image.Files["bin/"+tool] = "/sbin/" + tool
 		out, err := exec.CommandContext(c.Ctx, "ldd", "/sbin/"+tool).Output()
@@ -109,7 +116,7 @@ func startInnerPlane(c *e2etest.Test) *innerPlane {
 	return p
 }
 
-// innerObjects are the Lease witness of wiki and the heartbeat key of blog.
+// innerObjects are the Lease witness of wiki and the heartbeat keys of blog and forum.
 const innerObjects = `
 {apiVersion: v1, kind: Namespace, metadata: {name: quorate-witness}}
 ---
@@ -117,10 +124,12 @@ const innerObjects = `
 ---
 {apiVersion: v1, kind: Secret, metadata: {name: blog-heartbeat-key, namespace: quorate-system}, stringData: {key: 0123456789abcdef0123456789abcdef}}
 ---
+{apiVersion: v1, kind: Secret, metadata: {name: forum-heartbeat-key, namespace: quorate-system}, stringData: {key: fedcba9876543210fedcba9876543210}}
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: inner-secrets, namespace: quorate-system}
-rules: [{apiGroups: [""], resources: [secrets], resourceNames: [blog-heartbeat-key, demo-witness], verbs: [get, list, watch]}]
+rules: [{apiGroups: [""], resources: [secrets], resourceNames: [blog-heartbeat-key, forum-heartbeat-key, demo-witness], verbs: [get, list, watch]}]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
