@@ -85,6 +85,7 @@ func TestParameterRefusals(t *testing.T) {
 		"name ttl":               {param("NetworkName", "networkName", `{name: a, dns: {server: s, zone: z, ttl: 10ms}}`), []string{"spec.networkName.dns.ttl"}},
 		"name server":            {param("NetworkName", "networkName", `{name: a, dns: {server: "ns 1", zone: z}}`), []string{"spec.networkName.dns.server"}},
 		"name server's port":     {param("NetworkName", "networkName", `{name: a, dns: {server: "ns1:dns", zone: z}}`), []string{"spec.networkName.dns.server"}},
+		"name signed twice":      {param("NetworkName", "networkName", `{name: a, dns: {server: s, zone: z, tsigSecretRef: {name: a}, kerberos: {secretRef: {name: b}}}}`), []string{"one signature"}},
 		"name zone":              {param("NetworkName", "networkName", `{name: a, dns: {server: s, zone: "a..b"}}`), []string{"spec.networkName.dns.zone"}},
 		"share protocol":         {param("FileShare", "fileShare", `{protocol: FTP, path: /a, shareName: a}`), []string{"spec.fileShare.protocol"}},
 		"share root":             {param("FileShare", "fileShare", `{protocol: NFS, path: /a, shareName: a, dfsRoot: true}`), []string{"spec.fileShare.dfsRoot"}},

@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -43,6 +44,8 @@ type Suite struct {
 	Samples string
 	// SampleFiles replaces Samples with single files, for example a cluster without its groups.
 	SampleFiles []string
+	// ForeignHosts are hosts of the lab that are not nodes of its cluster. They are left out of Hosts and of the audit.
+	ForeignHosts []string
 	// Sites are moved to their home nodes when the lab starts, and before each test.
 	Sites []beside.Site
 	// Timeout limits each test. The default is four minutes.
@@ -141,6 +144,7 @@ func (s *Suite) boot(ctx context.Context, manifests string) error {
 	for i := range o.Hosts {
 		s.Hosts = append(s.Hosts, fmt.Sprintf("node-%c", 'a'+i))
 	}
+	s.Hosts = slices.DeleteFunc(s.Hosts, func(host string) bool { return slices.Contains(s.ForeignHosts, host) })
 	return nil
 }
 
@@ -203,7 +207,7 @@ func (s *Suite) stop(code *int) {
 func (s *Suite) Begin(t *testing.T) *Test {
 	t.Helper()
 	c := s.begin(t)
-	beside.Audit(t, s.Lab)
+	beside.AuditCluster(t, s.Lab, "demo", s.ForeignHosts...)
 	return c
 }
 

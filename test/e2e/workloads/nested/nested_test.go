@@ -40,8 +40,7 @@ func newCluster(plane *innerPlane, name, address, firstHost, secondHost string) 
 }
 
 func TestContainerClusters(t *testing.T) {
-	c := bed.BeginUnaudited(t, "replaced by an audit of the outer cluster's two hosts")
-	beside.AuditCluster(t, c.Lab, "demo", physicalHost)
+	c := bed.Begin(t)
 	prepareHosts(c)
 	plane := startInnerPlane(c)
 

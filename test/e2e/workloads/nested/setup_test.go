@@ -32,15 +32,12 @@ const (
 	samples = config + "/samples/container-clusters"
 )
 
-var bed = &e2etest.Suite{Timeout: 10 * time.Minute}
-
-func TestMain(m *testing.M) {
-	os.Exit(beside.Main(m, lab.Options{Name: "nested", Hosts: 3}, samples+"/outer", func(ctx context.Context, b *beside.Bed) error {
-		b.Hosts = b.Hosts[:2] // physicalHost is not in the outer cluster
-		bed.Bed = b
-		return b.Home(ctx)
-	}))
+var bed = &e2etest.Suite{
+	Options: lab.Options{Name: "nested", Hosts: 3}, ForeignHosts: []string{physicalHost},
+	Samples: "container-clusters/outer", Timeout: 8 * time.Minute,
 }
+
+func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
 // prepareHosts gives each host a bridge on the clients' network, containerd and the nodes' image.
 func prepareHosts(c *e2etest.Test) {
