@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/quorate/quorate/test/internal/fileserver"
@@ -42,6 +43,7 @@ func TestConsoleShareFailover(t *testing.T) {
 	u.inspects("overview-after-failover")
 	if file := os.Getenv("QUORATE_PICTURE"); file != "" { // make screenshot
 		c.Must(u.SaveSVG(c.Ctx, file))
+		saveSimulationPictures(signIn(c, "-f", samples+"demo"), filepath.Join(filepath.Dir(file), "images"))
 	}
 
 	u.clicks(`#recent a[href^="/failovers/demo/sales/"]`)
@@ -52,6 +54,15 @@ func TestConsoleShareFailover(t *testing.T) {
 	u.inspects("failover")
 	u.opens("/shares")
 	u.sees("main", "sales", "10.77.2.181", heir)
+}
+
+// saveSimulationPictures saves the pictures of docs/how-to/console.md in dir.
+func saveSimulationPictures(u user, dir string) {
+	u.c.Helper()
+	u.opens("/groups/demo/shop")
+	u.c.Must(u.SaveSVG(u.c.Ctx, filepath.Join(dir, "console-group.svg")))
+	u.opens("/actions/drain/nodes/node-a")
+	u.c.Must(u.SaveSVG(u.c.Ctx, filepath.Join(dir, "console-preview.svg")))
 }
 
 func createShare(u user) {
@@ -68,6 +79,8 @@ func createShare(u user) {
 		}
 		u.inspects("wizard-with-error")
 		u.types("address", "10.77.2.181")
+		// The fields below move up when the error disappears, and a click at that moment would miss.
+		u.c.Must(u.Await(`!document.querySelector("[name=address][aria-invalid=true]")`))
 		u.types("disk", "/array/disk-3.img")
 		u.types("format-size", "64Mi")
 		u.sees("#manifests", "address: 10.77.2.181/24", "size: 64Mi", "type: FileShare")
