@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/lab"
 )
 
 var everySecond = &metav1.Duration{Duration: time.Second}
@@ -87,7 +88,8 @@ func TestDFS(t *testing.T) {
 	defer func() { c.Must(c.Cluster.Delete(c.Ctx, r)) }()
 	expect(c, ok, alice, root, `cd "Current Work"; put /etc/passwd by-link`)
 	expect(c, ok, alice, root, `cd "current work"; put /etc/passwd other-case`)
-	onDisk(c, files, "cmp /etc/passwd docs/by-link; cmp /etc/passwd docs/other-case")
+	sent := c.Host(lab.Client).Run("cksum </etc/passwd")
+	onDisk(c, files, `test "$(cksum <docs/by-link)" = "`+sent+`"; cmp docs/by-link docs/other-case`)
 	patch(c, archive.Name+"-root", `{"fileShare":{"dfsLinks":null}}`)
 	awaitReply(c, "NT_STATUS_OBJECT_NAME_NOT_FOUND", alice, root, `cd "Current Work"`)
 }
