@@ -146,6 +146,10 @@ test-replicated: ## All test-replicated suites.
 test-contract: ## All test-contract suites: one table of rules against every resource type.
 	@hack/test-full.sh $(filter test-contract-%,$(SUITES))
 
+.PHONY: test-standalone
+test-standalone: ## All test-standalone suites: clusters without an outside Kubernetes.
+	@hack/test-full.sh $(filter test-standalone-%,$(SUITES))
+
 .PHONY: test-debian13
 test-debian13: ## All test-debian13 suites: Debian 13 hosts, alone and together with Debian 12.
 	@hack/test-full.sh $(filter test-debian13-%,$(SUITES))
