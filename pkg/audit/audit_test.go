@@ -101,6 +101,23 @@ func TestHealthyMove(t *testing.T) {
 	w.nothing("a move")
 }
 
+// mounting leaves only the address of the group shop online.
+func (w *world) mounting() {
+	for _, r := range w.of("shop") {
+		if r.Spec.IPAddress == nil {
+			r.Status.State, r.Status.Reason = v1alpha1.ResourceOnlinePending, "Starting"
+		}
+	}
+}
+
+func TestAddressMayStartDuringFsck(t *testing.T) {
+	w := newWorld(t)
+	w.pass(time.Second)
+	w.mounting()
+	w.pass(10 * time.Second)
+	w.nothing("a reserved disk is being checked")
+}
+
 func TestOutagesAreNoFindings(t *testing.T) {
 	w := newWorld(t)
 	w.pass(time.Second)
@@ -225,6 +242,12 @@ func TestViolations(t *testing.T) {
 		"without its disk": {
 			plant:     func(w *world) { w.of("shop")[0].Status.State = v1alpha1.ResourceFailed },
 			invariant: "S6", object: "Resource demo/shop-web", message: "shop-disk is not Online", after: 2 * time.Second,
+		},
+		"an address before its group's disk is reserved": {
+			plant: func(w *world) {
+				w.mounting()
+				w.disks["/array/1"].Holder = key(w.t, 2, 1)
+			}, invariant: "S6", object: "Resource demo/shop-ip", message: "disk shop-disk of the group", after: 2 * time.Second,
 		},
 		"not a possible owner": {
 			plant:     func(w *world) { w.of("shop")[0].Spec.PossibleOwners = []string{"b"} },

@@ -100,6 +100,11 @@ func witnessElsewhere(s *scene) []suspicion {
 		within(3 * s.options.Motion)}
 }
 
+// isOwners reports whether the key belongs to the group's current assignment.
+func (s *scene) isOwners(g *groupScene, k reservation.Key) bool {
+	return s.ours(k) && k.Node() == g.assigned.ID && k.Epoch() == g.assigned.Epoch
+}
+
 // holderWrong: while a disk is Online, its reservation is the owner's, at the assignment's epoch, of type 5 (O15, O16, S2).
 func holderWrong(s *scene) []suspicion {
 	var all []suspicion
@@ -108,9 +113,8 @@ func holderWrong(s *scene) []suspicion {
 			return
 		}
 		holder := d.Status.Holder
-		right := s.ours(holder) && holder.Node() == g.assigned.ID && holder.Epoch() == g.assigned.Epoch
 		switch {
-		case !right:
+		case !s.isOwners(g, holder):
 			all = append(all, s.suspect("S2", resourceObject(r), fmt.Sprint("holder ", holder, g.assigned.Epoch),
 				fmt.Sprintf("it is Online on %s at epoch %d, but its disk is held by %s", g.assigned.Node, g.assigned.Epoch, describe(holder)),
 				fmt.Sprintf("Check the agent of %s, which takes the disk offline when it detects the loss; "+

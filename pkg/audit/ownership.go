@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/policy"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -165,8 +166,9 @@ func (a *Auditor) before(g *groupScene, node, class string) (epoch model.Epoch, 
 	return 0, false
 }
 
-// dependenciesMissing is S6: a resource is online only with what it depends on, and with the disks of its group, on the same node.
+// dependenciesMissing is S6: a resource is online only with what it depends on, and with the disks of its group reserved, on the same node.
 func dependenciesMissing(s *scene) []suspicion {
+	reserved := s.reservedDisks()
 	var all []suspicion
 	for _, g := range s.groups {
 		for _, r := range g.resources {
@@ -174,7 +176,7 @@ func dependenciesMissing(s *scene) []suspicion {
 				if !g.onlineOn(r, node) || g.DeletionTimestamp != nil || r.DeletionTimestamp != nil {
 					continue
 				}
-				for _, missing := range g.missingFor(r, node) {
+				for _, missing := range g.missingFor(r, node, reserved) {
 					all = append(all, s.suspect("S6", resourceObject(r), fmt.Sprint(missing, g.epochAt(node)),
 						"it is Online without a dependency: "+missing,
 						"Find out why the dependency stopped: kubectl describe res -n "+g.Namespace,
@@ -186,8 +188,24 @@ func dependenciesMissing(s *scene) []suspicion {
 	return all
 }
 
+// reservedDisks returns the disks that their group's owner has reserved. Resources that do not depend on a disk start while it is
+// being checked and mounted (O12). The disk's own reservation counts before its status.
+func (s *scene) reservedDisks() map[*v1alpha1.Resource]bool {
+	reserved := map[*v1alpha1.Resource]bool{}
+	for _, g := range s.groups {
+		for _, r := range g.resources {
+			current := r.Status.Node == g.assigned.Node && r.Status.Epoch == int64(g.assigned.Epoch)
+			reserved[r] = current && r.Status.Reason == string(lifecycle.ReasonStarting)
+		}
+	}
+	s.eachDisk(func(g *groupScene, r *v1alpha1.Resource, d *Disk) {
+		reserved[r] = s.isOwners(g, d.Status.Holder) && r.Status.State != v1alpha1.ResourceFailed
+	})
+	return reserved
+}
+
 // missingFor says what of a resource's dependencies, and of its group's disks, is not online on the node.
-func (g *groupScene) missingFor(r *v1alpha1.Resource, node string) []string {
+func (g *groupScene) missingFor(r *v1alpha1.Resource, node string, reserved map[*v1alpha1.Resource]bool) []string {
 	var missing []string
 	find := func(name string) *v1alpha1.Resource {
 		i := slices.IndexFunc(g.resources, func(o *v1alpha1.Resource) bool { return o.Name == name })
@@ -206,6 +224,9 @@ func (g *groupScene) missingFor(r *v1alpha1.Resource, node string) []string {
 		}
 	}
 	for _, o := range g.resources {
+		if reserved[o] {
+			continue
+		}
 		named := slices.ContainsFunc(r.Spec.DependsOn, func(d v1alpha1.Dependency) bool {
 			return d.Name == o.Name || slices.Contains(d.AnyOf, o.Name)
 		})
