@@ -33,7 +33,7 @@ func Moments(g *v1alpha1.ResourceGroup, e *v1alpha1.HistoryEntry) []Moment {
 	if e.Kind == v1alpha1.HistoryFailover {
 		return failover(object, e)
 	}
-	text := fmt.Sprintf("planned move from %s to %s: %s", cmp.Or(e.From, "no node"), cmp.Or(e.To, "no node"), e.Outcome)
+	text := fmt.Sprintf("planned move%s: %s", route(e), e.Outcome)
 	if e.Message != "" {
 		text += ", " + e.Message
 	}
@@ -46,4 +46,15 @@ func Moments(g *v1alpha1.ResourceGroup, e *v1alpha1.HistoryEntry) []Moment {
 		})
 	}
 	return list
+}
+
+// route names the nodes of a move. It omits the target of a failed move that has ended where it began.
+func route(e *v1alpha1.HistoryEntry) (text string) {
+	if e.From != "" {
+		text = " from " + e.From
+	}
+	if e.To != "" && e.To != e.From {
+		text += " to " + e.To
+	}
+	return text
 }

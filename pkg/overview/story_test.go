@@ -95,3 +95,11 @@ func TestTreeOfOddities(t *testing.T) {
 		t.Errorf("a circle is shown as %+v", tree.Resources)
 	}
 }
+
+func TestRouteOfAMove(t *testing.T) {
+	for want, e := range map[string]v1alpha1.HistoryEntry{" from a to b": {From: "a", To: "b"}, " from a": {From: "a", To: "a"}, " to b": {To: "b"}} {
+		if got := route(&e); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -18,6 +18,9 @@ func NotReady(conditions []metav1.Condition) string {
 	if c == nil || c.Status == metav1.ConditionTrue {
 		return ""
 	}
+	if c.Message == c.Reason {
+		return c.Reason
+	}
 	return strings.Trim(c.Reason+": "+c.Message, ": ")
 }
 
