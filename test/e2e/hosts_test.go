@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -13,6 +14,7 @@ import (
 // host does.
 func TestHostKill(t *testing.T) {
 	c := bed.Begin(t)
+	leadFromNodeB(c)
 	before, there := c.Ask(shop), foretold(c, shop, "node-a")
 	p, checkNews := c.Watch(shop), keepsRunning(c, news)
 	c.PowerCut("node-a")
@@ -43,6 +45,17 @@ func TestHostKill(t *testing.T) {
 	}
 	c.Rejoin("node-a")
 	c.AwaitOnline(shop.Group, "node-a")
+}
+
+// leadFromNodeB makes sure that a manager decides about the loss of node-a. If the leader died with it, the hosts would (J12).
+func leadFromNodeB(c *e2etest.Test) {
+	c.Helper()
+	c.Must(c.StopProcess(c.Ctx, "node-a", "manager"))
+	c.Await("the manager on node-b leads", func(ctx context.Context) (bool, string, error) {
+		leader, err := c.Cluster.Leader(ctx, v1alpha1.SystemNamespace)
+		return leader == "node-b", leader, err
+	})
+	c.Must(c.StartProcess(c.Ctx, "node-a", "manager"))
 }
 
 // The host of the leading manager dies, with a group on it: the other manager leads at once.
