@@ -13,7 +13,12 @@ import (
 )
 
 func sortReports(reports []monitor.GroupReport) {
-	slices.SortFunc(reports, func(x, y monitor.GroupReport) int { return strings.Compare(x.Group.String(), y.Group.String()) })
+	slices.SortFunc(reports, func(x, y monitor.GroupReport) int {
+		if x.Group.Namespace == y.Group.Namespace { // the same order, without building two strings
+			return strings.Compare(x.Group.Name, y.Group.Name)
+		}
+		return strings.Compare(x.Group.String(), y.Group.String())
+	})
 }
 
 // observe gathers what statuses are made of.
