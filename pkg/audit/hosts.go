@@ -129,58 +129,40 @@ func (s *scene) left(g *groupScene, r *v1alpha1.Resource, h *Host, facts []strin
 // quorate reports whether the host has a current lease in a quorate view. A host rejoins only after it has stopped everything.
 func (h *Host) quorate() bool { return h.Lease != nil && h.Lease.Left > 0 && h.Lease.Acting }
 
-// processesOutside is S9 for a process that has a resource's command, and belongs to no resource. A process in any resource's cgroup or
-// unit is that resource's: it may be a child, a probe, or run an earlier spec. leftOver and recordless check the cgroups.
+// processesOutside is S9 for what nobody started through Quorate: a process with a resource's very command, in no control group of
+// the resource, nor of another one that has the same command.
 func processesOutside(s *scene) []suspicion {
+	commands := map[string]string{} // by the UID of the resource
+	for _, g := range s.groups {
+		for _, r := range g.resources {
+			if r.Spec.GenericApplication != nil {
+				commands[r.Identity()] = CommandHash(r.Spec.GenericApplication.Command)
+			}
+		}
+	}
 	var all []suspicion
-	for i := range s.Hosts {
-		h := &s.Hosts[i]
-		outside := s.unclaimedProcesses(h)
-		for _, g := range s.groups {
-			for _, r := range g.resources {
-				if r.Spec.GenericApplication == nil || h.Halted {
-					continue
-				}
-				for _, p := range outside[CommandHash(r.Spec.GenericApplication.Command)] {
-					all = append(all, s.runsOutside(g, r, h, p))
+	for _, g := range s.groups {
+		for _, r := range g.resources {
+			want, found := commands[r.Identity()]
+			if !found {
+				continue
+			}
+			for i := range s.Hosts {
+				h := &s.Hosts[i]
+				for _, p := range h.Processes {
+					if p.Command != want || commands[p.Resource] == want || h.Halted {
+						continue
+					}
+					fact := fmt.Sprintf("process %d (%s) has the resource's command, outside of its cgroup", p.PID, p.Name)
+					all = append(all, s.suspect("S9", resourceObject(r), fmt.Sprint("outside ", h.Node, p.PID),
+						fmt.Sprintf("its command runs on %s as process %d, which Quorate has not started", h.Node, p.PID),
+						fmt.Sprintf("Find out what started the process, and stop it: kill %d on %s", p.PID, h.Node),
+						append(onHost(h, []string{fact}), s.fromAPI("group %s is %s", g.key, g.owner()))...))
 				}
 			}
 		}
 	}
 	return all
-}
-
-// unclaimedProcesses returns the host's processes that belong to no resource, by command.
-func (s *scene) unclaimedProcesses(h *Host) map[string][]Process {
-	managed := map[string]bool{}
-	for _, g := range s.groups {
-		for _, r := range g.resources {
-			if service := r.Spec.GenericService; service != nil {
-				managed[service.Unit] = true
-			}
-		}
-	}
-	byCommand := map[string][]Process{}
-	for _, p := range h.Processes {
-		if p.Resource == "" && !managed[p.Unit] {
-			byCommand[p.Command] = append(byCommand[p.Command], p)
-		}
-	}
-	return byCommand
-}
-
-func (s *scene) runsOutside(g *groupScene, r *v1alpha1.Resource, h *Host, p Process) suspicion {
-	fact := fmt.Sprintf("process %d (%s) has the resource's command, outside of its cgroup", p.PID, p.Name)
-	found := s.suspect("S9", resourceObject(r), fmt.Sprint("outside ", h.Node, p.PID),
-		fmt.Sprintf("its command runs on %s as process %d, which Quorate has not started", h.Node, p.PID),
-		fmt.Sprintf("Find out what started the process, and stop it: kill %d on %s", p.PID, h.Node),
-		append(onHost(h, []string{fact}), s.fromAPI("group %s is %s", g.key, g.owner()))...)
-	if p.Unit == "" || p.Unit == "quorate-agent.service" {
-		return found
-	}
-	// Another service may use the same command line for something else.
-	found.finding.Advice = fmt.Sprintf("The process belongs to %s. If it is a second copy of the resource, stop it on %s", p.Unit, h.Node)
-	return found.notice()
 }
 
 // strangeMounts is S9 for what no Resource names any more: a mount below a directory that the Cluster keeps for disks.

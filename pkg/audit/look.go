@@ -121,8 +121,6 @@ type Process struct {
 	Resource string `json:"resource,omitempty"`
 	// Frozen says that the kernel has frozen that control group.
 	Frozen bool `json:"frozen,omitempty"`
-	// Unit is the systemd system service that it belongs to, if any.
-	Unit string `json:"unit,omitempty"`
 }
 
 // Record is the run state's word about one resource.

@@ -155,15 +155,3 @@ func FuzzExports(f *testing.F) {
 		}
 	})
 }
-
-func TestUnitOf(t *testing.T) {
-	for cgroups, want := range map[string]string{
-		"1:cpu:/\n0::/system.slice/web.service\n":           "web.service",
-		"0::/system.slice/system-web.slice/web@a.service\n": "web@a.service",
-		"0::/user.slice/user-0.slice/session-1.scope\n":     "",
-	} {
-		if got := unitOf(cgroups); got != want {
-			t.Errorf("%q: got %q", cgroups, got)
-		}
-	}
-}

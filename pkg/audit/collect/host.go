@@ -11,7 +11,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -174,18 +173,7 @@ func process(pid int) (audit.Process, bool) {
 		return audit.Process{}, false
 	}
 	arguments := strings.Split(strings.TrimSuffix(string(raw), "\x00"), "\x00")
-	cgroups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid)) // it may have exited
-	return audit.Process{PID: pid, Name: filepath.Base(arguments[0]), Command: audit.CommandHash(arguments), Unit: unitOf(string(cgroups))}, true
-}
-
-var serviceCgroup = regexp.MustCompile(`(?m)^0::.*/system\.slice/(?:[^/]+\.slice/)*([^/]+\.service)$`)
-
-// unitOf finds the system service in the content of /proc/PID/cgroup.
-func unitOf(cgroups string) string {
-	if match := serviceCgroup.FindStringSubmatch(cgroups); match != nil {
-		return match[1]
-	}
-	return ""
+	return audit.Process{PID: pid, Name: filepath.Base(arguments[0]), Command: audit.CommandHash(arguments)}, true
 }
 
 // resourceProcesses are the processes in control groups of resources, which are named TYPE-UID, with the UID.
