@@ -39,6 +39,8 @@ func (p *planner) continueHandOver(g *groupState) {
 	former, next := &g.Assignment.Unproven[0], *g.Assignment.Successor()
 	target, exists := p.byID[next.ID]
 	switch {
+	case !p.alive(next) && p.mayStay(g, *former) && enforced(RuleStay):
+		p.undoHandOver(g, &p.nodes[p.byID[former.ID]])
 	case !exists || !p.alive(next) || p.proven(g.Group, next):
 		p.cancelHandOver(g, next.Node+" has left the view or given the group up")
 	case p.proven(g.Group, *former):
@@ -73,6 +75,32 @@ func (p *planner) confirmHandOver(g *groupState, target *nodeState) {
 		d.Move = &MoveOutcome{Target: target.Name, Outcome: MoveDone}
 	}
 	d.Kind, d.Assignment, d.Note = Assign, a, p.whyNode(g, target, s)
+	p.decide(g, d)
+}
+
+// mayStay reports whether the owner may keep a group that it has not released yet.
+func (p *planner) mayStay(g *groupState, owner model.Owner) bool {
+	i, exists := p.byID[owner.ID]
+	optional := g.Assignment.Reason == model.ReasonMove || g.Assignment.Reason == model.ReasonFailback
+	living := slices.DeleteFunc(p.ownersBefore(g.Group), func(o model.Owner) bool { return !p.alive(o) })
+	onlyOwner := len(living) == 1 && living[0].ID == owner.ID
+	mayRun := g.Move == nil && g.Invalid == "" && p.missingProvider(g) == ""
+	return exists && optional && onlyOwner && mayRun && p.mayTake(g, &p.nodes[i])
+}
+
+// undoHandOver gives the group back to its owner, where it keeps running (O9). The lost successor stays unproven, because the owner's
+// release may have reached it.
+func (p *planner) undoHandOver(g *groupState, owner *nodeState) {
+	a, ok := p.assignment(g, owner, g.Assignment.Reason)
+	if !ok {
+		return
+	}
+	if !enforced(RuleSuccessor) {
+		a.Unproven = nil
+	}
+	why := g.Assignment.Target + " has left the view, so the group stays on " + owner.Name
+	d := Decision{Kind: Assign, Reason: a.Reason, Assignment: a, From: owner.Name, Note: why}
+	d.Move = &MoveOutcome{Target: owner.Name, Outcome: MoveDiverted, Message: why}
 	p.decide(g, d)
 }
 

@@ -13,6 +13,7 @@ const (
 
 	RuleHandOver    Rule = "O49"              // a planned move names its successor
 	RuleSuccessor   Rule = "O49 successor"    // a successor needs a proof like any owner
+	RuleStay        Rule = "O49 stay"         // the owner keeps the group if the successor is lost first
 	RuleFormerOwner Rule = "O49 former owner" // the former owner must still release the group when the successor is lost
 
 	RuleOutranked Rule = "O7" // a running owner's or member's epoch is raised above its resources' statuses

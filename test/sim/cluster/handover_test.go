@@ -68,6 +68,15 @@ var handOvers = map[string]scenario{
 		s.n(2).agent.after(0, func() { s.n(2).agent.reconciler.ReceiveHandOver(3, "", release) })
 		s.pass(time.Second)
 	}),
+	"successor dead before the request": handOverScenario(withDisk, func(s *stage) {
+		before := s.n(3).runs("g0-app")
+		s.lose(s.n(2))
+		s.requestMove(s.n(2))
+		s.await("the withdrawal", func() bool { return s.assignment().Node == "" })
+		s.pass(5 * time.Second)
+		s.require(s.n(3).runs("g0-app") == before, "O49", "a move to a dead host has stopped the group")
+		s.awaitAssigned(s.n(3))
+	}),
 	"former owner lost": handOverScenario(bareProcess, func(s *stage) {
 		s.stallWatches(s.n(3))
 		s.beginMove(s.n(2))

@@ -104,6 +104,7 @@ var mutants = []mutant{
 	without(off(agentsim.GroupsDisabled, agentsim.RuleAwaitRelease), "O49 no wait for the release", handOvers["slow stop"], "S1"),
 	without(off(agentsim.GroupsDisabled, agentsim.RuleExactRelease), "O49 any release counts", handOvers["repeated release"], "S1"),
 	without(off(agentsim.GroupsDisabled, agentsim.RuleOnlyRelease), "O49 a death counts as a release", handOvers["former owner lost"], "S1"),
+	without(inPolicy(policy.RuleStay), "O49 a dead successor stops the group", handOvers["successor dead before the request"], "O49"),
 	without(inPolicy(policy.RuleFormerOwner), "O49 a cancellation forgets the owner", handOvers["successor lost before the release"], "S1"),
 	without(inPolicy(policy.RuleSuccessor), "O49 a cancellation forgets the successor", handOvers["successor lost after its start"], "S1"),
 

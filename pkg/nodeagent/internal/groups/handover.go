@@ -22,6 +22,8 @@ const HandOverChannel = "handover"
 const (
 	// readyTimeout is how long an owner keeps serving for a successor that does not answer. The manager then completes the move.
 	readyTimeout = time.Second
+	// lostTimeout replaces it for a successor that sends no heartbeats either. The manager then gives the group back.
+	lostTimeout = 30 * time.Second
 	// readyInterval is how often a successor repeats that it is ready. The former owner answers each repetition once it has stopped.
 	readyInterval = 200 * time.Millisecond
 )
@@ -124,16 +126,19 @@ func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGr
 	if s.Self == h.From {
 		// Each direction has its own connection. The one that carries the release can open later, as after the successor's reboot.
 		ready := heard && rec.cfg.Linked()[h.To.ID]
-		return rec.asFormerOwner(open, a, ready)
+		return rec.asFormerOwner(open, a, s, ready)
 	}
 	return rec.asSuccessor(open, a, s, heard)
 }
 
 // asFormerOwner delays the withdrawal until the successor is ready, and sends the release when the group has stopped.
-func (rec *Reconciler) asFormerOwner(h *openHandOver, withdrawal *v1alpha1.Assignment, ready bool) *v1alpha1.Assignment {
-	deadline := h.began + readyTimeout
+func (rec *Reconciler) asFormerOwner(h *openHandOver, withdrawal *v1alpha1.Assignment, s *state.Snapshot, ready bool) *v1alpha1.Assignment {
+	now, deadline := rec.cfg.Clock.Now(), h.began+readyTimeout
+	if peer, _ := s.Peer(h.To.ID); peer.Silent || peer.LastHeard < h.began {
+		deadline = min(now+readyTimeout, h.began+lostTimeout)
+	}
 	serving := rec.loop.running[h.UID] != 0
-	if serving && !ready && rec.cfg.Clock.Now() < deadline && enforced(ruleReady) {
+	if serving && !ready && !h.stopping && now < deadline && enforced(ruleReady) {
 		h.due = deadline
 		return nil
 	}
