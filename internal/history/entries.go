@@ -118,6 +118,9 @@ func (c *Change) entries() []v1alpha1.HistoryEntry {
 			added = append(added, e)
 		}
 	}
+	if open := latest(list); open != nil && c.replaces(open) {
+		open.Outcome, open.Message = v1alpha1.MoveFailed, "a later request replaced it"
+	}
 	if isMove(c.After) && !equality.Semantic.DeepEqual(c.After.LastMove, c.Before.LastMove) {
 		if e := c.newMove(); !updateMove(list, &e) {
 			added = append(added, e)
@@ -136,8 +139,21 @@ func (c *Change) entries() []v1alpha1.HistoryEntry {
 	return list
 }
 
+// replaces reports whether the change fulfils another request in place of the move that is under way.
+func (c *Change) replaces(open *v1alpha1.HistoryEntry) bool {
+	m := c.After.LastMove
+	underWay := open.Kind == v1alpha1.HistoryMove && open.Outcome == v1alpha1.MovePending
+	if !underWay || m == nil || m.Outcome != v1alpha1.MoveCompleted || m.Epoch <= open.Epoch {
+		return false
+	}
+	return c.After.Assignment != nil && c.After.Assignment.Reason == string(model.ReasonMove) && m.To != open.To
+}
+
 func (c *Change) newMove() v1alpha1.HistoryEntry {
 	e := moveEntry(c.After)
+	if e.Outcome == v1alpha1.MoveCompleted && e.Epoch > epochOf(c.Before) {
+		e.Outcome = v1alpha1.MovePending // until the group is online
+	}
 	if e.Outcome == v1alpha1.MoveRefused {
 		e.From, e.Time = cmp.Or(e.From, c.Before.Owner), metav1.NewMicroTime(c.Time.Truncate(time.Microsecond))
 	}

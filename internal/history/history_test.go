@@ -80,6 +80,14 @@ func (s *story) move(node, token string) {
 	s.become(v1alpha1.GroupOnline)
 }
 
+// replace begins a move to b, and then fulfils a request for another node.
+func (s *story) replace(node string) {
+	s.withdraw("b", "Move", "first")
+	s.group.Status.LastMove.To, s.group.Status.LastMove.Token = node, "second"
+	s.place(node)
+	s.become(v1alpha1.GroupOnline)
+}
+
 func (s *story) failOver(node string, proofs []v1alpha1.Proof) {
 	s.write(func(st *v1alpha1.ResourceGroupStatus) {
 		from := st.Owner
@@ -126,6 +134,8 @@ func TestStories(t *testing.T) {
 			s.withdraw("b", "Drain", "")
 			s.place("b")
 		}, "Drain a>b Pending", "a Proven; c Never"},
+		"replaced":                        {func(s *story) { s.replace("c") }, "Move a>b Failed; Move a>c Completed 100ms", "a Proven; b Never"},
+		"replaced by a move to the owner": {func(s *story) { s.replace("a") }, "Move a>b Failed", "b Never; c Never"},
 		"diverted": {func(s *story) {
 			s.withdraw("b", "Move", "t")
 			s.place("c")
