@@ -60,11 +60,11 @@ func (s *Set) follows(f validation.Finding) bool {
 		"is no ResourceGroup": {"ResourceGroup", f.Namespace, missing},
 		"has no node":         {"Node", "", missing},
 	} {
-		if s.unreadable(n) && strings.Contains(f.Message, fmt.Sprintf("%s %q", phrase, missing)) {
+		if (s.unparsed || s.unreadable(n)) && strings.Contains(f.Message, fmt.Sprintf("%s %q", phrase, missing)) {
 			return true
 		}
 	}
-	return false
+	return s.unparsed && f.Reason == v1alpha1.ResourceReasonMissingDependency
 }
 
 // countsNodes reports whether the finding holds only if all Nodes are known.

@@ -38,6 +38,9 @@ type document struct {
 	root    *yaml.Node
 	rootErr error
 	lines   int
+
+	// searched is set by hiddenSpace, because the items of a List share their document.
+	searched bool
 }
 
 func (d *document) problem(line int, message string) Problem {

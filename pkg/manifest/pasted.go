@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// This file names the causes of errors in text that was pasted from a web page or typed in an unsuitable editor. It is applied only to
-// documents that have an error, because the same characters are valid inside values.
+// This file names the causes of errors in text that was pasted from a web page or typed in an unsuitable editor. It makes no valid
+// document invalid, because the same characters are valid inside values.
 
 // falseSpaces look like a space, or like nothing, but are ordinary characters in YAML.
 const falseSpaces = `[\x{a0}\x{2000}-\x{200b}\x{202f}\x{3000}]`
@@ -57,6 +57,18 @@ func (d *document) reportPasteProblem() {
 		d.file.problems = append(d.file.problems, *cause)
 		d.file.pasted = true
 	}
+}
+
+// hiddenSpace finds a non-breaking space at either end of a value in a valid document, where it becomes part of a name or path.
+func (d *document) hiddenSpace() *Problem {
+	if d.searched {
+		return nil
+	}
+	d.searched = true
+	if !bytes.ContainsRune(d.text, '\u00a0') {
+		return nil
+	}
+	return d.pasteProblem()
 }
 
 // pasteProblem finds the first Markdown fence or false space outside quotes, comments and block scalars.

@@ -39,3 +39,10 @@ func TestValuesAreNotBlamed(t *testing.T) {
 		}
 	}
 }
+
+func TestTrailingSpaceInAValidDocument(t *testing.T) {
+	set, problems := read(t, aGroup+"  description: shop\u00a0\n", Options{})
+	if len(problems) > 0 || !strings.Contains(fmt.Sprint(set.Warnings()), "line 6 has a non-breaking space") {
+		t.Errorf("errors %v, warnings %v", problems, set.Warnings())
+	}
+}

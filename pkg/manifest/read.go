@@ -70,6 +70,8 @@ func Read(sources []Source, opts Options) (*Set, []Problem) {
 	for _, e := range r.pending {
 		if len(e.problems) > 0 {
 			e.reportPasteProblem()
+		} else if cause := e.hiddenSpace(); cause != nil {
+			set.warnings = append(set.warnings, *cause)
 		}
 		e.file.problems = append(e.file.problems, e.problems...)
 		set.warnings = append(set.warnings, e.warnings...)
@@ -167,6 +169,7 @@ func (r *reader) readFile(f *file) {
 		return
 	}
 	r.warnings = append(r.warnings, f.warnings...)
+	r.unparsed = r.unparsed || broken
 }
 
 // withoutNUL makes the ASCII characters of UTF-16 and UTF-32 searchable.

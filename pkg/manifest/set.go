@@ -19,6 +19,8 @@ func (n name) String() string { return n.kind + " " + path.Join(n.namespace, n.n
 
 // Set is the objects of some manifests.
 type Set struct {
+	// unparsed is true if a document could not be parsed. Any object may be in it.
+	unparsed bool
 	entries  map[name]*entry
 	warnings []Problem
 	counts   Counts
