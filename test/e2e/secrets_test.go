@@ -12,6 +12,9 @@ import (
 // vaultPassword is in the Secret, and must not be anywhere that others read.
 const vaultPassword = "only-for-the-process-4711"
 
+// findPassword lists the files of the run state that contain the password.
+const findPassword = "grep -rl " + vaultPassword + " /run/quorate | xargs -r stat -c '%a %U %n'"
+
 // vaultSecret has the one name of a Secret that the lab lets agents read.
 const vaultSecret = `
 apiVersion: v1
@@ -89,8 +92,14 @@ func TestSecretVariables(t *testing.T) {
 		if strings.Contains(c.ReadFile(c.LogFile(host, "agent")), vaultPassword) {
 			t.Errorf("the password is in the agent's log of %s", host)
 		}
-		if out := c.Host(host).Run("grep -rl " + vaultPassword + " /run/quorate || true"); out != "" {
-			t.Errorf("the password is in %s of %s", out, host)
+		want := ""
+		if host == g.Status.Assignment.Node { // the owner keeps it for the probes
+			want = "600 root /run/quorate/variables/" + c.Resource("vault-app").Identity()
+		}
+		if got := c.Host(host).Run(findPassword); got != want {
+			t.Errorf("on %s, the password is in %q, want %q", host, got, want)
 		}
 	}
+	c.SetDesiredState("vault", v1alpha1.DesiredOffline)
+	c.Host(g.Status.Assignment.Node).Eventually(`test -z "$(` + findPassword + `)"`)
 }

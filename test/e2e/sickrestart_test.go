@@ -16,6 +16,10 @@ import (
 func TestAgentRestartOnFrozenStateDisk(t *testing.T) {
 	e2etest.Long(t)
 	c := bed.Begin(t)
+	c.Defer(func(c *e2etest.Test) { // only a reboot ends the shutdown
+		c.PowerCut(sickHost)
+		c.Rejoin(sickHost)
+	})
 	smallDisks(c)
 	before := c.Ask(news)
 	// An agent with a pending write cannot exit (docs/concepts/host-faults.md). Earlier changes cause late writes: of the Secret cache
