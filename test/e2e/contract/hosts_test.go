@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/resourcetype/container/containertest"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/agentguests"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -48,7 +49,7 @@ func (b *bed) watch(t *testing.T, r rule) *e2etest.Test {
 // exec runs a script on a node or the client.
 func (b *bed) exec(c *e2etest.Test, host, script string) (string, error) {
 	if b.emulated && host != lab.Client {
-		return execInGuest(c, host, script)
+		return agentguests.Exec(c, host, script)
 	}
 	return c.Host(host).Try(script)
 }

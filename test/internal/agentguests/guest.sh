@@ -1,4 +1,4 @@
-# The boot script of a guest. node-a also runs the iSCSI target, to which the fixture of PhysicalDisk adds disks.
+# The boot script of a guest. node-a also runs the iSCSI target, to which tests add disks.
 hostname "$NODE"
 mkdir -p /var/lib/quorate /run/quorate /dev/disk/by-partlabel /srv/quorate
 modprobe -a loop iscsi_tcp sd_mod sg
