@@ -8,6 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/internal/fileserver"
 	"github.com/quorate/quorate/test/observe"
@@ -105,13 +108,22 @@ func (b *shareBench) failover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	smbWriters, smbErr := startWriters(ctx, smb, "SMB", "3 s")
-	nfsWriters, nfsErr := startWriters(ctx, nfs, "NFSv4.1", "5 s")
+	smbWriters, smbErr := startWriters(ctx, smb, "SMB", "3 s", "3 s")
+	nfsWriters, nfsErr := startWriters(ctx, nfs, "NFSv4.1", "3 s", "8 s")
 	if err := errors.Join(smbErr, nfsErr); err != nil {
 		return err
 	}
 	for range b.Repetitions {
-		if err := b.cutUnder(ctx, append(smbWriters, nfsWriters...)); err != nil {
+		if err := b.cutUnder(ctx, append(smbWriters, nfsWriters...), ""); err != nil {
+			return err
+		}
+	}
+	patch := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"fileShare":{"nfs":{"endGraceWithPtrace":true}}}}`))
+	if err := b.cluster.Patch(ctx, fileServer.Share("nfs", v1alpha1.ShareNFS), patch); err != nil {
+		return err
+	}
+	for range b.Repetitions {
+		if err := b.cutUnder(ctx, nfsWriters, ", endGraceWithPtrace"); err != nil {
 			return err
 		}
 	}
@@ -124,7 +136,7 @@ type timedWriter struct {
 	budget string
 }
 
-func startWriters(ctx context.Context, m fileserver.Mount, protocol, budget string) ([]timedWriter, error) {
+func startWriters(ctx context.Context, m fileserver.Mount, protocol, openBudget, newBudget string) ([]timedWriter, error) {
 	file, err := m.Open(ctx, "open")
 	if err != nil {
 		return nil, err
@@ -134,14 +146,14 @@ func startWriters(ctx context.Context, m fileserver.Mount, protocol, budget stri
 	return []timedWriter{
 		{fileserver.Repeat(ctx, "power cut to the next write: "+protocol+", open file", pause, func(ctx context.Context, _ int) error {
 			return file.Write(ctx, 0, block)
-		}), budget},
+		}), openBudget},
 		{fileserver.Repeat(ctx, "power cut to the next write: "+protocol+", new file", pause, func(ctx context.Context, n int) error {
 			return m.Put(ctx, fmt.Sprint("new-", n), block)
-		}), budget},
+		}), newBudget},
 	}, nil
 }
 
-func (b *shareBench) cutUnder(ctx context.Context, writers []timedWriter) error {
+func (b *shareBench) cutUnder(ctx context.Context, writers []timedWriter, variant string) error {
 	for _, w := range writers {
 		if _, err := w.SuccessAfter(ctx, time.Now()); err != nil {
 			return err
@@ -162,7 +174,7 @@ func (b *shareBench) cutUnder(ctx context.Context, writers []timedWriter) error 
 		if err != nil {
 			return err
 		}
-		b.add(w.Name, w.budget, success.Ended.Sub(report.Cut.Wall))
+		b.add(w.Name+variant, w.budget, success.Ended.Sub(report.Cut.Wall))
 	}
 	return b.home(ctx)
 }
