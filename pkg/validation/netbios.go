@@ -2,6 +2,7 @@ package validation
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -31,6 +32,8 @@ func (s *scope) netBIOSNames() []Finding {
 			found = append(found, aboutResource(r, field, s.lacking(r), err.Error()))
 		case asks && err != nil:
 			found = append(found, aboutResource(r, field, v1alpha1.ReasonInvalid, err.Error()))
+		case asks && !slices.ContainsFunc(snapshot.AddressesOf(r, s.resources[snapshot.GroupKeyOf(r)]), netip.Addr.Is4):
+			found = append(found, aboutResource(r, field, s.lacking(r), "NetBIOS needs an IPv4 address: add one to the dependencies of the network name"))
 		case hasNetBIOS && len(names) > 1:
 			found = append(found, aboutResource(r, "spec.dependsOn", v1alpha1.ReasonInvalid, fmt.Sprintf(
 				"a server has one NetBIOS name, but the group's SMB shares depend on %s: use one NetworkName", strings.Join(names, " and "))))
