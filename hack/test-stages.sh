@@ -90,7 +90,7 @@ stage_compat() {
   done
 }
 
-MUTANT_PACKAGES=(./pkg/membership ./pkg/nodeagent/internal/checkpoint/protocol ./pkg/nodeagent/internal/fencing
+MUTANT_PACKAGES=(./internal/sharedwriters ./pkg/membership ./pkg/nodeagent/internal/checkpoint/protocol ./pkg/nodeagent/internal/fencing
   ./pkg/nodeagent/internal/promotion/roles ./pkg/policy ./test/sim ./test/sim/balance ./test/sim/cluster)
 MUTANT_TAGS=grpcnotrace,mutation
 MUTANT_TESTS='^Test(Mutation|Mutants|HandOver|NoWaitForLostManager)$'
@@ -200,7 +200,7 @@ stage_guest() {
   fi
 }
 
-stage_sim() { go_test ./test/sim ./pkg/nodeagent/internal/promotion/roles -sim.seeds 10000; }
+stage_sim() { go_test ./test/sim ./pkg/nodeagent/internal/promotion/roles ./internal/sharedwriters -sim.seeds 10000; }
 
 SWARMS='^Test(Edits|LastingFaults|Operations|Harmless)$'
 

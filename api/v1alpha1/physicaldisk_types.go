@@ -28,7 +28,7 @@ const (
 
 // PhysicalDisk is a shared disk with SCSI-3 or NVMe persistent reservations, a partition of such a disk, or a logical volume
 // on such disks. The whole disk is reserved, on each of its paths. Quorate never formats it.
-// +kubebuilder:validation:XValidation:rule="!has(self.mountPath) || (has(self.fsType) && self.fsType.size() > 0)",message="fsType is needed with mountPath",fieldPath=".fsType"
+// +kubebuilder:validation:XValidation:rule="!has(self.mountPath) || (has(self.fsType) && self.fsType.size() > 0)",message="fsType is needed with mountPath; a disk with sharedWriters takes neither",fieldPath=".fsType"
 type PhysicalDisk struct {
 	// device is a path that is the same on all hosts, such as /dev/disk/by-id/wwn-...: a SCSI disk, an NVMe namespace, a
 	// multipath device, or a partition of one. With lvm, it is a physical volume of the volume group. A disk whose reported
@@ -74,6 +74,10 @@ type PhysicalDisk struct {
 	// group under its own LVM system id, so that nothing else activates it.
 	// +optional
 	LVM *LVM `json:"lvm,omitempty"`
+	// sharedWriters lets all members of a LoadBalanced group write to the whole, raw disk. The application must bring its own
+	// lock manager. Quorate fences lost members, and never mounts the disk. It requires functional level 3.
+	// +optional
+	SharedWriters bool `json:"sharedWriters,omitempty"`
 }
 
 // LVM names a logical volume on a shared disk.

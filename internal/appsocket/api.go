@@ -44,6 +44,7 @@ func (e *Endpoint) newServer(ctx context.Context) *http.Server {
 	mux.HandleFunc("POST /v1/health", e.postHealth)
 	mux.HandleFunc("GET /v1/notice", e.getNotice)
 	mux.HandleFunc("POST /v1/prepared", e.postPrepared)
+	mux.HandleFunc("GET /v1/disks/{name}/writers", e.getWriters)
 	server := &http.Server{
 		Handler: http.MaxBytesHandler(mux, maxRequest), MaxHeaderBytes: maxRequest, ReadTimeout: readTimeout,
 		WriteTimeout: longestWait + readTimeout, ErrorLog: log.New(io.Discard, "", 0),

@@ -57,7 +57,10 @@ type Options struct {
 	Status func() Status
 	// Owns reports whether a process belongs to the resource. Only such processes, and root, may connect.
 	Owns func(pid int) bool
-	Log  logr.Logger
+	// Writers fences the lost writers of a disk, and lists the others. NextView returns a channel that the next view closes.
+	Writers  func(ctx context.Context, disk string) (Writers, error)
+	NextView func() <-chan struct{}
+	Log      logr.Logger
 }
 
 // Endpoint is the socket of one resource. Its methods may be called concurrently, and only AwaitPrepared blocks.

@@ -1,12 +1,17 @@
 package typespec
 
-import "github.com/quorate/quorate/api/v1alpha1"
+import (
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/version"
+)
 
 var physicalDisk = Type{
-	Name: v1alpha1.TypePhysicalDisk, Field: "spec.physicalDisk", UsesPaths: true, Exclusive: diskIsExclusive,
-	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.PhysicalDisk != nil },
+	Name: v1alpha1.TypePhysicalDisk, Field: "spec.physicalDisk", UsesPaths: true,
+	Exclusive: diskIsExclusive + ", or set sharedWriters for an application with its own lock manager",
+	isSet:     func(s *v1alpha1.ResourceSpec) bool { return s.PhysicalDisk != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.addDisk(d.Type.disk(s), "spec.physicalDisk.device")
+		d.gate(version.Level3, "spec.physicalDisk.sharedWriters", s.PhysicalDisk.SharedWriters)
 	},
 	disk: func(s *v1alpha1.ResourceSpec) Disk {
 		p := s.PhysicalDisk

@@ -14,11 +14,11 @@ func (s *scene) ours(k reservation.Key) bool {
 	return err == nil && k.Node() != 0 && k.Epoch() != 0 && k.Cluster() == number
 }
 
-// eachDisk visits the disks of groups that somebody has read.
+// eachDisk visits the single-owner disks of groups that somebody has read.
 func (s *scene) eachDisk(visit func(*groupScene, *v1alpha1.Resource, *Disk)) {
 	for _, g := range s.groups {
 		for _, r := range g.resources {
-			if name := snapshot.Disk(r); name != "" {
+			if name := snapshot.Disk(r); name != "" && !snapshot.SharedWriters(r) {
 				if d := s.disk(name); d != nil {
 					visit(g, r, d)
 				}

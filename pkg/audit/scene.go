@@ -66,7 +66,7 @@ func (a *Auditor) suspicions(l *Look) []suspicion {
 	for _, rule := range []func(*scene) []suspicion{
 		a.epochsFall, a.viewsExclude, ownersTwice, primariesTwice, strayMembers, agentsAhead, ownersForbidden, a.affinityBroken, dependenciesMissing, a.notOnline,
 		leftOver, processesOutside, strangeMounts, recordless, reportedButAbsent, withoutQuorum, actingTwice,
-		keysForeign, witnessForeign, witnessElsewhere, holderWrong, keysStale, epochAhead,
+		keysForeign, witnessForeign, witnessElsewhere, holderWrong, keysStale, epochAhead, writersUnfenced,
 		answersTwice, answersElsewhere,
 		writesMissing, standbysNotAwaited,
 	} {

@@ -157,6 +157,7 @@ func (m *Machine) becomeIdle(r *resource) {
 	r.doomed, r.urgent, r.stuck = false, false, ""
 	r.LostSince, r.StuckSince = 0, 0
 	r.stopInterrupted = false
+	m.endWriters(r)
 }
 
 // cannotBeStopped notes that an attempt to take the resource away by force has failed.

@@ -77,6 +77,8 @@ func (m *Machine) shownQuiet(r *resource) (model.ResourceState, Reason, string) 
 			return m.shownBroken(r)
 		case !r.verdict.keep && !m.frozen():
 			return model.ResourceOfflinePending, ReasonStopping, ""
+		case r.spec.SharedWriters && r.note != "":
+			return model.ResourceOnline, ReasonWritersUnknown, r.note
 		default:
 			return model.ResourceOnline, ReasonNone, r.onlineMessage()
 		}

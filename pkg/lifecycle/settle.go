@@ -152,7 +152,7 @@ func (m *Machine) start(r *resource) bool {
 		m.launch(OpReserve, r)
 		return true
 	}
-	if !r.verdict.ready || !m.allReserved() || m.onPausedDisk(r) {
+	if !r.verdict.ready || !m.allReserved() || m.onPausedDisk(r) || m.awaitsFormerUsers(r) {
 		return false
 	}
 	if proven, _ := m.prove(r); !proven {

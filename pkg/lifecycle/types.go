@@ -87,6 +87,8 @@ type Resource struct {
 	Kind Kind   `json:"kind"`
 	// Device orders the disks of a group (rule O12); only disks have one.
 	Device string `json:"device,omitempty"`
+	// SharedWriters is a disk that other nodes write too (O50).
+	SharedWriters bool `json:"sharedWriters,omitempty"`
 	// Exposed is a process that reaches clients by itself: it needs a proof of its own, whatever is fenced beneath it (rule O13).
 	Exposed bool `json:"exposed,omitempty"`
 	// Online is spec.desiredState.

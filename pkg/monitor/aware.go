@@ -49,6 +49,10 @@ func (g *group) openApplication(r *resource) {
 		Path: app.path, Log: inst.Log,
 		Status: func() appsocket.Status { return g.applicationStatus(r) },
 		Owns:   func(pid int) bool { return g.owns(r, pid) },
+		Writers: func(ctx context.Context, disk string) (appsocket.Writers, error) {
+			return g.listWriters(ctx, inst.Resource.UID, disk)
+		},
+		NextView: g.monitor.nextView,
 	})
 	if g.applications == nil {
 		g.applications = map[string]*application{}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/lastoutput"
+	"github.com/quorate/quorate/internal/sharedwriters"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/runstate"
@@ -58,6 +59,8 @@ type resource struct {
 	apart bool
 	// attempt is where the output of the latest start begins.
 	attempt lastoutput.Mark
+	// writer belongs to the latest start of a disk with shared writers.
+	writer *sharedwriters.Member
 }
 
 func newGroup(m *Monitor, id resourcetype.Identity, machine *lifecycle.Machine) *group {

@@ -53,6 +53,10 @@ func (g *group) watch(a lifecycle.Action) {
 			c.isolated = g.isolation(d.Type, d.Spec)
 		}
 	}
+	if w := g.writer(r); w != nil {
+		c.maintaining.Store(true) // a raw disk needs no other maintenance, which would clear the surveys' note
+		g.monitor.work.Go(func() { c.fenceLostWriters(ctx, w) })
+	}
 	g.monitor.work.Go(func() {
 		defer cancel()
 		c.run(ctx)

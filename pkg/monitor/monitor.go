@@ -36,6 +36,8 @@ type Monitor struct {
 	closed bool
 	// changed is closed and made anew with each report, for StopAll to wait on.
 	changed chan struct{}
+	// viewChanged is closed and replaced with each view.
+	viewChanged chan struct{}
 }
 
 // New returns a monitor that runs nothing yet: call Adopt and CleanUp before the first Apply.
@@ -59,7 +61,7 @@ func New(opts Options) (*Monitor, error) {
 	if opts.RunDir == "" {
 		opts.RunDir = opts.Store.RunDir()
 	}
-	m := &Monitor{opts: opts, groups: map[string]*group{}, changed: make(chan struct{})}
+	m := &Monitor{opts: opts, groups: map[string]*group{}, changed: make(chan struct{}), viewChanged: make(chan struct{})}
 	m.facts.Self = model.Member{ID: opts.Node, Generation: opts.Generation}
 	m.ctx, m.cancel = context.WithCancelCause(context.Background())
 	return m, nil
@@ -121,6 +123,8 @@ func (m *Monitor) Forget(groupUID string) {
 func (m *Monitor) ViewInstalled(view lifecycle.View) {
 	m.mu.Lock()
 	m.facts.Views = m.facts.Views.Install(view)
+	close(m.viewChanged)
+	m.viewChanged = make(chan struct{})
 	m.mu.Unlock()
 	m.spreadFacts()
 }

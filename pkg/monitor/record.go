@@ -30,7 +30,8 @@ func (g *group) translate(d GroupDesired) (lifecycle.Desired, error) {
 		var err error
 		switch types.Kind(r.Type) {
 		case resourcetype.KindDisk:
-			spec.Kind = lifecycle.KindDisk
+			sharer, _ := g.monitor.sharer(&resourcetype.Instance{Type: r.Type, Spec: r.Spec})
+			spec.Kind, spec.SharedWriters = lifecycle.KindDisk, sharer != nil
 			if spec.Device, err = g.device(r); err != nil {
 				// It cannot be reserved either, and says so then; its place in the order does not matter.
 				spec.Device = r.Resource.Name

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/sharedwriters"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -39,6 +40,8 @@ type Options struct {
 	Checkpointer Checkpointer
 	// Promoter changes the roles of promotable resources. Without one they cannot start.
 	Promoter Promoter
+	// Peers are the other nodes, for disks with shared writers.
+	Peers sharedwriters.Cluster
 	// OnChange is called with each changed report, in order for each group. It must not block and not call the Monitor.
 	OnChange func(GroupReport)
 	// Identity of this node in this life.

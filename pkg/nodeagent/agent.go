@@ -66,6 +66,7 @@ type agent struct {
 	links      *peerlink.Links
 	balancers  *nlb.Adapter
 	tickles    tickles
+	writers    writerDemand
 	metrics    *publish.Metrics
 	publisher  *publish.Publisher
 	fencer     *fencing.Fencer

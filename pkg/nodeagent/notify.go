@@ -77,6 +77,7 @@ func (o apiObserver) ObjectChanged(obj kube.Object) {
 	a.strays.ObjectChanged(obj)
 	a.balancers.ObjectChanged(obj)
 	a.tickles.ObjectChanged(obj)
+	a.writers.ObjectChanged(obj)
 	a.promotions.ObjectChanged(obj)
 	if obj == nil {
 		a.publisher.Resync()

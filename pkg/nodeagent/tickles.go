@@ -3,15 +3,12 @@ package nodeagent
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/internal/tickle"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
 )
@@ -19,8 +16,7 @@ import (
 // tickles connects the tickle ACKs of virtual IPs to the other agents.
 type tickles struct {
 	tickler *tickle.Tickler
-	// current is true while inUse reflects the cached objects.
-	current, inUse atomic.Bool
+	demand
 }
 
 // initTickles needs the links and the resource types.
@@ -36,7 +32,7 @@ func (a *agent) initTickles() error {
 	log := a.log.WithName("tickle")
 	var logOnce sync.Once
 	channel := a.links.Channel("tickle", peerlink.ChannelConfig{
-		Needed: func() bool { return a.tickles.needed(a.objects) },
+		Needed: func() bool { return a.tickles.needed(a.objects, wantsTickles) },
 		OnMessage: func(from model.NodeID, _ string, data []byte) {
 			if err := a.tickles.tickler.Receive(data); err != nil {
 				logOnce.Do(func() { log.Error(err, "Failed to decode a list of TCP connections; ignoring it", "node", from) })
@@ -64,21 +60,8 @@ func (t *tickles) ObjectChanged(obj kube.Object) {
 	}
 }
 
-// needed reports whether any address asks for tickle ACKs. It keeps its last answer while the objects are unavailable.
-func (t *tickles) needed(objects func() *apicache.Reader) bool {
-	if t.current.Swap(true) {
-		return t.inUse.Load()
-	}
-	if reader := objects(); reader != nil {
-		if all, err := reader.AllResources(); err == nil {
-			t.inUse.Store(slices.ContainsFunc(all, func(r *v1alpha1.Resource) bool {
-				return r.Spec.IPAddress != nil && r.Spec.IPAddress.TickleACKs
-			}))
-			return t.inUse.Load()
-		}
-	}
-	t.current.Store(false)
-	return t.inUse.Load()
+func wantsTickles(r *v1alpha1.Resource) bool {
+	return r.Spec.IPAddress != nil && r.Spec.IPAddress.TickleACKs
 }
 
 // known returns the number of connections for the metric quorate_tickle_connections.

@@ -184,7 +184,7 @@ func (a *agent) initMonitor(now func() time.Duration) error {
 		Types: a.types, Hosts: monitorHosts(&a.opts, log), Store: a.store.Store, Now: now, MayAct: a.groups.MayAct,
 		Variables: a.secrets.Variables, Isolated: a.reach.Isolated, OnChange: a.groupReported, NodeName: a.opts.Node,
 		Cluster: a.opts.Cluster, BootID: a.bootID, CgroupRoot: a.opts.CgroupRoot, RunDir: a.opts.RunDir, Log: log,
-		GuardsAddresses: a.guards.Get().Addresses, Checkpointer: a.checkpoints, Promoter: a.promotions,
+		GuardsAddresses: a.guards.Get().Addresses, Checkpointer: a.checkpoints, Promoter: a.promotions, Peers: a.writerPeers(),
 	}
 	if s := a.enroller.Settings(); s != nil {
 		options.Node, options.ClusterID = s.Self, s.ClusterID

@@ -117,7 +117,8 @@ func groupFinding(o *snapshot.Objects, g *v1alpha1.ResourceGroup, resources []*v
 		f.Since = &c.LastTransitionTime // a refused spec does not change the group's state
 	}
 	culprit := worst(resources)
-	if culprit != nil && !strings.Contains(f.Message, culprit.Name) {
+	// The condition of a LoadBalanced group names the resource, but not the cause.
+	if culprit != nil && (snapshot.Balanced(g) || !strings.Contains(f.Message, culprit.Name)) {
 		f.Message += "; " + resourceSentence(culprit)
 	}
 	f.Next = groupNext(g, ready.Reason, culprit)
@@ -134,6 +135,14 @@ func storageFinding(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *
 			return &Finding{
 				Severity: Warning, Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name, Reason: st.Reason, Message: resourceSentence(r),
 				Next: "check the array and the host's paths to it; after storagePauseTimeout the group moves if another node reaches the disk",
+			}
+		}
+		for _, m := range r.Status.Members {
+			if snapshot.SharedWriters(r) && m.State == v1alpha1.ResourceOnline && m.Reason != "" {
+				return &Finding{
+					Severity: Warning, Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name, Reason: m.Reason,
+					Message: r.Name + " on " + m.Node + ": " + m.Message, Next: "kubectl describe qnode " + m.Node,
+				}
 			}
 		}
 	}

@@ -33,6 +33,8 @@ type Disk struct {
 	Free bool `json:"free,omitempty"`
 	// Holds is what is on a disk that no resource names.
 	Holds string `json:"holds,omitempty"`
+	// SharedWriters says that all members of a group write to the disk. It then has no Holder.
+	SharedWriters bool `json:"sharedWriters,omitempty"`
 }
 
 // Disks are all disks that resources name, by device, then those that none names and several nodes see.
@@ -49,6 +51,7 @@ func Disks(o *snapshot.Objects) []Disk {
 		switch {
 		case r.Spec.PhysicalDisk != nil:
 			d = of(r.Spec.PhysicalDisk.Device)
+			d.SharedWriters = d.SharedWriters || snapshot.SharedWriters(r)
 		case r.Spec.LoopbackDisk != nil:
 			d = of(r.Spec.LoopbackDisk.File)
 			if size := r.Spec.LoopbackDisk.Size; size != nil {
@@ -95,7 +98,7 @@ func (d *Disk) add(o *snapshot.Objects, node string, seen *v1alpha1.AgentDisk) {
 		d.Reservation = said
 	}
 	// A node that is down still reports the reservation that its successor has preempted.
-	if holder := o.NodeByID(seen.Holder); holder != nil && (d.Holder == "" || holder.Status.State != v1alpha1.NodeDown) {
+	if holder := o.NodeByID(seen.Holder); holder != nil && !d.SharedWriters && (d.Holder == "" || holder.Status.State != v1alpha1.NodeDown) {
 		d.Holder = holder.Name
 	}
 }
@@ -105,6 +108,8 @@ func (d *Disk) use() string {
 	switch {
 	case d.Free:
 		return "free"
+	case d.SharedWriters:
+		return strings.Join(d.Resources, ",") + " (shared writers)"
 	case d.Holds != "":
 		return "no resource; contains " + d.Holds
 	}

@@ -111,7 +111,7 @@ func (d *multipath) registerPath(ctx context.Context, p *path, me Key, mayAct fu
 	}
 	st, err := d.read(ctx)
 	if err == nil {
-		err = heldBy(d.name, st, me)
+		err = d.notPreempted(st, me, 0)
 	}
 	if err != nil || !p.responsive() || !leased() {
 		return errors.Join(err, d.gate.Resume(cleanup))
@@ -139,7 +139,7 @@ func (d *multipath) endAdmission(ctx context.Context, me Key) error {
 	if err != nil {
 		return err
 	}
-	lost := heldBy(d.name, st, me)
+	lost := d.notPreempted(st, me, 1)
 	if lost != nil && slices.Contains(st.Keys, me) {
 		_, _ = d.everywhere(ctx, func(p Device) error { // the next read shows the outcome
 			return retryAttention(func() error { return p.Register(ctx, me, 0) })

@@ -21,7 +21,7 @@ type UnnamedError struct {
 }
 
 func (e *UnnamedError) Error() string {
-	return fmt.Sprintf("disk %s carries foreign keys that are not named: %s; find out who owns them, then name all of them, or none",
+	return fmt.Sprintf("disk %s carries foreign keys that are not named: %s; find out who owns them, then repeat the request with all foreign keys",
 		e.Device, FormatKeys(e.Keys))
 }
 

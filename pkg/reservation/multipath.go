@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/pkg/bounded"
@@ -29,6 +30,8 @@ type multipath struct {
 	name string
 	m    Map
 	gate ioGate
+	// writer is the Key with which this host shares the disk, or 0.
+	writer atomic.Uint64
 
 	// mu is held during each method. Commands on slow paths may outlive the method that started them.
 	mu sync.Mutex

@@ -19,7 +19,7 @@ type Do func(t *testing.T, fields []string) ([]string, error)
 var (
 	// anchored are the scenarios that are named for an anchor.
 	anchored = regexp.MustCompile(`^a[0-9][0-9]-`)
-	guard    = regexp.MustCompile(`^(A[0-4][0-9]|O([1-9]|[12][0-9]|3[01])|R([1-9]|1[0-7])|S[1-9]|L1)$`)
+	guard    = regexp.MustCompile(`^(A[0-4][0-9]|O([1-9]|[1-4][0-9]|5[0-2])|R([1-9]|1[0-7])|S[1-9]|L1)$`)
 )
 
 // Run runs every scenario of the directory, not those of directories in it; open makes the world of each. The expected output of those

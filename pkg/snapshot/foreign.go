@@ -97,12 +97,14 @@ func ownerFirst(nodes []*v1alpha1.Node, owner string) []*v1alpha1.Node {
 // that fails on the foreign key is OnlinePending again and again: the host itself sees to it that nothing uses the disk then (O17).
 func onlineWith(o *Objects, disk string, view *model.View) string {
 	for _, r := range o.Resources {
-		st := r.Status
-		if Disk(r) != disk || st.State != v1alpha1.ResourceOnline && st.State != v1alpha1.ResourceOfflinePending {
+		if Disk(r) != disk {
 			continue
 		}
-		if n := o.Node(st.Node); n != nil && view.Has(model.NodeID(n.Status.ID)) {
-			return fmt.Sprintf("resource %s/%s is %s on %s: take its group offline first (spec.desiredState: Offline)", r.Namespace, r.Name, st.State, st.Node)
+		for _, st := range append([]v1alpha1.ResourceMember{{Node: r.Status.Node, State: r.Status.State}}, r.Status.Members...) {
+			inUse := st.State == v1alpha1.ResourceOnline || st.State == v1alpha1.ResourceOfflinePending
+			if n := o.Node(st.Node); inUse && n != nil && view.Has(model.NodeID(n.Status.ID)) {
+				return fmt.Sprintf("resource %s/%s is %s on %s: take its group offline first (spec.desiredState: Offline)", r.Namespace, r.Name, st.State, st.Node)
+			}
 		}
 	}
 	return ""

@@ -11,6 +11,11 @@ import (
 // Disk is the device or backing file of a shared disk; empty for other types, including ReplicatedDisk, which has no reservation.
 func Disk(r *v1alpha1.Resource) string { return typespec.DiskOf(&r.Spec).SharedDevice() }
 
+// SharedWriters reports whether the resource is a disk that all members of its group may write.
+func SharedWriters(r *v1alpha1.Resource) bool {
+	return r.Spec.PhysicalDisk != nil && r.Spec.PhysicalDisk.SharedWriters
+}
+
 // MountPath is where a disk resource is mounted; empty for other types, and for a disk that is not mounted.
 func MountPath(r *v1alpha1.Resource) string { return typespec.DiskOf(&r.Spec).MountPath }
 

@@ -11,7 +11,7 @@ import (
 func notShareable(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
 		g, why := s.groups[snapshot.GroupKeyOf(r)], s.describe(r).Type.Exclusive
-		if g == nil || !snapshot.Balanced(g) || why == "" {
+		if g == nil || !snapshot.Balanced(g) || why == "" || snapshot.SharedWriters(r) {
 			return Finding{}, false
 		}
 		// Neither the type nor the mode can be changed.

@@ -11,6 +11,8 @@ import (
 
 // scope is what the rules read: the objects and a few indexes over them.
 type scope struct {
+	// undone are the changes that Resolve has refused so far.
+	undone map[model.GroupKey]*Refusal
 	*snapshot.Objects
 	groups    map[model.GroupKey]*v1alpha1.ResourceGroup
 	resources map[model.GroupKey][]*v1alpha1.Resource // by group
@@ -32,6 +34,7 @@ var rules = []func(*scope) []Finding{
 	unsupported,         // types whose behaviour is not there yet
 	aboveLevel,          // a field that an older agent of the cluster would ignore
 	notShareable,        // what one node has at a time, in a group that is on many
+	sharedWriters,       // a file system or a single owner for a disk that several nodes write
 	promotable,          // settings and edits that no promotable resource supports
 	notAllowed,          // what the Cluster does not list may not run on its hosts
 	missingDependencies, // a dependency that is not in the group

@@ -46,6 +46,9 @@ func (s *scope) sibling(r *v1alpha1.Resource, name string) *v1alpha1.Resource {
 
 // elsewhere tells of a resource of the name in another group: resources that depend on each other are moved together.
 func (s *scope) elsewhere(r *v1alpha1.Resource, name string) string {
+	if refusal := s.undone[model.GroupKey{Namespace: r.Namespace, Name: name}]; refusal != nil && refusal.LeftOut {
+		return " that is valid: correct " + name + " first"
+	}
 	if s.byName == nil {
 		s.byName = make(map[model.GroupKey]*v1alpha1.Resource, len(s.Resources))
 		for _, other := range s.Resources {

@@ -20,6 +20,7 @@ func Resolve(o *snapshot.Objects) *Resolution {
 	v := &Resolution{groups: map[model.GroupKey]*Refusal{}, resources: map[model.GroupKey]*Refusal{}, byGroup: map[model.GroupKey][]*Refusal{}}
 	for {
 		s := newScope(v.Objects(o))
+		s.undone = v.resources
 		v.Findings = s.check()
 		if _, bad := FirstError(v.Findings.all); !bad || !v.refuseInvalid(s) && !v.refuseHarmful(s) {
 			return v

@@ -2669,6 +2669,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: resize
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ResizePolicy
+    - name: sharedWriters
+      type:
+        scalar: boolean
 - name: com.github.quorate.quorate.api.v1alpha1.PortRule
   map:
     fields:

@@ -35,6 +35,9 @@ type PhysicalDiskApplyConfiguration struct {
 	// lvm names a logical volume on the disk. Every physical volume of the volume group is reserved. The agent owns the volume
 	// group under its own LVM system id, so that nothing else activates it.
 	LVM *LVMApplyConfiguration `json:"lvm,omitempty"`
+	// sharedWriters lets all members of a LoadBalanced group write to the whole, raw disk. The application must bring its own
+	// lock manager. Quorate fences lost members, and never mounts the disk. It requires functional level 3.
+	SharedWriters *bool `json:"sharedWriters,omitempty"`
 }
 
 // PhysicalDiskApplyConfiguration constructs a declarative configuration of the PhysicalDisk type for use with
@@ -106,5 +109,13 @@ func (b *PhysicalDiskApplyConfiguration) WithMountHolders(value apiv1alpha1.Moun
 // If called multiple times, the LVM field is set to the value of the last call.
 func (b *PhysicalDiskApplyConfiguration) WithLVM(value *LVMApplyConfiguration) *PhysicalDiskApplyConfiguration {
 	b.LVM = value
+	return b
+}
+
+// WithSharedWriters sets the SharedWriters field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the SharedWriters field is set to the value of the last call.
+func (b *PhysicalDiskApplyConfiguration) WithSharedWriters(value bool) *PhysicalDiskApplyConfiguration {
+	b.SharedWriters = &value
 	return b
 }

@@ -2535,12 +2535,18 @@ spec:
                     - Grow
                     - None
                     type: string
+                  sharedWriters:
+                    description: |-
+                      sharedWriters lets all members of a LoadBalanced group write to the whole, raw disk. The application must bring its own
+                      lock manager. Quorate fences lost members, and never mounts the disk. It requires functional level 3.
+                    type: boolean
                 required:
                 - device
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .fsType
-                  message: fsType is needed with mountPath
+                  message: fsType is needed with mountPath; a disk with sharedWriters
+                    takes neither
                   rule: '!has(self.mountPath) || (has(self.fsType) && self.fsType.size()
                     > 0)'
               possibleOwners:

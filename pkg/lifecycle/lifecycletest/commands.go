@@ -251,6 +251,8 @@ func setting(r *lifecycle.Resource, k, v string) (err error) {
 		r.Timing.BackOff = v == "yes"
 	case "new":
 		r.NeverOnline = v == "yes"
+	case "shared":
+		r.SharedWriters = v == "yes"
 	case "unsupported":
 		r.Unsupported = v == "yes"
 	case "wanted":

@@ -75,6 +75,14 @@ func (s *Set) with(d *disk, node model.NodeID, f func(reservation.Device) error)
 	return err
 }
 
+// With calls f with a disk's device. No other method uses that disk meanwhile.
+func (s *Set) With(inst *resourcetype.Instance, name string, f func(reservation.Device) error) error {
+	d := s.disk(name)
+	d.Lock()
+	defer d.Unlock()
+	return s.with(d, inst.Node, f)
+}
+
 // Key is the reservation key of an instance at an epoch.
 func Key(inst *resourcetype.Instance, epoch model.Epoch) (reservation.Key, error) {
 	cluster, err := reservation.ClusterNumber(inst.ClusterID)
@@ -154,14 +162,11 @@ func (s *Set) reserve(
 func (s *Set) Identify(ctx context.Context, inst *resourcetype.Instance, disks []string) ([]string, error) {
 	names := make([]string, 0, len(disks))
 	for _, name := range disks {
-		d := s.disk(name)
-		d.Lock()
 		var own string
-		err := s.with(d, inst.Node, func(dev reservation.Device) (err error) {
+		err := s.With(inst, name, func(dev reservation.Device) (err error) {
 			own, err = reservation.Identity(ctx, dev)
 			return err
 		})
-		d.Unlock()
 		if err != nil && !errors.Is(err, reservation.ErrNoIdentity) {
 			return nil, err
 		}
@@ -250,10 +255,7 @@ func (s *Set) Depart(ctx context.Context, inst *resourcetype.Instance, disks []s
 		return err
 	}
 	for _, name := range disks {
-		d := s.disk(name)
-		d.Lock()
-		err := s.with(d, inst.Node, func(dev reservation.Device) error { return reservation.Depart(ctx, dev, cluster, inst.Node) })
-		d.Unlock()
+		err := s.With(inst, name, func(dev reservation.Device) error { return reservation.Depart(ctx, dev, cluster, inst.Node) })
 		if err != nil {
 			return err
 		}

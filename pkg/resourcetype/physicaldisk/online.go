@@ -35,6 +35,9 @@ func (t *Type) online(ctx context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	_, r, err := load(inst)
+	if err == nil && p.SharedWriters {
+		err = t.join(ctx, inst, p, &r)
+	}
 	if err != nil {
 		return err
 	}
@@ -303,7 +306,10 @@ func (t *Type) doesIO(ctx context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	if p.MountPath == "" {
-		return blockio.Readable(ctx, r.Device, r.Device)
+		if err := blockio.Readable(ctx, r.Device, r.Device); err != nil || !p.SharedWriters {
+			return err
+		}
+		return t.WithDevice(inst, func(dev reservation.Device) error { return reservation.CheckSession(ctx, dev, r.Writer) })
 	}
 	err = t.place(p, r).Alive(ctx)
 	if errors.Is(err, filesystem.ErrFull) {
@@ -318,7 +324,7 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 }
 
 func (t *Type) adopt(ctx context.Context, inst *resourcetype.Instance) error {
-	_, r, err := load(inst)
+	p, r, err := load(inst)
 	if err != nil {
 		return err
 	}
@@ -341,6 +347,12 @@ func (t *Type) adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	}
 	if r.Volume != nil {
 		t.serving.Store(r.Volume.device(), true)
+	}
+	if p.SharedWriters {
+		return t.WithDevice(inst, func(dev reservation.Device) error {
+			_, err := reservation.Writers(ctx, dev, r.Writer)
+			return err
+		})
 	}
 	return t.disks.Adopt(ctx, inst, r.Disks, holding.Earlier{Epoch: r.Epoch, Result: r.Result})
 }

@@ -107,6 +107,8 @@ type record struct {
 	MountPath string  `json:"mountPath,omitempty"`
 	// Online says that it serves.
 	Online bool `json:"online,omitempty"`
+	// Writer is the key of the latest start with sharedWriters.
+	Writer reservation.Key `json:"writer,omitempty"`
 }
 
 var errNotReserved = errors.New("the disk was not reserved")
@@ -122,6 +124,8 @@ func params(inst *resourcetype.Instance) (*v1alpha1.PhysicalDisk, error) {
 		return nil, fmt.Errorf("the spec of %s has no physicalDisk with an absolute device", inst.Resource)
 	case p.MountPath != "" && !filepath.IsAbs(p.MountPath):
 		return nil, fmt.Errorf("the spec of %s: mountPath %s is not absolute", inst.Resource, p.MountPath)
+	case p.MountPath != "" && p.SharedWriters:
+		return nil, fmt.Errorf("the spec of %s has a mountPath, but a disk with sharedWriters is never mounted", inst.Resource)
 	case p.MountPath != "" && p.FSType == "":
 		return nil, fmt.Errorf("the spec of %s has a mountPath without fsType", inst.Resource)
 	}
@@ -169,18 +173,20 @@ func (t *Type) Reserve(ctx context.Context, inst *resourcetype.Instance) (resour
 	ctx = blockio.AllowPendingTimeout(ctx, inst)
 	var result resourcetype.ReserveResult
 	err := t.faults(inst).Acquire(ctx, inst, func() (err error) {
-		result, err = t.reserve(ctx, inst)
+		p, r, err := load(inst)
+		switch {
+		case err != nil:
+		case p.SharedWriters: // Online registers, and refuses a disk that lacks either property
+			result, err = resourcetype.ReserveResult{Enforced: true, PTPL: true}, t.findShared(ctx, inst, p, &r)
+		default:
+			result, err = t.reserve(ctx, inst, p, r)
+		}
 		return err
 	})
 	return result, err
 }
 
-func (t *Type) reserve(ctx context.Context, inst *resourcetype.Instance) (resourcetype.ReserveResult, error) {
-	none := resourcetype.ReserveResult{}
-	p, r, err := load(inst)
-	if err != nil {
-		return none, err
-	}
+func (t *Type) reserve(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.PhysicalDisk, r record) (none resourcetype.ReserveResult, err error) {
 	inUse := r.Online && r.serves() || diskfault.Jobs(inst).Preparing()
 	if inUse && r.Epoch > 0 && r.Epoch <= inst.Epoch {
 		if r.Result, err = t.disks.Advance(ctx, inst, r.Disks, r.earlier()); err != nil {
@@ -242,12 +248,15 @@ func (t *Type) identify(
 
 // Verify implements resourcetype.Reserver.
 func (t *Type) Verify(ctx context.Context, inst *resourcetype.Instance) error {
-	_, r, err := load(inst)
+	p, r, err := load(inst)
 	if err != nil {
 		return err
 	}
 	if len(r.Disks) == 0 {
 		return errNotReserved
+	}
+	if p.SharedWriters {
+		return t.WithDevice(inst, func(dev reservation.Device) error { return reservation.VerifyWriter(ctx, dev, r.Writer, inst.MayAct) })
 	}
 	return t.disks.Verify(ctx, inst, r.Disks)
 }
@@ -276,6 +285,9 @@ func (t *Type) ClearForeign(ctx context.Context, inst *resourcetype.Instance, ke
 	}
 	l, err := t.host.Layout(ctx, p)
 	if err != nil {
+		return nil, err
+	}
+	if inst, err = keyOwner(inst, p); err != nil {
 		return nil, err
 	}
 	return t.disks.ClearForeign(ctx, inst, l.Disks, keys, t.host.Claim)

@@ -1,0 +1,23 @@
+package sharedwriters
+
+import (
+	"flag"
+	"testing"
+)
+
+var seeds = flag.Uint64("sim.seeds", 200, "the number of storms")
+
+func TestStorm(t *testing.T) {
+	var omitted, landed int
+	for seed := range *seeds {
+		w := storm(seed, false)
+		if w.violation != "" {
+			t.Fatalf("seed %d: %s", seed, w.violation)
+		}
+		omitted += len(w.omitted)
+		landed += w.landed
+	}
+	if t.Logf("%d writers were fenced, %d writes landed", omitted, landed); omitted == 0 || landed == 0 {
+		t.Error("the storms test nothing")
+	}
+}
