@@ -34,12 +34,12 @@ func (g *Lister) notableResources(ctx context.Context, clusters []*snapshot.Obje
 	return list, err
 }
 
-// unsavedResources returns the resources whose checkpoint is not Saved, and those with instances. They are usually Online in a Ready
+// unsavedResources returns the resources whose checkpoint is not Saved, and those with instances or disk trouble. They are usually Online in a Ready
 // group, and no field selector finds them. A user who may not list resources gets none.
 func (g *Lister) unsavedResources(ctx context.Context, clusters []*snapshot.Objects) ([]v1alpha1.Resource, error) {
 	options := []client.ListOption{client.InNamespace(g.Namespace), client.UnsafeDisableDeepCopy}
 	switch {
-	case slices.ContainsFunc(clusters, g.searchesCheckpoints), slices.ContainsFunc(clusters, hasInstances):
+	case slices.ContainsFunc(clusters, g.searchesCheckpoints), slices.ContainsFunc(clusters, hasInstances), slices.ContainsFunc(clusters, mayHaveDiskTrouble):
 	case slices.ContainsFunc(clusters, (*snapshot.Objects).Standalone):
 		options = append(options, client.HasLabels{snapshot.ControlPlaneLabel})
 	default:
@@ -57,7 +57,7 @@ func (g *Lister) unsavedResources(ctx context.Context, clusters []*snapshot.Obje
 		if snapshot.IsControlPlane(&r) { // its spec says whether the API is pinned
 			return false
 		}
-		return len(r.Status.Instances) == 0 && (r.Status.Checkpoint == nil || r.Status.Checkpoint.State == v1alpha1.CheckpointSaved)
+		return !onlineWithTrouble(&r) && len(r.Status.Instances) == 0 && (r.Status.Checkpoint == nil || r.Status.Checkpoint.State == v1alpha1.CheckpointSaved)
 	}), nil
 }
 
@@ -65,6 +65,20 @@ func (g *Lister) unsavedResources(ctx context.Context, clusters []*snapshot.Obje
 func (g *Lister) searchesCheckpoints(o *snapshot.Objects) bool {
 	return len(o.Groups)+g.omitted(o) <= firstGroups ||
 		slices.ContainsFunc(o.Cluster.Spec.AllowedResourceTypes, func(e v1alpha1.AllowedResourceTypes) bool { return len(e.CheckpointRoots) > 0 })
+}
+
+// mayHaveDiskTrouble reports whether a node misses a disk, or the cluster may have one with shared writers.
+func mayHaveDiskTrouble(o *snapshot.Objects) bool {
+	missesDisk := func(n *v1alpha1.Node) bool { return snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemMissingDevice) }
+	allowsDisks := func(e v1alpha1.AllowedResourceTypes) bool { return len(e.Devices) > 0 }
+	mayShare := slices.ContainsFunc(o.Groups, snapshot.Balanced) && slices.ContainsFunc(o.Cluster.Spec.AllowedResourceTypes, allowsDisks)
+	return mayShare || slices.ContainsFunc(o.Nodes, missesDisk)
+}
+
+// onlineWithTrouble reports whether an Online resource shows a reason, such as a storage pause. Its group stays Ready.
+func onlineWithTrouble(r *v1alpha1.Resource) bool {
+	onMember := slices.ContainsFunc(r.Status.Members, func(m v1alpha1.ResourceMember) bool { return m.Reason != "" })
+	return r.Status.State == v1alpha1.ResourceOnline && (r.Status.Reason != "" || onMember)
 }
 
 func hasInstances(o *snapshot.Objects) bool {

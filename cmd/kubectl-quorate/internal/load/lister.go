@@ -108,7 +108,6 @@ func (g *Lister) unhealthyResources(ctx context.Context, clusters []*snapshot.Ob
 	var namespaces []string
 	for _, o := range clusters {
 		namespaces = append(namespaces, overview.Wanting(o.Groups)...)
-		namespaces = append(namespaces, namespacesWithDiskTrouble(o)...)
 	}
 	slices.Sort(namespaces)
 	namespaces = slices.Compact(namespaces)
@@ -120,22 +119,6 @@ func (g *Lister) unhealthyResources(ctx context.Context, clusters []*snapshot.Ob
 		all = append(all, list.Items...)
 	}
 	return all, nil
-}
-
-// namespacesWithDiskTrouble returns the namespaces of groups whose owner misses a disk. Such a group stays Ready during a storage
-// pause, and only its resources show the pause.
-func namespacesWithDiskTrouble(o *snapshot.Objects) []string {
-	troubled := map[string]bool{}
-	for _, n := range o.Nodes {
-		troubled[n.Name] = snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemMissingDevice)
-	}
-	var namespaces []string
-	for _, g := range o.Groups {
-		if troubled[g.Status.Owner] {
-			namespaces = append(namespaces, g.Namespace)
-		}
-	}
-	return namespaces
 }
 
 // pickClusters returns the named cluster, or all clusters sorted by name if name is empty.
