@@ -38,6 +38,31 @@ func TestRestoreUndoesRegroup(t *testing.T) {
 	}
 }
 
+// TestRestoreDuringRegroup lets the old group release the resource again, at an epoch that its holder cannot overwrite.
+func TestRestoreDuringRegroup(t *testing.T) {
+	playOnce(t, "late release", Layout{nodes: 3, groups: []groupShape{{}, {}}}, func(s *stage) {
+		s.makeNomad()
+		s.moveTo(s.n(1))
+		s.pass(2 * time.Second)
+		s.n(1).slowStops = true
+		regroup(s.Cluster, Fault{Other: 1})
+		s.awaitOperation(s.n(1))
+		s.api.takeBackup()
+		s.await("the resource on n3", func() bool { return s.n(3).runs(nomad) != nil })
+		s.n(1).slowStops = false
+		for _, id := range []int{2, 1} {
+			s.moveTo(s.n(id))
+			s.pass(2 * time.Second)
+		}
+		before := s.n(3).runs(nomad)
+		apiCut(s.Cluster, Fault{Node: 3, For: 5 * time.Second})
+		restore(s.Cluster, Fault{For: 3 * time.Second})
+		s.pass(15 * time.Second)
+		s.moveTo(s.n(2))
+		s.require(s.n(3).runs(nomad) == before, "S8", "the restore has stopped the resource")
+	})
+}
+
 // TestCopyFromTheOldAPI boots a host that was off while the objects were rebuilt in a new etcd, whose revisions are lower.
 func TestCopyFromTheOldAPI(t *testing.T) {
 	for _, rebuilt := range []bool{false, true} {

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -145,3 +146,20 @@ func (s *stage) moveTo(n *node) {
 	s.requestMove(n)
 	s.awaitOnline(n)
 }
+
+// require reports a violation of a rule that the checker does not cover.
+func (s *stage) require(holds bool, rule, violation string) {
+	if !holds {
+		s.Fail("%s: %s", rule, violation)
+	}
+	s.must(nil)
+}
+
+// awaitOperation returns when the node has launched an operation on a resource, and before that has had any effect.
+func (s *stage) awaitOperation(n *node) {
+	s.await("an operation on "+n.name, func() bool {
+		return slices.ContainsFunc(n.agent.sorted(), func(g *group) bool { return len(g.ops) > 0 })
+	})
+}
+
+func (s *stage) n(id int) *node { return s.nodes[id-1] }

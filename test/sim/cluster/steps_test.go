@@ -3,7 +3,6 @@
 package cluster
 
 import (
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -18,29 +17,12 @@ var (
 	withDisk    = []groupShape{{disks: 1, uses: true}}
 )
 
-// require reports a violation of a rule that the checker does not cover.
-func (s *stage) require(holds bool, rule, violation string) {
-	if !holds {
-		s.Fail("%s: %s", rule, violation)
-	}
-	s.must(nil)
-}
-
 func (s *stage) awaitAssigned(n *node) {
 	s.await("an assignment to "+n.name, func() bool { return s.assignment().Node == n.name })
 }
 
-// awaitOperation returns when the node has launched an operation on a resource, and before that has had any effect.
-func (s *stage) awaitOperation(n *node) {
-	s.await("an operation on "+n.name, func() bool {
-		return slices.ContainsFunc(n.agent.sorted(), func(g *group) bool { return len(g.ops) > 0 })
-	})
-}
-
 // inSession reports whether the node's disk says that it follows a journal.
 func (n *node) inSession() bool { return n.kept() != nil && n.kept().Pending }
-
-func (s *stage) n(id int) *node { return s.nodes[id-1] }
 
 func (s *stage) assignment() *v1alpha1.Assignment { return s.api.group("g0").Status.Assignment }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -57,11 +58,19 @@ func (p *Publisher) holdersShown(w *apicache.Reader, o *Observation) bool {
 			if err != nil || r == nil || r.Identity() != here.UID || here.State == model.ResourceOffline {
 				continue
 			}
-			if cmp.Or(r.Status.GroupName, r.Spec.GroupName) != report.Group.Name {
+			if !shownIn(r, report) {
 				p.nodes.AddAfter(p.cfg.NodeName, passingDelay)
 				return false
 			}
 		}
 	}
 	return true
+}
+
+// shownIn reports whether the resource's status names the group, or releases the resource to it at an epoch that this node cannot overwrite.
+// Only the manager can raise the group's epoch then, and it waits for the answer. No other group starts a resource that is released to this one.
+func shownIn(r *v1alpha1.Resource, report *monitor.GroupReport) bool {
+	releasedToGroup := snapshot.Released(&r.Status) && r.Spec.GroupName == report.Group.Name
+	outranks := r.Status.Epoch >= int64(report.Running)
+	return cmp.Or(r.Status.GroupName, r.Spec.GroupName) == report.Group.Name || releasedToGroup && outranks
 }
