@@ -109,8 +109,7 @@ func (d *demo) powerCut(ctx context.Context) error {
 		return err
 	}
 	if err := d.cluster.WaitGroup(ctx, 30*time.Second, shop.group, "online elsewhere", func(g *v1alpha1.ResourceGroup) bool {
-		f := g.Status.LastFailover // if the hosts decided, the record is completed after the group is shown as Online
-		return g.Status.State == v1alpha1.GroupOnline && g.Status.Owner != from && f != nil && f.Phases.Online != nil
+		return g.Status.State == v1alpha1.GroupOnline && g.Status.Owner != from
 	}); err != nil {
 		return err
 	}
@@ -131,10 +130,23 @@ func (d *demo) powerCut(ctx context.Context) error {
 	return err
 }
 
+// recorded returns a group once its last failover is recorded as complete. If the hosts decided, that follows the state Online.
+func (d *demo) recorded(ctx context.Context, group string) (g *v1alpha1.ResourceGroup, err error) {
+	err = d.cluster.WaitGroup(ctx, 30*time.Second, group, "its failover recorded", func(seen *v1alpha1.ResourceGroup) bool {
+		g = seen
+		return g.Status.LastFailover != nil && g.Status.LastFailover.Phases.Online != nil
+	})
+	return g, err
+}
+
 // story tells a failover, and wants a proof for it.
 func (d *demo) story(ctx context.Context, g *v1alpha1.ResourceGroup, from string, report *lab.ProbeReport) error {
+	g, err := d.recorded(ctx, g.Name)
+	if err != nil {
+		return err
+	}
 	f := g.Status.LastFailover
-	if f == nil || f.From != from || f.To != g.Status.Assignment.Node {
+	if f.From != from || f.To != g.Status.Assignment.Node {
 		return fmt.Errorf("status.lastFailover does not record the failover from %s: %+v", from, f)
 	}
 	if len(f.Proofs) == 0 {

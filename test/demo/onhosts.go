@@ -215,11 +215,11 @@ func (o *outage) back(ctx context.Context) error {
 		return err
 	}
 	o.ok("the agents published the journal %s after the start, and follow the API again", time.Since(back).Round(time.Millisecond))
-	g, err := o.cluster.Group(ctx, news.group)
+	g, err := o.recorded(ctx, news.group)
 	if err != nil {
 		return err
 	}
-	if f := g.Status.LastFailover; f == nil || f.From != "node-b" || f.To != o.heir || len(f.Proofs) == 0 {
+	if f := g.Status.LastFailover; f.From != "node-b" || f.To != o.heir || len(f.Proofs) == 0 {
 		return fmt.Errorf("status.lastFailover does not record the failover from node-b to %s with its proofs: %+v", o.heir, f)
 	}
 	o.ok("the failover of %s to %s is in the API, at epoch %d, with %d proofs", news.group, o.heir, g.Status.LastFailover.Epoch, len(g.Status.LastFailover.Proofs))

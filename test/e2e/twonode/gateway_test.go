@@ -27,6 +27,7 @@ func TestGatewayTellsWhoIsCutOff(t *testing.T) {
 	c := bed.Begin(t)
 	held(c, "")
 	cut, well := hosts[0], hosts[1]
+	c.AwaitReach(v1alpha1.NetworkReached, hosts...) // a move to a host that is still reported as isolated is refused
 	// What has failed on a host would not go back there by itself, in no test after this one.
 	c.Move(beside.Shop.Group, well)
 	far := beside.Router(t, c.Ctx, c.Lab)
@@ -43,7 +44,6 @@ func TestGatewayTellsWhoIsCutOff(t *testing.T) {
 		})
 	}
 	servedBy(cut)
-	c.AwaitReach(v1alpha1.NetworkReached, hosts...)
 
 	for _, other := range []string{"all", lab.Client} {
 		c.Must(c.Cut(c.Ctx, lab.Link{A: cut, B: other, Network: "lan"}))
