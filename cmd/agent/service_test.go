@@ -215,7 +215,7 @@ func TestGuestServiceOutlivesAgents(t *testing.T) {
 	guest.Run(t, "kill", "-KILL", pid)
 	guest.Eventually(t, "the agent to start the unit again", func() bool {
 		next := systemd.Show(t, unit, "MainPID")["MainPID"]
-		return next != "0" && next != pid && h.status().Groups[0].Resources["web"] == "Online"
+		return next != "0" && next != pid && strings.HasPrefix(h.status().Groups[0].Resources["web"], "Online: restarted after a failure")
 	})
 	h.end(syscall.SIGKILL)
 	if err := terminate(h, unit); err != nil {

@@ -21,7 +21,7 @@ func TestHostWithTheOnlyAPIDies(t *testing.T) {
 	if host := c.Served(shop, "node-a").Host; host != "node-b" {
 		t.Fatalf("%s is served by %s", shop.Group, host)
 	}
-	time.Sleep(3 * time.Second) // the hosts record the outcome up to 2 s after their decision
+	time.Sleep(3 * time.Second) // the host records the outcome later, and must do so during the outage
 	cl.wentOver(c, "node-a", "node-b")
 	if host := c.Visited(news).Host; host != "node-b" {
 		t.Errorf("%s is served by %s", news.Group, host)
