@@ -19,6 +19,7 @@ tests=(
   "xfsprogs:/usr/sbin/mkfs.xfs /sbin/mkfs.xfs"
   "iputils-ping:/usr/bin/ping /bin/ping"
   "psmisc:/usr/bin/fuser /bin/fuser" # the OCF agent Filesystem needs it
+  "acl:/usr/bin/setfacl /bin/setfacl" # the tests of checkpoints and shares
   "kmod:/usr/sbin/modprobe /sbin/modprobe" # for that agent too, and to build the guest
   "resource-agents:/usr/lib/ocf/resource.d/heartbeat/Dummy"
   "resource-agents-paf:/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
@@ -49,7 +50,6 @@ servers=(
   "samba:/usr/sbin/smbd"
   "samba-vfs-modules:/usr/lib/*/samba/vfs/acl_xattr.so"
   "libnss-wrapper:/usr/lib/*/libnss_wrapper.so" # for the agents of 0.2, in the upgrade test
-  "acl:/usr/bin/setfacl /bin/setfacl"
   "smbclient:/usr/bin/smbclient"
   # Samba's domain controller, and a member of its domain
   "samba-ad-provision:/usr/share/samba/setup/provision.ldif"
@@ -62,7 +62,6 @@ servers=(
   "nfs-ganesha-vfs:/usr/lib/*/ganesha/libfsalvfs.so"
   "libnfs-utils:/usr/bin/nfs-cp"
   "rpcbind:/usr/sbin/rpcbind /sbin/rpcbind"
-  "acl:/usr/bin/getfacl /bin/getfacl"
   "attr:/usr/bin/getfattr"
   "cups-daemon:/usr/sbin/cupsd"
   "cups-client:/usr/bin/lp"
