@@ -28,6 +28,7 @@ func TestSamplesAreAccepted(t *testing.T) {
 		"lease":      {"samples/lease-witness.yaml", ""},
 		"service":    {"samples/service.yaml", "demo"},
 		"wins":       {"samples/wins.yaml", "demo"},
+		"writers":    {"samples/shared-writers.yaml", "demo"},
 		"nlb mixed":  {"samples/balancer-mixed.yaml", "demo"},
 		"name":       {"samples/network-name.yaml", "demo"},
 		"balanced":   {"samples/load-balanced.yaml", "demo"},
