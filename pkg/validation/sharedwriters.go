@@ -27,14 +27,30 @@ func sharedWriters(s *scope) []Finding {
 		}
 		// With an alternative, a resource would outlive its writer (O50).
 		isAlternative := func(d v1alpha1.Dependency) bool { return len(d.AnyOf) > 1 && slices.Contains(d.AnyOf, disk.Name) }
-		for _, r := range s.Resources {
-			if snapshot.GroupKeyOf(r) == snapshot.GroupKeyOf(disk) && slices.ContainsFunc(r.Spec.DependsOn, isAlternative) {
+		for _, r := range s.resources[snapshot.GroupKeyOf(disk)] {
+			if leavesWhileRunning(r, disk.Name) {
+				found = append(found, aboutResource(r, "spec.dependsOn", v1alpha1.ReasonInvalid,
+					fmt.Sprintf("the resource may have %s open, which has sharedWriters: set its desiredState to Offline before you remove the dependency", disk.Name)))
+			}
+			if slices.ContainsFunc(r.Spec.DependsOn, isAlternative) {
 				found = append(found, aboutResource(r, "spec.dependsOn", v1alpha1.ReasonInvalid,
 					fmt.Sprintf("%s has sharedWriters, and cannot be in an anyOf: depend on it by name", disk.Name)))
 			}
 		}
 	}
 	return found
+}
+
+// leavesWhileRunning reports whether an edit removes the disk from the dependencies of a resource that may be running. That restarts
+// nothing, so the resource would outlive its writer, and could write under the next one's key (O50).
+func leavesWhileRunning(r *v1alpha1.Resource, disk string) bool {
+	last := r.Status.Accepted
+	if last == nil || slices.Contains(providerNames(r), disk) {
+		return false
+	}
+	started := func(m v1alpha1.ResourceMember) bool { return m.State != v1alpha1.ResourceOffline }
+	stopped := r.Spec.DesiredState == v1alpha1.DesiredOffline && !slices.ContainsFunc(r.Status.Members, started)
+	return !stopped && slices.Contains(providerNames(withSpec(r, last)), disk)
 }
 
 func sharedWritersProblem(p *v1alpha1.PhysicalDisk, g *v1alpha1.ResourceGroup) (field, why string) {

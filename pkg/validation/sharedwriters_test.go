@@ -36,3 +36,36 @@ func TestSharedWriters(t *testing.T) {
 		}
 	}
 }
+
+func TestRunningApplicationKeepsItsSharedDisk(t *testing.T) {
+	for _, tc := range []struct {
+		desired      v1alpha1.DesiredState
+		state        v1alpha1.ResourceState
+		dependencies int
+	}{
+		{v1alpha1.DesiredOnline, v1alpha1.ResourceOnline, 1},
+		{v1alpha1.DesiredOnline, v1alpha1.ResourceOffline, 1},
+		{v1alpha1.DesiredOffline, v1alpha1.ResourceOfflinePending, 1},
+		{v1alpha1.DesiredOffline, v1alpha1.ResourceOffline, 0},
+	} {
+		o := good()
+		disk, app := o.Resources[0], o.Resources[2]
+		o.Resources = []*v1alpha1.Resource{disk, app}
+		o.Cluster.Status.FunctionalLevel = 3
+		o.Cluster.Spec.AllowedResourceTypes = []v1alpha1.AllowedResourceTypes{{
+			Namespaces: []string{"demo"}, Types: []string{"PhysicalDisk", string(app.Spec.Type)}, Devices: []string{"/dev/raw"},
+		}}
+		for _, g := range o.Groups {
+			g.Spec.Mode = v1alpha1.GroupModeLoadBalanced
+		}
+		disk.Spec.Type = v1alpha1.TypePhysicalDisk
+		disk.Spec.ResourceParameters = v1alpha1.ResourceParameters{PhysicalDisk: &v1alpha1.PhysicalDisk{Device: "/dev/raw", SharedWriters: true}}
+		app.Spec.DependsOn = []v1alpha1.Dependency{{Name: disk.Name}}
+		app.Status.Accepted = &v1alpha1.AcceptedResource{Spec: *app.Spec.DeepCopy()}
+		app.Status.Members = []v1alpha1.ResourceMember{{Node: "a", State: tc.state}}
+		app.Spec.DependsOn, app.Spec.DesiredState = nil, tc.desired
+		if got := Resolve(o).Resource(app).Spec; len(got.DependsOn) != tc.dependencies || got.DesiredState != tc.desired {
+			t.Errorf("%+v: in effect are %v and %s", tc, got.DependsOn, got.DesiredState)
+		}
+	}
+}
