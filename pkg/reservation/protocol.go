@@ -71,6 +71,7 @@ func (a *acquisition) run(ctx context.Context) (Result, error) {
 		}
 		act, err := a.next(st)
 		if err != nil {
+			a.withdraw(ctx, st)
 			return a.result, err
 		}
 		if act == nil {
@@ -84,6 +85,14 @@ func (a *acquisition) run(ctx context.Context) (Result, error) {
 		}
 	}
 	return a.result, fmt.Errorf("reserving %s: %w", a.dev.Name(), ErrContended)
+}
+
+// withdraw removes the key of an acquisition that has lost. The winner may have finished before that key was registered, and this host
+// could then write. If the removal fails, the owner's next check preempts the key.
+func (a *acquisition) withdraw(ctx context.Context, st Status) {
+	if a.registered && slices.Contains(st.Keys, a.me) {
+		_ = Depart(ctx, a.dev, a.me.Cluster(), a.me.Node())
+	}
 }
 
 // look keeps what the first read says about the time before us.

@@ -349,3 +349,24 @@ func TestDepartO15(t *testing.T) {
 		t.Errorf("after Decommission the disk is %+v, want it free", st)
 	}
 }
+
+// The winner acquires the disk between the loser's first read and its registration, so it never sees the loser's key.
+func TestLateLoserUnregisters(t *testing.T) {
+	foreign, err := NewKey(0x123456, 2, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, winner := range []Key{key(t, 2, 12), foreign} {
+		disk := NewFake()
+		overtake := func() error {
+			_, err := Acquire(t.Context(), disk.Host("winner"), winner, nil)
+			return err
+		}
+		if _, err := Acquire(t.Context(), disk.Host("loser"), key(t, 1, 11), overtake); err == nil {
+			t.Error("the loser has acquired the disk")
+		}
+		if st := disk.Status(); st.Holder != winner || !slices.Equal(st.Keys, []Key{winner}) {
+			t.Errorf("got %+v, want only %s", st, winner)
+		}
+	}
+}
