@@ -143,6 +143,10 @@ func (m *Machine) start(r *resource) bool {
 	if !r.verdict.wants || m.now < r.RestartAt || m.now < r.retryAt || len(r.zombies) > 0 {
 		return false
 	}
+	if r.spec.Kind == KindDisk && !m.usersDown(r) {
+		// Registering this host again would let fenced processes that have the raw device open write to it (O17, O50).
+		return false
+	}
 	if r.spec.Kind == KindDisk && !m.reserved(r) {
 		if m.nextDisk() != r {
 			return false
@@ -152,7 +156,7 @@ func (m *Machine) start(r *resource) bool {
 		m.launch(OpReserve, r)
 		return true
 	}
-	if !r.verdict.ready || !m.allReserved() || m.onPausedDisk(r) || m.awaitsFormerUsers(r) {
+	if !r.verdict.ready || !m.allReserved() || m.onPausedDisk(r) {
 		return false
 	}
 	if proven, _ := m.prove(r); !proven {

@@ -14,7 +14,3 @@ func (m *Machine) endWriters(stopped *resource) {
 		}
 	}
 }
-
-// awaitsFormerUsers reports whether a disk with shared writers must not start yet. Its start registers this host, which would let
-// the fenced processes write again (O50).
-func (m *Machine) awaitsFormerUsers(r *resource) bool { return r.spec.SharedWriters && !m.usersDown(r) }

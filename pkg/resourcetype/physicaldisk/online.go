@@ -225,7 +225,19 @@ func (t *Type) release(ctx context.Context, p *v1alpha1.PhysicalDisk, r record) 
 // it get errors. A volume that they keep from being deactivated can no longer be written through the file system; it is deactivated
 // when the disk is reserved the next time.
 func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error {
-	return t.takeAway(ctx, inst, diskfault.Jobs(inst))
+	if err := t.takeAway(ctx, inst, diskfault.Jobs(inst)); err != nil {
+		return err
+	}
+	_, r, err := load(inst)
+	if err != nil || !r.Online || r.MountPath != "" {
+		return err
+	}
+	// Only the record tells Reserve that a raw disk is no longer in use. A failed save must not fail the stop, which could reset the host.
+	r.Online = false
+	if err := inst.Save(r); err != nil {
+		inst.Log.Error(err, "Failed to record that a raw disk is offline")
+	}
+	return nil
 }
 
 // takeAway is Terminate, and kills the given jobs. That follows the start of the drain, because a tool may be waiting for queued I/O.

@@ -383,3 +383,19 @@ func TestCheck(t *testing.T) {
 		t.Errorf("without tools: %v", got)
 	}
 }
+
+// A raw disk has no mount whose absence would show that it was terminated.
+func TestRawDiskIsReservedAgainAfterALoss(t *testing.T) {
+	d := newDisk(t, "")
+	host, inst := d.host(), d.instance(1, 1)
+	online(t, host, inst)
+	_, err := reservation.Acquire(t.Context(), d.fake.Host("node-2"), mustKey(t, 2, 2), nil)
+	must(t, err)
+	inst.Epoch = 3
+	if _, err := host.Reserve(t.Context(), inst); !errors.Is(err, resourcetype.ErrReservationLost) {
+		t.Fatalf("Reserve() of a lost disk that is in use = %v (O17)", err)
+	}
+	must(t, host.Terminate(t.Context(), inst))
+	online(t, host, inst)
+	must(t, host.IsAlive(t.Context(), inst))
+}
