@@ -98,6 +98,13 @@ var cases = map[string]struct {
 		"Fencing Warning: if a node (node-a, node-b, node-c) hangs [ResourceGroup/demo/news]",
 		"Reservations Warning: the reservation of /array/news is only advisory [Resource/demo/news-disk]",
 	}},
+	"a foreign key": {func(o *snapshot.Objects) {
+		for _, r := range o.Resources {
+			if r.Name == "shop-disk" {
+				r.Status.Node, r.Status.Reason, r.Status.Message = "node-a", "ReserveFailed", "it has the key 0x77"
+			}
+		}
+	}, []string{"Reservations Warning: the last attempt to reserve " + wwn + " failed: it has the key 0x77 [Resource/demo/shop-disk]"}},
 	"a file that nobody has reserved": {func(o *snapshot.Objects) {
 		agent(o, "node-b").Disks[1].Reservation = ""
 	}, []string{"Reservations Unknown: no node has reserved /array/news yet [Resource/demo/news-disk]"}},

@@ -61,12 +61,13 @@ func FactsOf(o *snapshot.Objects) *Facts {
 	return &Facts{objects: out, refused: &refused}
 }
 
-// resourceFacts leaves out the status, except for a warning about the resource's data.
+// resourceFacts leaves out the status, except for a warning about the resource's data or reservation.
 func resourceFacts(r *v1alpha1.Resource) *v1alpha1.Resource {
 	out := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Name}, Spec: r.Spec}
 	if snapshot.IsControlPlane(r) {
 		out.Labels = map[string]string{snapshot.ControlPlaneLabel: r.Labels[snapshot.ControlPlaneLabel]}
 	}
+	out.Status.Message = reserveFailure(r)
 	if nfsconf.WarnsOfACLs(r) {
 		out.Status.Message = nfsconf.ACLWarning
 	}

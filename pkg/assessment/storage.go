@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
 )
@@ -166,6 +167,8 @@ func reserves(s *scene) []Finding {
 		}
 		switch {
 		case len(found) > 0 || !seen: // Visibility tells of disks that nobody sees
+		case r.Status.Message != "": // see resourceFacts
+			found = append(found, warning([]string{resourceRef(r)}, "the last attempt to reserve %s failed: %s", snapshot.Disk(r), r.Status.Message))
 		case kind == v1alpha1.ReservationAdvisory:
 			found = append(found, warning([]string{resourceRef(r)}, "the reservation of %s is only advisory: a hung previous owner could still write; "+
 				"use a disk with persistent reservations, or configure a watchdog or power fencing", snapshot.Disk(r)))
@@ -175,6 +178,20 @@ func reserves(s *scene) []Finding {
 		}
 		return found
 	})
+}
+
+// reserveFailure returns why a node has failed to reserve the disk, such as a foreign key, or "".
+func reserveFailure(r *v1alpha1.Resource) string {
+	if r.Status.Reason == string(lifecycle.ReasonReserveFailed) {
+		return r.Status.Message
+	}
+	for _, m := range r.Status.Members {
+		// A shared writer registers when it starts.
+		if snapshot.SharedWriters(r) && m.Reason == string(lifecycle.ReasonStartFailed) {
+			return m.Message
+		}
+	}
+	return ""
 }
 
 func paths(s *scene) []Finding {

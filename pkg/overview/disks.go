@@ -35,6 +35,8 @@ type Disk struct {
 	Holds string `json:"holds,omitempty"`
 	// SharedWriters says that all members of a group write to the disk. It then has no Holder.
 	SharedWriters bool `json:"sharedWriters,omitempty"`
+	// Writers are the nodes on which a disk with shared writers is online.
+	Writers []string `json:"writers,omitempty"`
 }
 
 // Disks are all disks that resources name, by device, then those that none names and several nodes see.
@@ -51,7 +53,10 @@ func Disks(o *snapshot.Objects) []Disk {
 		switch {
 		case r.Spec.PhysicalDisk != nil:
 			d = of(r.Spec.PhysicalDisk.Device)
-			d.SharedWriters = d.SharedWriters || snapshot.SharedWriters(r)
+			if snapshot.SharedWriters(r) {
+				d.SharedWriters = true
+				d.Writers = append(d.Writers, writersOf(o, r)...)
+			}
 		case r.Spec.LoopbackDisk != nil:
 			d = of(r.Spec.LoopbackDisk.File)
 			if size := r.Spec.LoopbackDisk.Size; size != nil {
@@ -76,7 +81,21 @@ func Disks(o *snapshot.Objects) []Disk {
 		list = append(list, *d)
 	}
 	slices.SortFunc(list, func(a, b Disk) int { return cmp.Compare(a.Device, b.Device) })
-	return append(list, unusedDisks(o)...)
+	// Agents report the disk of a refused resource as unused.
+	isNamed := func(d Disk) bool { return byDevice[d.Device] != nil }
+	return append(list, slices.DeleteFunc(unusedDisks(o), isNamed)...)
+}
+
+func writersOf(o *snapshot.Objects, disk *v1alpha1.Resource) []string {
+	var nodes []string
+	for _, m := range disk.Status.Members {
+		n := o.Node(m.Node)
+		isUp := n != nil && n.Status.State != v1alpha1.NodeDown
+		if isUp && m.State == v1alpha1.ResourceOnline {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	return nodes
 }
 
 func (d *Disk) add(o *snapshot.Objects, node string, seen *v1alpha1.AgentDisk) {
@@ -130,7 +149,7 @@ func WriteDisks(w io.Writer, disks []Disk, s Style) error {
 	for i := range disks {
 		d := &disks[i]
 		cells := []string{
-			d.Device, d.Identity, d.Size, d.Reservation, d.Holder,
+			d.Device, d.Identity, d.Size, d.Reservation, cmp.Or(d.Holder, strings.Join(d.Writers, ",")),
 			strings.Join(d.SeenBy, ","), strings.Join(d.HiddenFrom, ","), d.use(),
 		}
 		for n := range cells {

@@ -226,13 +226,18 @@ func quorumFindings(o *snapshot.Objects) []Finding {
 
 // marginNext is the next step for a cluster that survives no further failure.
 func marginNext(o *snapshot.Objects) string {
-	switch {
-	case slices.ContainsFunc(o.Nodes, stateNotWritable):
+	if slices.ContainsFunc(o.Nodes, stateNotWritable) {
 		return "repair the disk of each node that reports StateNotWritable, and bring back any node that is down"
-	case o.Quorum.Spec.Witness != nil:
-		return "bring back the nodes that are down, or repair the witness"
-	case o.Standalone():
-		return "bring back any node that is down, or add a third vote: run `quorate-arbiter add " + o.Name + "` on another machine"
 	}
-	return "bring back the nodes that are down, or give the cluster a witness"
+	first := "add a node"
+	if o.Cluster.Status.NodesUp < o.Cluster.Status.NodesTotal {
+		first = "bring back the nodes that are down"
+	}
+	switch {
+	case o.Quorum.Spec.Witness != nil:
+		return first + ", or repair the witness"
+	case o.Standalone():
+		return first + ", or add a third vote: run `quorate-arbiter add " + o.Name + "` on another machine"
+	}
+	return first + ", or give the cluster a witness"
 }

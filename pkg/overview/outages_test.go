@@ -63,3 +63,13 @@ func TestReturnedDiskNeedsNoAction(t *testing.T) {
 		}
 	}
 }
+
+func TestNoMarginNamesDownNodesOnlyIfThereAreSome(t *testing.T) {
+	for up, want := range map[int32]string{1: "bring back", 2: "add a node"} {
+		o := large(2, 1)
+		o.Cluster.Status.NodesUp, o.Cluster.Status.NodesTotal = up, 2
+		if next := marginNext(o); !strings.HasPrefix(next, want) {
+			t.Errorf("%d of 2 nodes up: got %q", up, next)
+		}
+	}
+}

@@ -57,3 +57,20 @@ func TestUnusedDisks(t *testing.T) {
 		}
 	}
 }
+
+func TestSharedDiskIsListedOnceWithItsWriters(t *testing.T) {
+	seen := unused("aa", "", true)
+	disk := &v1alpha1.Resource{}
+	disk.Spec.PhysicalDisk = &v1alpha1.PhysicalDisk{Device: seen.Device, SharedWriters: true}
+	disk.Status.Members = []v1alpha1.ResourceMember{
+		{Node: "up", State: v1alpha1.ResourceOnline}, {Node: "down", State: v1alpha1.ResourceOnline}, {Node: "failed", State: v1alpha1.ResourceFailed},
+	}
+	o := &snapshot.Objects{
+		Resources: []*v1alpha1.Resource{disk},
+		Nodes:     []*v1alpha1.Node{nodeSeeing("down", seen), nodeSeeing("failed", seen), nodeSeeing("up", seen)},
+	}
+	o.Nodes[0].Status.State = v1alpha1.NodeDown
+	if disks := Disks(o); len(disks) != 1 || strings.Join(disks[0].Writers, ",") != "up" {
+		t.Errorf("got %+v", disks)
+	}
+}

@@ -135,12 +135,23 @@ func idleBalancers(s *scope) []Finding {
 		if len(r.Spec.DependsOn) == 0 {
 			found = append(found, warn(aboutResource(r, "spec.dependsOn", v1alpha1.ReasonInvalid,
 				"the balancer has no dependencies, so a node keeps receiving clients after its backend has failed: add the backend here")))
+		} else if b.AlsoHost && !dependsOnHostServer(r, b) {
+			found = append(found, warn(aboutResource(r, "spec.dependsOn", v1alpha1.ReasonInvalid,
+				"with alsoHost, a host keeps receiving clients after its own server has failed: add that server here, by name")))
 		}
 		if f, bad := s.unanswered(r, b); bad {
 			found = append(found, f)
 		}
 	}
 	return found
+}
+
+// dependsOnHostServer reports whether the balancer has a dependency that none of its containers can satisfy.
+func dependsOnHostServer(r *v1alpha1.Resource, b *v1alpha1.NetworkLoadBalancer) bool {
+	isContainer := func(name string) bool { return slices.Contains(b.Containers, name) }
+	return slices.ContainsFunc(r.Spec.DependsOn, func(d v1alpha1.Dependency) bool {
+		return !isContainer(d.Name) && !slices.ContainsFunc(d.AnyOf, isContainer)
+	})
 }
 
 func (s *scope) unknownMembers(r *v1alpha1.Resource, b *v1alpha1.NetworkLoadBalancer) []Finding {

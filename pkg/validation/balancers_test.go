@@ -120,6 +120,13 @@ func TestBalancers(t *testing.T) {
 			b.PortRules = nil
 			b.Members = []v1alpha1.BalancerMember{{RuleMember: v1alpha1.RuleMember{Node: "a"}, Suspended: true}, {RuleMember: v1alpha1.RuleMember{Node: "b"}, Suspended: true}}
 		}, want: field + ": no member serves traffic that no rule covers", warns: true},
+		"hosts and containers": {change: func(b *v1alpha1.NetworkLoadBalancer) { b.Containers, b.AlsoHost = []string{"web-1"}, true },
+			spoil: func(o *snapshot.Objects) { box(o, "web-1", v1alpha1.ContainerNetworkPrivate, true) }},
+		"a host's server that is only an alternative": {change: func(b *v1alpha1.NetworkLoadBalancer) { b.Containers, b.AlsoHost = []string{"web-1"}, true },
+			spoil: func(o *snapshot.Objects) {
+				o.Resources[len(o.Resources)-1].Spec.DependsOn = nil
+				box(o, "web-1", v1alpha1.ContainerNetworkPrivate, true)
+			}, want: "spec.dependsOn: with alsoHost", warns: true},
 		"nothing to depend on": {spoil: func(o *snapshot.Objects) { o.Resources[len(o.Resources)-1].Spec.DependsOn = nil },
 			want: "spec.dependsOn: the balancer has no dependencies", warns: true},
 	}
