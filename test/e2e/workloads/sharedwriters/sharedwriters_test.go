@@ -120,6 +120,13 @@ func TestSharedWriters(t *testing.T) {
 		run(c, a, fmt.Sprintf("sg_turs /dev/sda || true; sg_persist --out --preempt-abort --prout-type=5 --param-rk=%s --param-sark=%s /dev/sda", ids[a], ids[b]))
 		replaced(c, b)
 	})
+	step("the application's dependency is removed", func(c *e2etest.Test) {
+		c.Patch(c.Resource("ledger-server"), `{"spec":{"dependsOn":null}}`)
+		awaitStatus(c, "before you remove the dependency")
+		run(c, a, "kill -9 $(pidof ledger)")
+		replaced(c, a)
+		c.Kubectl("apply", "-f", e2etest.Sample("shared-writers.yaml"))
+	})
 	step("a node is drained", func(c *e2etest.Test) {
 		c.Kubectl("quorate", "drain", a)
 		awaitWriters(c, nil, b)
@@ -146,6 +153,15 @@ func TestSharedWriters(t *testing.T) {
 	step("an administrator clears the reservation", func(c *e2etest.Test) {
 		run(c, a, fmt.Sprintf("sg_persist --out --clear --param-rk=%s /dev/sda", ids[a]))
 		ids = awaitWriters(c, []reservation.Key{ids[a], ids[b]}, a, b)
+	})
+	step("the disk is deleted and created again", func(c *e2etest.Test) {
+		c.Kubectl("delete", "-n", "demo", "resources.quorate.io/ledger-disk")
+		for _, node := range c.Hosts {
+			run(c, node, "! pidof ledger")
+		}
+		c.Kubectl("apply", "-f", e2etest.Sample("shared-writers.yaml"))
+		ids = awaitWriters(c, []reservation.Key{ids[a], ids[b]}, a, b)
+		c.Patch(c.Resource("ledger-disk"), `{"spec":{"storagePauseTimeout":"15s"}}`)
 	})
 	step("a host's I/O hangs for ever", func(c *e2etest.Test) {
 		run(c, b, "nft 'add table inet san; add chain inet san out { type filter hook output priority 0; }; add rule inet san out tcp dport 3260 drop'")
