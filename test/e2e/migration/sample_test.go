@@ -118,7 +118,7 @@ func processes(pid int, add addPart) error {
 				continue
 			}
 			if environment, cgroup := read("environ"), read("cgroup"); len(environment) > 0 && len(cgroup) > 0 {
-				add(g, "process", entry.Name(), bytes.Contains(environment, []byte("QUORATE_")) || bytes.Contains(cgroup, []byte("/ocf-")))
+				add(g, "process", entry.Name(), bytes.Contains(environment, []byte("QUORATE_RESOURCE=")) || bytes.Contains(cgroup, []byte("/ocf-")))
 			}
 		}
 	}

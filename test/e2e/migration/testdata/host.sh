@@ -42,9 +42,5 @@ Restart=always
 WantedBy=multi-user.target
 END
 
-# The agent resets its host through the lab.
-install -d /etc/systemd/system/quorate-agent.service.d
-printf '[Service]\nEnvironment=QUORATE_ARGS=--sysrq-trigger=/dev/lab-sysrq-trigger\n' >/etc/systemd/system/quorate-agent.service.d/lab.conf
-
 systemctl start corosync
 SYSTEMCTL_SKIP_SYSV=1 systemctl enable --no-reload corosync pacemaker
