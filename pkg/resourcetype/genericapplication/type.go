@@ -26,7 +26,7 @@ import (
 const Name = string(v1alpha1.TypeGenericApplication)
 
 // settle is how long a process without a health check must live to count as online.
-const settle = 10 * time.Millisecond
+var settle = 10 * time.Millisecond
 
 // Type is the resource type GenericApplication. It keeps how its own children ended, which nobody else can ask for.
 type Type struct {

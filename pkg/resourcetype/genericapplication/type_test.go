@@ -154,6 +154,9 @@ func TestStop(t *testing.T) {
 
 // TestStartFails: a start that does not succeed leaves nothing behind and says why.
 func TestStartFails(t *testing.T) {
+	// On a busy machine, a shell can take longer than the default to exit.
+	defer func(before time.Duration) { settle = before }(settle)
+	settle = time.Minute
 	tests := map[string]struct{ parameters, want string }{
 		"no such program":     {`{"command":["/no/such/program"]}`, "starting /no/such/program"},
 		"ends at once":        {shell(`echo oh dear >&2; exit 3`), "exited with status 3 before it was ready; its output ends with: oh dear"},
