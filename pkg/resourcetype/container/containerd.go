@@ -150,11 +150,11 @@ func (d *daemon) Prepare(ctx context.Context, p *plan) (*prepared, error) {
 	if err != nil {
 		return nil, err
 	}
-	task, err := box.NewTask(ctx, cio.LogFile(p.log))
+	task, err := box.NewTask(ctx, appendTo(p.log))
 	if errdefs.IsAlreadyExists(err) {
 		// The record has outlived an earlier container, and containerd drops it only while a container has its ID.
 		if err = dropTaskRecord(ctx, client, p.id); err == nil {
-			task, err = box.NewTask(ctx, cio.LogFile(p.log))
+			task, err = box.NewTask(ctx, appendTo(p.log))
 		}
 	}
 	if err != nil {
@@ -162,6 +162,14 @@ func (d *daemon) Prepare(ctx context.Context, p *plan) (*prepared, error) {
 	}
 	made.pid = int(task.Pid())
 	return made, nil
+}
+
+// appendTo has the shim append stdout and stderr to an existing file. With cio.LogFile, the shim uses one descriptor for both and
+// closes it when stdout ends, which loses the rest of stderr. Two spellings of the path give each stream its own descriptor.
+func appendTo(path string) cio.Creator {
+	return func(string) (cio.IO, error) {
+		return cio.Load(cio.NewFIFOSet(cio.Config{Stdout: path, Stderr: "/." + path}, nil))
+	}
 }
 
 // dropTaskRecord finishes an interrupted deletion of a task. If only the shim has deleted the task, containerd reports it as not

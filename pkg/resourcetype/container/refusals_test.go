@@ -39,6 +39,10 @@ func TestBadInput(t *testing.T) {
 		"bad image":       {change: func(p *v1alpha1.Container) { p.Image = "A B" }, want: []string{`container.image "A B"`}},
 		"no such command": {change: func(p *v1alpha1.Container) { p.Command = []string{"/no/such"} }, want: []string{"/no/such", "no such file"}},
 		"ends at once":    {change: script("echo broken; exit 3"), want: []string{"exited with status 3", "broken"}},
+		"closes stdout first": {change: func(p *v1alpha1.Container) {
+			script("exec >&-; busybox sleep 0.2; echo broken >&2; exit 3")(p)
+			p.LooksAlive = &v1alpha1.Probe{TCP: &v1alpha1.TCPProbe{Port: 9}}
+		}, want: []string{"exited with status 3", "broken"}},
 		"never ready": {change: func(p *v1alpha1.Container) {
 			p.LooksAlive = &v1alpha1.Probe{TCP: &v1alpha1.TCPProbe{Port: 9}}
 		}, want: []string{"not ready", "health check"}},
