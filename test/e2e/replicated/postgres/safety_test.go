@@ -188,7 +188,7 @@ func TestDivergedCopyIsPromoted(t *testing.T) {
 	s.quorate("online", pg.Group)
 	s.PowerOn(good)
 	s.unfit(good, v1alpha1.InstanceReasonDiverged)
-	s.statusSays("Unhealthy", "kubectl quorate promote loses")
+	s.statusSays("Degraded", "kubectl quorate promote loses")
 	t.Log(s.quorate("promote", pg.Resource, "--node", good, "--accept-data-loss"))
 	s.Must(s.report().Err())
 }
