@@ -32,7 +32,7 @@ func (e *entry) admit() {
 	}
 	errs := e.schema.admit(e.object, e.old)
 	for _, err := range errs[:min(len(errs), maxProblems)] {
-		e.problems = append(e.problems, e.problemAt(e.name.String(), err.Field, describe(e.kind, err)))
+		e.problems = append(e.problems, e.problemAt(e.name.String(), err.Field, describe(e.schema, err)))
 	}
 	if more := len(errs) - maxProblems; more > 0 {
 		e.problems = append(e.problems, e.problemAt(e.name.String(), "", fmt.Sprintf("%d more errors are not listed", more)))

@@ -19,7 +19,7 @@ const (
 
 // describe words a schema violation of an object of the given kind. The validator's own text for a wrong type names the type where the
 // value belongs.
-func describe(kindName string, e *field.Error) string {
+func describe(k *kind, e *field.Error) string {
 	_, types, _ := strings.Cut(e.Detail, " in body must be of type ")
 	want, _, _ := strings.Cut(types, ":")
 	switch got := e.BadValue; {
@@ -32,9 +32,29 @@ func describe(kindName string, e *field.Error) string {
 	case strings.HasSuffix(e.Detail, durationPattern):
 		return describeDuration(fmt.Sprint(got))
 	case strings.HasPrefix(e.Detail, "metadata.name must be a DNS label"):
-		return e.Detail + hostNameHint(kindName)
+		return e.Detail + hostNameHint(k.name)
 	}
-	return strings.TrimPrefix(e.ErrorBody(), "Invalid value: ")
+	message := strings.TrimPrefix(e.ErrorBody(), "Invalid value: ")
+	wrongFormat := strings.Contains(e.Detail, " in body should match ")
+	if wrongFormat || e.Type == field.ErrorTypeTooLong {
+		message += k.purposeHint(e.Field)
+	}
+	return message
+}
+
+// purposeHint continues a message with the first sentence of a field's documentation. A list item has that of its list.
+func (k *kind) purposeHint(fieldPath string) string {
+	path := steps(fieldPath)
+	if strings.HasSuffix(fieldPath, "]") {
+		path = path[:len(path)-1]
+	}
+	s := schemaAt(k.structural, path)
+	if s == nil || s.Description == "" {
+		return ""
+	}
+	text := strings.Join(strings.Fields(s.Description), " ")
+	sentence, _, _ := strings.Cut(text, ". ")
+	return "; " + strings.TrimSuffix(sentence, ".")
 }
 
 var daysOrWeeks = regexp.MustCompile(`^(\d{1,5}) ?([dw])$`)

@@ -142,20 +142,7 @@ func steps(path string) []string {
 
 // hintField says what field may have been meant instead of an unknown one.
 func hintField(s *schema.Structural, parent, name string) string {
-	for _, step := range steps(parent) {
-		switch {
-		case s == nil:
-			return ""
-		case s.Items != nil:
-			s = s.Items
-		default:
-			property, found := s.Properties[step]
-			if !found {
-				return ""
-			}
-			s = &property
-		}
-	}
+	s = schemaAt(s, steps(parent))
 	if s == nil {
 		return ""
 	}

@@ -153,3 +153,19 @@ func splitPath(p string) (parent, name string) {
 	}
 	return p[:i], p[i+1:]
 }
+
+// schemaAt returns the schema of a field or list item, or nil if there is none.
+func schemaAt(s *schema.Structural, steps []string) *schema.Structural {
+	for _, step := range steps {
+		if s.Items != nil {
+			s = s.Items
+			continue
+		}
+		property, found := s.Properties[step]
+		if !found {
+			return nil
+		}
+		s = &property
+	}
+	return s
+}
