@@ -97,7 +97,7 @@ func (m *Machine) answer() {
 		Begun: f.begun, Has: f.has, Trim: f.written, Cleared: f.cleared, Kept: m.word(f.session), Report: m.report, Lost: m.saved.Lost, Asks: m.asks,
 	}
 	if !f.begun {
-		a.Copy, a.Journal = m.saved.Copy, m.saved.Journal
+		a.Copy, a.Journal = m.saved.with(m.kept.aside).Copy, m.saved.Journal
 	}
 	if m.report != nil && m.report.Serial == f.heard {
 		a.Report = nil

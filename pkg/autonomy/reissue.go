@@ -44,6 +44,7 @@ func (m *Machine) reissue(known *replica.Copy, groups []*v1alpha1.ResourceGroup,
 		return nil
 	}
 	absent, running := m.absentNodes(known), m.runningGroups(known)
+	starting := m.startingGroups()
 	entries := make([]replica.Entry, 0, len(groups))
 	for _, g := range groups {
 		st := g.Status.DeepCopy()
@@ -54,7 +55,7 @@ func (m *Machine) reissue(known *replica.Copy, groups []*v1alpha1.ResourceGroup,
 			node.Epoch = a.Epoch - 1
 			addUnproven(a, node)
 		}
-		if withdrawFromOthers(a, running[g.Identity()]) {
+		if withdrawFromOthers(a, slices.Concat(running[g.Identity()], starting[g.Identity()])) {
 			st.Owner = ""
 		}
 		if f := st.LastFailover; f != nil && f.Epoch == old {
@@ -68,7 +69,7 @@ func (m *Machine) reissue(known *replica.Copy, groups []*v1alpha1.ResourceGroup,
 	return entries
 }
 
-// withdrawFromOthers turns the assignment into a withdrawal if a member other than its owner runs the group, and reports whether
+// withdrawFromOthers turns the assignment into a withdrawal if a member other than its owner may run the group, and reports whether
 // it did. A node in the view is proven stopped only by releasing the group (O1).
 func withdrawFromOthers(a *v1alpha1.Assignment, runners []v1alpha1.UnprovenOwner) bool {
 	if !slices.ContainsFunc(runners, func(r v1alpha1.UnprovenOwner) bool { return r.NodeID != a.NodeID || r.Generation != a.Generation }) {
@@ -122,4 +123,54 @@ func (m *Machine) runningGroups(known *replica.Copy) map[string][]v1alpha1.Unpro
 		}
 	}
 	return running
+}
+
+// startingGroups returns the members that may start each group before the reissued entries are committed, by the group's identity.
+// Until then a member applies its own copy, and then the merged one. No report shows such a start in time.
+func (m *Machine) startingGroups() map[string][]v1alpha1.UnprovenOwner {
+	starting := map[string][]v1alpha1.UnprovenOwner{}
+	if !enforced(ruleStarting) {
+		return starting
+	}
+	for _, inView := range m.st.View.Members {
+		member := m.lead.members[inView.ID]
+		released := member.releasedEpochs()
+		for _, applied := range []*replica.Copy{member.at.Copy, m.lead.base} {
+			if applied == nil {
+				continue
+			}
+			for _, g := range applied.Groups {
+				next := starterOf(g.Status.Assignment)
+				isMember := next.NodeID == int32(inView.ID) && next.Generation == int64(inView.Generation)
+				if isMember && next.Epoch >= released[g.Identity()] {
+					starting[g.Identity()] = append(starting[g.Identity()], next)
+				}
+			}
+		}
+	}
+	return starting
+}
+
+// starterOf returns the node that an assignment allows to start: its owner, or the successor of a hand-over (O49).
+func starterOf(a *v1alpha1.Assignment) v1alpha1.UnprovenOwner {
+	if a != nil && a.Node != "" {
+		return v1alpha1.UnprovenOwner{Node: a.Node, NodeID: a.NodeID, Generation: a.Generation, Epoch: a.Epoch}
+	}
+	if next := snapshot.Assignment(a).Successor(); next != nil {
+		return v1alpha1.UnprovenOwner{Node: next.Node, NodeID: int32(next.ID), Generation: int64(next.Generation), Epoch: int64(next.Epoch)}
+	}
+	return v1alpha1.UnprovenOwner{}
+}
+
+// releasedEpochs returns the last withdrawal that the member has completed, by the group's identity. It refuses lower epochs (O6).
+func (m *member) releasedEpochs() map[string]int64 {
+	released := map[string]int64{}
+	if m.report == nil {
+		return released
+	}
+	for i := range m.report.Agent.Groups {
+		g := &m.report.Agent.Groups[i]
+		released[g.UID] = g.Released
+	}
+	return released
 }

@@ -25,4 +25,6 @@ const (
 	ruleProof rule = "J17"
 	// ruleReissue repeats an inherited assignment that may not have been committed, with the nodes that may have started the group since.
 	ruleReissue rule = "J18"
+	// ruleStarting also withdraws a reissued group from a member that may be about to start it.
+	ruleStarting rule = "J18 starting"
 )

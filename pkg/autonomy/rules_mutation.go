@@ -18,6 +18,7 @@ const (
 	RuleClaim      = ruleClaim
 	RuleProof      = ruleProof
 	RuleReissue    = ruleReissue
+	RuleStarting   = ruleStarting
 )
 
 // Disabled is the rule that the mutation check has switched off; empty for none.

@@ -148,6 +148,7 @@ var mutants = []mutant{
 	without(off(&replica.Disabled, replica.RuleMerge), "J15 the replay overwrites members", membersInConflict, "S5"),
 	without(noReissue, "J18 an uncommitted entry ignores a member", uncommittedEntryReturns, "S1"),
 	without(noReissue, "J18 an uncommitted entry ignores a lost node", uncommittedEntryReturnsAfterLoss, "S1"),
+	without(off(&autonomy.Disabled, autonomy.RuleStarting), "J18 an uncommitted entry ignores the merged copy", mergedCopyNamesAnotherOwner, "S1"),
 }
 
 // formerBugs switch off the fixes of bugs that random storms needed thousands of seeds to find. TestSearchStrength must find them.

@@ -236,15 +236,32 @@ var journalNotOnWitness = scenario{layout: twoNodesWithWitness(withAddress), scr
 	s.awaitOnline(s.n(2))
 }}
 
-// leaveUncommittedEntry has the coordinator assign g0 to node 4 and die before any other member has the entry. The others return to
-// the API server and start the manager's assignment of the same view, on node 3.
-func (s *stage) leaveUncommittedEntry() (coordinator, owner *node) {
+// assignTwice has the manager assign g0 to node 3, which no member sees. The coordinator assigns it to node 4, on its own disk only.
+func (s *stage) assignTwice() (coordinator, owner *node) {
 	coordinator, owner = s.n(1), s.n(3)
 	s.stallWatches(s.nodes...)
 	s.pause(s.n(4))
 	s.inject("powerout", s.n(5))
 	s.awaitAssigned(owner)
 	s.await("a journal entry", func() bool { return coordinator.inSession() && len(coordinator.kept().Journal) > 0 })
+	return coordinator, owner
+}
+
+// A joining node brings the manager's assignment. Node 3 starts it from the merged copy, while a slow disk delays the commit.
+var mergedCopyNamesAnotherOwner = scenario{layout: autonomous(5), script: func(s *stage) {
+	coordinator, owner := s.assignTwice()
+	owner.slowStops = true
+	s.inject("tcp", coordinator)
+	s.powerOn(s.n(5))
+	s.awaitView(s.nodes...)
+	s.n(2).stateDisk = sim.DiskFault{Delay: 200 * time.Millisecond}
+	coordinator.meshBlocked = false
+	s.pass(5 * time.Second)
+}}
+
+// leaveUncommittedEntry has the coordinator die after assignTwice. The others return to the API server and start the manager's assignment.
+func (s *stage) leaveUncommittedEntry() (coordinator, owner *node) {
+	coordinator, owner = s.assignTwice()
 	s.inject("powerout", coordinator)
 	for _, n := range s.nodes {
 		n.cache.lag = 0
