@@ -152,7 +152,12 @@ func withoutHelm(t *testing.T, s shell) {
 // applySamples applies files of the demo with the guide's names: Cluster prod and namespace shop.
 func (s shell) applySamples(t *testing.T, files ...string) {
 	t.Helper()
-	names := strings.NewReplacer("namespace: demo", "namespace: shop", "namespaces: [demo]", "namespaces: [shop]", "demo", "prod")
+	names := strings.NewReplacer(
+		"Namespace\nmetadata: {name: demo}", "Namespace\nmetadata: {name: shop}",
+		"namespace: demo", "namespace: shop",
+		"namespaces: [demo]", "namespaces: [shop]",
+		"demo", "prod",
+	)
 	for _, file := range files {
 		manifest := names.Replace(string(read(t, checkout+"/config/samples/demo/"+file)))
 		s.run(t, "kubectl apply --server-side -f - <<'END'\n"+manifest+"END\n")

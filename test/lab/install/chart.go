@@ -51,8 +51,11 @@ func Nodes(ctx context.Context, k Kubectl, names []string) error {
 	for _, name := range names {
 		nodes = append(nodes, "node/"+name)
 	}
-	if err := k.Run(ctx, "", append([]string{"wait", "--for=create", "--timeout=60s"}, nodes...)...); err != nil {
-		return err
+	// kubectl fails at once if more than one of the objects that it waits for is missing.
+	for _, node := range nodes {
+		if err := k.Run(ctx, "", "wait", "--for=create", "--timeout=60s", node); err != nil {
+			return err
+		}
 	}
 	return k.Run(ctx, "", append([]string{"wait", "--for=condition=Ready", "--timeout=60s"}, nodes...)...)
 }
