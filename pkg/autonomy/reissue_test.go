@@ -74,3 +74,19 @@ func TestWitnessCopyIsNotAppliedAfterJoining(t *testing.T) {
 		t.Errorf("the merged copy has %+v, not the witness's assignment", a)
 	}
 }
+
+// A restarted agent has forgotten that it joined the session, but the coordinator has not.
+func TestWitnessCopyIsNotAppliedAfterARestart(t *testing.T) {
+	w := newWorld(t, 3, 4)
+	w.disks[2] = &State{Pending: true, Copy: replica.Of(w.objects)}
+	w.start(2)
+	w.install(9, 1, 2)
+	w.machines[2].WitnessRead(w.now, &State{Copy: w.copyWith(assignedTo(2, 5))}, "")
+	if a := w.assignment(2); a.Node != "c" {
+		t.Fatalf("b applies %+v, which the coordinator does not know", a)
+	}
+	w.install(10, 2)
+	if a := w.assignment(2); a.Node != "b" || a.Epoch != 5 {
+		t.Errorf("the next view has %+v, not the witness's assignment", a)
+	}
+}

@@ -75,12 +75,14 @@ func (m *Machine) WitnessRead(now time.Duration, s *State, unread string) {
 func (m *Machine) takeKept(s *State) {
 	k, f := &m.kept, m.follow
 	k.pending = s.Pending
-	if f == nil || f.cleared {
+	joined := f != nil && !f.cleared
+	mayHaveJoinedBeforeRestart := f == nil && m.saved.Pending && m.st.View != nil
+	if !joined && !mayHaveJoinedBeforeRestart {
 		m.inherit(s)
 		return
 	}
 	k.aside = s
-	if !f.begun {
+	if f == nil || !f.begun {
 		// The coordinator may have merged the copies already, and would not know what this node starts from the witness's (J7).
 		// The node offers that copy in its answer, but does not apply it.
 		m.inherit(&State{Pending: s.Pending, Lost: s.Lost, Journal: s.Journal})
