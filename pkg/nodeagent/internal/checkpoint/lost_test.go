@@ -74,8 +74,7 @@ func TestACLsAreSavedFromLevel3(t *testing.T) {
 	need.Test(t, need.Programs("setfacl"))
 	for name, level := range map[string]int32{"older agents": version.Level2, "current agents": version.Level3} {
 		t.Run(name, func(t *testing.T) {
-			p, a, b := newPair(t)
-			a.cfg.Snapshot().Settings.FunctionalLevel = level
+			p, a, b := newPairAtLevel(t, level)
 			must(t, exec.CommandContext(t.Context(), "setfacl", "-m", "u:4711:rw", p.dir+"/conf").Run())
 			must(t, p.start(a))
 			p.awaitStored(b, "first")

@@ -33,6 +33,7 @@ type pair struct {
 	t     *testing.T
 	dir   string
 	epoch model.Epoch
+	level int32
 	// skipped is added to the clock; deleted says that the API has no such resource.
 	skipped atomic.Int64
 	deleted atomic.Bool
@@ -47,8 +48,13 @@ func must(t *testing.T, err error) {
 }
 
 func newPair(t *testing.T) (p *pair, a, b *Service) {
+	return newPairAtLevel(t, 0)
+}
+
+func newPairAtLevel(t *testing.T, level int32) (p *pair, a, b *Service) {
+	t.Helper()
 	t.Parallel()
-	p = &pair{t: t, dir: filepath.Join(t.TempDir(), "etc")}
+	p = &pair{t: t, level: level, dir: filepath.Join(t.TempDir(), "etc")}
 	p.write("first")
 	return p, p.boot(1), p.boot(2)
 }
@@ -56,7 +62,7 @@ func newPair(t *testing.T) (p *pair, a, b *Service) {
 var started = time.Now()
 
 func (p *pair) boot(id model.NodeID) *Service {
-	s := &state.Snapshot{Settings: &state.Settings{Nodes: []state.NodeSettings{{ID: 1, Name: "a"}, {ID: 2, Name: "b"}}}}
+	s := &state.Snapshot{Settings: &state.Settings{FunctionalLevel: p.level, Nodes: []state.NodeSettings{{ID: 1, Name: "a"}, {ID: 2, Name: "b"}}}}
 	s.Self, s.Acting, s.Committed = model.Member{ID: id, Generation: 1}, true, quorum.NewRecord(1, 1, []model.NodeID{1, 2})
 	s.View = &membership.View{ID: model.ViewID{Number: 2, Coordinator: 1}, Members: []model.Member{{ID: 1}, {ID: 2}}}
 	dir := p.t.TempDir()

@@ -220,8 +220,12 @@ func TestManyResourcesTakeTurns(t *testing.T) {
 				w.resources = append(w.resources, service(fmt.Sprint("other", i)))
 			}
 		})
-		if w.after(interval); w.finds > checksPerInterval {
-			t.Errorf("%d checks in one interval", w.finds)
+		w.after(interval)
+		w.mu.Lock()
+		finds := w.finds
+		w.mu.Unlock()
+		if finds > checksPerInterval {
+			t.Errorf("%d checks in one interval", finds)
 		}
 		if w.after(count / checksPerInterval * interval); w.running["web"] {
 			t.Error("the last resource has not had its turn")
