@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/binding"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -80,6 +81,9 @@ func (w *World) Create(objects ...client.Object) {
 	for _, o := range objects {
 		if err := w.Env.Admin.Create(w.T.Context(), o); err != nil {
 			w.T.Fatalf("creating %s: %v", o.GetName(), err)
+		}
+		if err := binding.Await(w.T.Context(), w.Env.Admin, o); err != nil {
+			w.T.Fatal(err)
 		}
 	}
 }

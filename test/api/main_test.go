@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/binding"
 	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
@@ -181,6 +182,9 @@ func create(t *testing.T, c client.Client, objects ...*unstructured.Unstructured
 		}
 		if o.GetKind() != "Namespace" {
 			t.Cleanup(func() { remove(t, o) })
+		}
+		if err := binding.Await(t.Context(), admin, o); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

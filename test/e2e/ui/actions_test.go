@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/binding"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 )
@@ -90,11 +91,13 @@ func viewerKubeconfig(c *e2etest.Test) string {
 	c.Must(err)
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "demo", Name: "viewer"}}
 	c.Must(client.IgnoreAlreadyExists(admin.Create(c.Ctx, account)))
-	c.Must(client.IgnoreAlreadyExists(admin.Create(c.Ctx, &rbacv1.ClusterRoleBinding{
+	viewer := &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: "viewer"},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "quorate-viewer"},
 		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: account.Namespace, Name: account.Name}},
-	})))
+	}
+	c.Must(client.IgnoreAlreadyExists(admin.Create(c.Ctx, viewer)))
+	c.Must(binding.Await(c.Ctx, admin, viewer))
 	token := &authenticationv1.TokenRequest{}
 	c.Must(admin.SubResource("token").Create(c.Ctx, account, token))
 	kubeconfig, err := clientcmd.LoadFromFile(c.Kubeconfig())
