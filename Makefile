@@ -154,6 +154,10 @@ test-standalone: ## All test-standalone suites: clusters without an outside Kube
 test-debian13: ## All test-debian13 suites: Debian 13 hosts, alone and together with Debian 12.
 	@hack/test-full.sh $(filter test-debian13-%,$(SUITES))
 
+.PHONY: test-fuzz
+test-fuzz: ## Both test-fuzz suites.
+	@hack/test-full.sh $(filter test-fuzz-%,$(SUITES))
+
 .PHONY: explore
 explore: test-explore ## The same as test-explore.
 

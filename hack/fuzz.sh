@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Fuzzes every fuzz target of the tree for FUZZTIME each (default 30s).
+# With the arguments I and N, it takes every Nth package, starting with the Ith.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 log=$(mktemp)
@@ -15,7 +16,7 @@ fuzz() {
 }
 
 failed=()
-dirs=$(grep -rlE '^func Fuzz' --include='*_test.go' api cmd controllers internal pkg test | xargs -n1 dirname | sort -u)
+dirs=$(grep -rlE '^func Fuzz' --include='*_test.go' api cmd controllers internal pkg test | xargs -n1 dirname | sort -u | sed -n "${1:-1}~${2:-1}p")
 for dir in $dirs; do
   for target in $(grep -hoE '^func Fuzz[A-Za-z0-9_]+' "$dir"/*_test.go | sed 's/^func //'); do
     fuzz "$dir" "$target" || failed+=("$dir:$target")

@@ -222,7 +222,7 @@ stage_race() {
   CGO_ENABLED=1 go_test -race $(packages ./pkg/... ./controllers/... ./internal/... | shard "$@")
 }
 
-stage_fuzz() { FUZZTIME=10s gate -check fuzz -- hack/fuzz.sh; }
+stage_fuzz() { FUZZTIME=10s gate -check fuzz -- hack/fuzz.sh "$@"; }
 
 stage_dist() {
   go_test ./test/dist
