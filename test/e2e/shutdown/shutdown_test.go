@@ -41,6 +41,31 @@ systemctl kill --kill-who=main --signal=KILL quorate-agent && touch /var/tmp/age
 	s.run("all hosts", nodeB, oneMove, powerOffAll)
 }
 
+// TestStopTimeout checks that systemd waits for an agent that moves its groups, and not for one that hangs.
+func TestStopTimeout(t *testing.T) {
+	s := newScene(t, lab.Options{})
+	for _, reload := range []string{"daemon-reload", "daemon-reexec"} {
+		s.run(reload+" during the stop", nodeA, oneMove, func(s *scene) {
+			s.movesTo(nodeB, func() {
+				s.Host(nodeA).Run(`systemctl --no-block stop quorate-agent
+for i in $(seq 5); do sleep 0.5; systemctl "$1"; done
+systemctl stop quorate-agent
+systemctl show --property=Result quorate-agent | grep -x Result=success`, reload)
+			})
+			s.Host(nodeA).Run("systemctl start quorate-agent")
+		})
+	}
+	// After a stop nothing runs on node-b, so its guardian has no reason to kill the agent.
+	s.Host(nodeB).Run("systemctl stop quorate-agent; systemctl start quorate-agent")
+	for _, verb := range []string{"restart", "stop"} {
+		s.Host(nodeB).Run(`agent=$(systemctl show --value --property=MainPID quorate-agent)
+systemctl kill --kill-who=main --signal=STOP quorate-agent
+timeout 20 systemctl "$1" quorate-agent
+test ! -e /proc/$agent
+systemctl start quorate-agent`, verb)
+	}
+}
+
 func TestWithoutDrain(t *testing.T) {
 	s := newScene(t, lab.Options{})
 	s.run("maintenance", nodeA, oneMove, func(s *scene) {

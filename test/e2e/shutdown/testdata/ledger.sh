@@ -1,5 +1,5 @@
 # Installs the programs of ledger.yaml on a host. Nothing syncs the log. The application takes longer to stop than the lease, the
-# self-fence timeout and the agent's TimeoutStopSec= allow.
+# self-fence timeout and the check for a hung agent allow.
 cat >/usr/local/bin/ledger <<'EOF'
 #!/bin/sh
 log=/srv/quorate/ledger/log
