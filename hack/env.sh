@@ -92,3 +92,6 @@ build_tool() {
   mkdir -p "$(dirname "$BIN/$name")"
   ln -sfn "$out" "$BIN/$name"
 }
+
+# shard [I N]: prints every Nth line, starting with the Ith.
+shard() { sed -n "${1:-1}~${2:-1}p"; }

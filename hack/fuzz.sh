@@ -16,7 +16,7 @@ fuzz() {
 }
 
 failed=()
-dirs=$(grep -rlE '^func Fuzz' --include='*_test.go' api cmd controllers internal pkg test | xargs -n1 dirname | sort -u | sed -n "${1:-1}~${2:-1}p")
+dirs=$(grep -rlE '^func Fuzz' --include='*_test.go' api cmd controllers internal pkg test | xargs -n1 dirname | sort -u | shard "$@")
 for dir in $dirs; do
   for target in $(grep -hoE '^func Fuzz[A-Za-z0-9_]+' "$dir"/*_test.go | sed 's/^func //'); do
     fuzz "$dir" "$target" || failed+=("$dir:$target")

@@ -35,9 +35,6 @@ packages() { go list -e -f '{{if or .TestGoFiles .XTestGoFiles .Error}}{{.Import
 # tests_in DIRECTORY: lists tests from the source, because go test -list would start the package's lab.
 tests_in() { sed -nE 's/^func ((Test|Fuzz)\w*)\(.*/\1/p' "$1"/*_test.go | grep -vx TestMain; }
 
-# shard [I N]: prints every Nth line, starting with the Ith.
-shard() { sed -n "${1:-1}~${2:-1}p"; }
-
 # load_suite TARGET: exports the suite's settings, and lists its stages in suite_stages.
 load_suite() {
   local word
