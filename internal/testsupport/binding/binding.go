@@ -5,6 +5,7 @@ package binding
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -14,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Await waits until the subjects of a binding to a ClusterRole have the role's first permission.
-// For any other object it returns at once.
+// Await waits until the subjects of a binding to a ClusterRole have the role's first permission on a whole resource.
+// For any other object, or if the role is missing or has no such permission, it returns at once.
 func Await(ctx context.Context, admin client.Client, created client.Object) error {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(created)
 	if err != nil {
@@ -30,11 +31,15 @@ func Await(ctx context.Context, admin client.Client, created client.Object) erro
 	}
 	var role rbacv1.ClusterRole
 	if err := admin.Get(ctx, client.ObjectKey{Name: binding.RoleRef.Name}, &role); err != nil {
-		return err
+		return client.IgnoreNotFound(err)
+	}
+	first := slices.IndexFunc(role.Rules, coversWholeResource)
+	if first < 0 {
+		return nil
 	}
 	for _, subject := range binding.Subjects {
 		allowed := func(ctx context.Context) (bool, error) {
-			review := accessReview(subject, binding.Namespace, role.Rules[0])
+			review := accessReview(subject, binding.Namespace, role.Rules[first])
 			err := admin.Create(ctx, review)
 			return review.Status.Allowed, err
 		}
@@ -43,6 +48,10 @@ func Await(ctx context.Context, admin client.Client, created client.Object) erro
 		}
 	}
 	return nil
+}
+
+func coversWholeResource(rule rbacv1.PolicyRule) bool {
+	return len(rule.Resources) > 0 && len(rule.ResourceNames) == 0
 }
 
 func accessReview(subject rbacv1.Subject, namespace string, rule rbacv1.PolicyRule) *authorizationv1.SubjectAccessReview {
