@@ -6,7 +6,7 @@ SHELL := /bin/bash
 BIN := $(CURDIR)/bin
 export KUBEBUILDER_ASSETS := $(BIN)/controlplane
 export QUORATE_BIN := $(BIN)
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+VERSION ?= $(shell hack/version.sh)
 # One way to compile for binaries, tests and checks, or a new machine compiles all of Kubernetes' packages twice. The tag leaves a page of
 # gRPC's out that nobody serves, and with it what keeps programs large (TestAgentIsSmall). The linker strips debug
 # information, so the compiler need not produce it.

@@ -11,6 +11,9 @@ mkdir -p "$chart/crds" "$chart/templates"
 rm -f "$chart"/crds/*.yaml
 { grep -rlZ "$generated" "$chart/templates" || true; } | xargs -0 --no-run-if-empty rm -f
 
+version="$(<pkg/version/VERSION)"
+sed -i "s/^version: .*/version: ${version#v}/; s/^appVersion: .*/appVersion: $version/" "$chart/Chart.yaml"
+
 # Helm installs what is in crds/ before anything else, and never again. templates/crds.yaml upgrades it: for that the CRDs say whose they are.
 for file in config/crd/bases/*.yaml; do
 	sed 's#^  annotations: {#  labels: {app.kubernetes.io/managed-by: Helm}\n&helm.sh/resource-policy: keep, meta.helm.sh/release-name: quorate, meta.helm.sh/release-namespace: quorate-system, #' \

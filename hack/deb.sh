@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Packages the agent that make build has built as a deb for this machine's architecture, into dist/ or the directory that DIST names.
-# VERSION defaults to the output of git describe. COMPRESSION=none is faster than the default, xz.
+# VERSION defaults to the output of hack/version.sh. COMPRESSION=none is faster than the default, xz.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 . hack/dist-package.sh
@@ -8,10 +8,9 @@ cd "$ROOT"
 binary="${QUORATE_BIN:-$BIN}/quorate-agent"
 [ -x "$binary" ] || fail "$binary is missing: run make build"
 dist="${DIST:-$ROOT/dist}"
-version="${VERSION:-$(git describe --tags --always --dirty 2>/dev/null || echo dev)}"
 architecture="$(dpkg --print-architecture 2>/dev/null || go env GOHOSTARCH)"
 
 build_nfpm
 mkdir -p "$dist"
-package="$(build_package quorate-agent deb "$version" "$architecture" "$(realpath "$binary")" "$(realpath "$dist")")"
+package="$(build_package quorate-agent deb "$VERSION" "$architecture" "$(realpath "$binary")" "$(realpath "$dist")")"
 say "built $package"

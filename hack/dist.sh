@@ -6,7 +6,7 @@ cd "$ROOT"
 . hack/dist-package.sh
 umask 022
 
-version="${VERSION:-$(git describe --tags --always --dirty 2>/dev/null || echo dev)}"
+version="$VERSION"
 image="${IMAGE:-quorate}"
 [[ ${image##*/} == *:* ]] || image="$image:$version"
 download_url="${DOWNLOAD_URL:-https://github.com/quorate/quorate/releases/download/$version}"

@@ -9,6 +9,8 @@ TOOL_CACHE="${QUORATE_TOOL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/quorate/tools}
 BIN="$ROOT/bin"
 # As in the Makefile: one way to compile, so that the packages of others are compiled once.
 export CGO_ENABLED="${CGO_ENABLED:-0}" GOFLAGS="${GOFLAGS:--trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false}"
+VERSION="${VERSION:-$("$ROOT/hack/version.sh")}"
+export VERSION
 
 say() { printf '==> %s\n' "$*"; }
 fail() {

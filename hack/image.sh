@@ -5,7 +5,7 @@
 # paths are absolute.
 . "$(dirname "$0")/env.sh"
 
-version="${VERSION:-dev}"
+version="$VERSION"
 image="${IMAGE:-quorate:dev}"
 platforms="${PLATFORMS:-linux/$(go env GOHOSTARCH)}"
 archive="${1:-$BIN/quorate-image.tar}"

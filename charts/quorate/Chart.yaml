@@ -2,7 +2,8 @@ apiVersion: v2
 name: quorate
 description: Failover clustering for bare-metal Linux hosts
 type: application
-version: 0.1.0
-appVersion: "0.1.0"
+# make generate copies both versions from pkg/version/VERSION.
+version: 0.4.0-dev
+appVersion: v0.4.0-dev
 kubeVersion: ">=1.33.0-0"
 home: https://quorate.io

@@ -43,7 +43,7 @@ func TestInstallFromClone(t *testing.T) {
 	script := replace(t, guide(t, "Build from source", "sh"), "https://github.com/quorate/quorate", `"file://$ORIGIN" quorate`)
 	s.env = append(s.env, "ORIGIN="+origin)
 	t.Log(s.run(t, script))
-	version := strings.TrimSpace(s.run(t, "git -C quorate describe --tags --always --dirty"))
+	version := strings.TrimSpace(s.run(t, "quorate/hack/version.sh"))
 	installOnKubelets(t, release{dir: filepath.Join(s.dir, "quorate", "dist"), version: version}, helmChart)
 }
 
