@@ -168,8 +168,7 @@ VERSION="$version" IMAGE="${image%:*}-arbiter:${image##*:}" PLATFORMS="$(IFS=, &
 for platform in "${platforms[@]}"; do build_cli "$platform"; done
 for platform in "${linux[@]}"; do build_packages "$platform"; done
 krew_manifest >"$out/quorate.yaml"
-(cd "$out" && export LC_ALL=C && sha256sum -- * >"$work/SHA256SUMS")
-mv "$work/SHA256SUMS" "$out"
+checksums "$out" >"$out/SHA256SUMS"
 
 rm -rf dist
 mv "$out" dist

@@ -95,5 +95,8 @@ build_tool() {
   ln -sfn "$out" "$BIN/$name"
 }
 
+# checksums DIRECTORY: prints the contents of SHA256SUMS for a directory of artifacts.
+checksums() (cd "$1" && LC_ALL=C && GLOBIGNORE=SHA256SUMS:SHA256SUMS.sig && sha256sum -- *)
+
 # shard [I N]: prints every Nth line, starting with the Ith.
 shard() { sed -n "${1:-1}~${2:-1}p"; }
