@@ -1,4 +1,4 @@
-# Quorate. `make help` lists the targets.
+# Quorate. `make help` lists the main targets, and `make help-all` every one.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -19,19 +19,21 @@ SUDO := $(shell [ "$$(id -u)" -eq 0 ] || echo sudo -E env "PATH=$$PATH")
 PURE := ./pkg/model/... ./pkg/membership/... ./pkg/quorum/... ./pkg/policy/... ./pkg/lifecycle/... ./pkg/fenceplan/... ./pkg/snapshot/... ./pkg/status/... ./pkg/validation/... ./pkg/decision/... ./pkg/whatif/... ./pkg/impact/... ./pkg/manifest/... ./pkg/nearest/... ./pkg/importer/...
 N ?= 5
 HOSTS ?= plain
+# make help lists these, in at most 24 lines of 80 columns.
+MAIN_TARGETS := demo test test-unit build verify help-all lab dist ci test-full generate fmt clean
 
 ##@ Start here
 
 .PHONY: demo
-demo: ## Set up and watch real failovers (HOSTS=kubelet installs with Helm on real kubelets; KEEP=1 leaves the lab running).
+demo: ## Watch real failovers (HOSTS=kubelet: with Helm; KEEP=1: keep lab).
 	@VERSION='$(VERSION)' hack/demo.sh '$(HOSTS)' $(if $(filter kubelet,$(HOSTS)),--pods) $(if $(filter-out 0 no false,$(KEEP)),--keep)
 
 .PHONY: test
-test: ## Set up and run the unit, API and simulation tests, and real failovers (STAGES=... picks stages).
+test: ## Set up and run the short tests and real failovers (STAGES=...).
 	@VERSION='$(VERSION)' hack/test-short.sh $(STAGES)
 
 .PHONY: test-unit
-test-unit: ## Only the tests of the decision code and the API types; needs no root.
+test-unit: ## Test only the decision code and the API types; needs no root.
 	@go test $(PURE) ./pkg/heartbeat/... ./api/...
 
 .PHONY: build
@@ -39,17 +41,21 @@ build: ## Build the binaries into bin/. Installs nothing and needs no root.
 	@VERSION='$(VERSION)' hack/build.sh
 
 .PHONY: verify
-verify: setup ## Generated code is current, lint is clean, import rules hold, links in documents resolve.
+verify: setup ## Check generated code, lint, import rules, links and workflows.
 	@hack/verify.sh
 
 .PHONY: help
-help: ## List the targets.
+help: ## List the main targets.
+	@awk -v only='$(MAIN_TARGETS)' -f hack/help.awk $(MAKEFILE_LIST)
+
+.PHONY: help-all
+help-all: ## List every target: set-up, test suites, benchmarks and releases.
 	@awk -f hack/help.awk $(MAKEFILE_LIST)
 
 ##@ Set-up (other targets run these as needed)
 
 .PHONY: lab
-lab: ## Install and build only what quorate-lab and the tutorial need (HOSTS=kubelet: also what runs pods).
+lab: ## Set up only quorate-lab and the tutorial (HOSTS=kubelet: pods too).
 	@VERSION='$(VERSION)' hack/lab.sh '$(HOSTS)'
 
 .PHONY: preflight
@@ -162,8 +168,16 @@ test-fuzz: ## Both test-fuzz suites.
 explore: test-explore ## The same as test-explore.
 
 .PHONY: test-full
-test-full: ## Every suite, one after the other; takes hours.
-	@hack/test-full.sh $(shell hack/suites.sh target 'short|long')
+test-full: ## Every suite not yet passed on this commit (AGAIN=1: all); hours.
+	@hack/test-full.sh $(if $(filter-out 0 no false,$(AGAIN)),,--continue)
+
+.PHONY: test-status
+test-status: ## List each suite's recorded result for this commit; fails unless all have passed.
+	@hack/test-full.sh --status
+
+.PHONY: ci
+ci: ## Run the tests and checks that every change must pass.
+	@.ci/run
 
 ##@ Searches for bugs
 
@@ -263,6 +277,15 @@ generate: ## Regenerate deep copies, CRDs and apply configurations.
 .PHONY: lint
 lint: ## Run the linter.
 	@hack/lint.sh
+
+.PHONY: lint-workflows
+lint-workflows: ## Check the GitHub workflows with actionlint.
+	@. hack/env.sh && build_tool hack/actionlint github.com/rhysd/actionlint/cmd/actionlint actionlint
+	@$(BIN)/actionlint -shellcheck= -pyflakes= .github/workflows/*.yml
+
+.PHONY: vulncheck
+vulncheck: ## Check the shipped programs for known vulnerabilities (VULNDB=file:///dir uses a local database).
+	@hack/vulncheck.sh
 
 .PHONY: fmt
 fmt: ## Format the code.

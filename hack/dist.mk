@@ -5,8 +5,32 @@
 DIST_VARIABLES = VERSION='$(VERSION)' IMAGE='$(IMAGE)' DOWNLOAD_URL='$(DOWNLOAD_URL)' PLATFORMS='$(PLATFORMS)'
 
 .PHONY: dist
-dist: ## Build the release artifacts into dist/ (VERSION=v1.2.3 IMAGE=registry.example/quorate DOWNLOAD_URL=https://... PLATFORMS=linux/amd64,...).
+dist: ## Build the artifacts into dist/ (docs/reference/artifacts.md).
 	@$(DIST_VARIABLES) hack/dist.sh
+
+.PHONY: release release-check release-sign release-publish release-tools
+release: ## Check, build, sign and publish TAG=v1.2.3, if every suite has passed (docs/development/releasing.md).
+	@hack/release.sh all
+
+release-check: ## One step of it: check that TAG agrees with the commit, its version, the chart and the changelog.
+	@hack/release.sh check
+
+release-sign: ## One step of it: sign dist/SHA256SUMS with RELEASE_KEY.
+	@hack/release.sh sign
+
+release-publish: ## One step of it: verify dist/ and upload it as a GitHub release.
+	@hack/release.sh publish
+
+release-tools: dist-test-tools
+	@command -v gh >/dev/null || hack/setup.sh gh:/usr/bin/gh
+
+# For the workflows. A job's container runs as root, and git refuses a checkout that belongs to the runner's user.
+.PHONY: github-container github-matrix
+github-container:
+	@chown -R "$$(id -u)" .
+
+github-matrix:
+	@echo "suites=[$$(hack/suites.sh target 'short|long' | sed 's/.*/"&"/' | paste -sd,)]" >>"$${GITHUB_OUTPUT:?}"
 
 .PHONY: packages
 packages: build ## Build only the quorate and quorate-arbiter debs, for this machine and uncompressed, into bin/packages.

@@ -1,8 +1,12 @@
 # Prints make help from the "##@ heading" and "target: ## text" lines of the makefiles. A "##< FILE" line stands for a table of suites.
+# The variable "only" limits the list to the targets that it names.
 function entry(target, text) {
-  if (!listed[target]++) printf "  %-32s %s\n", target, text
+  if (only && !index(" " only " ", " " target " ")) return
+  if (heading) printf "%s%s\n", (headings++ ? "\n" : ""), heading
+  heading = ""
+  if (!listed[target]++) printf (only ? "  %-10s %s\n" : "  %-32s %s\n"), target, text
 }
-/^##@ / { printf "%s%s\n", (headings++ ? "\n" : ""), substr($0, 5) }
+/^##@ / { heading = substr($0, 5) }
 /^##< / {
   while ((getline row <$2) > 0) if (row ~ /^test/ && split(row, cell, / *[|] */)) entry(cell[1], cell[5])
 }

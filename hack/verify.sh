@@ -20,5 +20,8 @@ go test -count=1 ./test/structure
 say "shell scripts parse"
 for script in hack/*.sh .ci/run; do bash -n "$script"; done
 
+say "workflows are valid"
+make --no-print-directory lint-workflows
+
 say "lint is clean"
 hack/lint.sh
