@@ -1,0 +1,119 @@
+package releasetest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
+)
+
+const root = "../../.."
+
+const fakeSuites = `test-a | short | | a | A.
+test-b | long | | QUORATE_LAPS=${LAPS:-3} b | B.
+test-c | long | | c | C.
+test-part | part | | a | A selection.
+`
+
+// fakeTest replaces hack/test.sh. It logs each suite, and runs the command in $DURING_B as test-b.
+const fakeTest = `#!/bin/bash
+printf %s "${2#test-}" >>~/ran
+[ "$2" != test-b ] || eval "$DURING_B"
+`
+
+// checkout is a git repository with the real Makefile and scripts, fake suites, and no tags.
+type checkout struct {
+	t   *testing.T
+	dir string
+	env []string
+}
+
+func newCheckout(t *testing.T) checkout {
+	t.Helper()
+	need.Test(t, need.Programs("bash", "make", "git", "awk"))
+	source, err := filepath.Abs(root)
+	must(t, err)
+	home := t.TempDir()
+	c := checkout{t: t, dir: t.TempDir()}
+	c.env = []string{"SOURCE=" + source, "HOME=" + home, "PATH=" + c.dir + "/fakes:" + os.Getenv("PATH")}
+	c.env = append(c.env, "GOPROXY=off", "GOCACHE="+strings.TrimSpace(output(t, "go", "env", "GOCACHE")))
+	c.run(`go telemetry off # its background process would write to HOME after the test
+		git init -q; git config user.name test; git config user.email test@example.com
+		to=$PWD; cd "$SOURCE"
+		cp --parents Makefile .gitignore hack/*.{sh,mk,awk,txt} hack/internal/testgate/*.go "$to"`)
+	c.write("go.mod", "module example.com/product\n\ngo 1.26.0\n")
+	c.write("pkg/version/VERSION", "v1.3.0-dev\n")
+	c.write("hack/test-suites.txt", fakeSuites)
+	c.write("hack/test.sh", fakeTest)
+	c.write("hack/setup.sh", "#!/bin/sh\n")
+	c.commit()
+	return c
+}
+
+func (c checkout) write(name, content string) {
+	c.t.Helper()
+	path := filepath.Join(c.dir, name)
+	must(c.t, os.MkdirAll(filepath.Dir(path), 0o755))
+	must(c.t, os.WriteFile(path, []byte(content), 0o755))
+}
+
+func (c checkout) commit() {
+	c.t.Helper()
+	c.run("git add -A; git commit -q --allow-empty -m change")
+}
+
+func (c checkout) try(script string) (string, error) {
+	cmd := exec.CommandContext(c.t.Context(), "bash", "-ec", script)
+	cmd.Dir = c.dir
+	cmd.Env = c.env
+	out, err := cmd.CombinedOutput()
+	return strings.TrimSpace(string(out)), err
+}
+
+// run returns the output of a script, which must succeed and print each wanted text.
+func (c checkout) run(script string, wanted ...string) string {
+	c.t.Helper()
+	out, err := c.try(script)
+	if err != nil {
+		c.t.Fatalf("%s: %v:\n%s", script, err, out)
+	}
+	for _, want := range wanted {
+		if !strings.Contains(out, want) {
+			c.t.Errorf("%s: want %q in:\n%s", script, want, out)
+		}
+	}
+	return out
+}
+
+func (c checkout) fails(script, want string) {
+	c.t.Helper()
+	if out, err := c.try(script); err == nil || !strings.Contains(out, want) {
+		c.t.Errorf("%s: want a failure with %q, got %v:\n%s", script, want, err, out)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func read(t *testing.T, file string) string {
+	t.Helper()
+	content, err := os.ReadFile(file)
+	must(t, err)
+	return string(content)
+}
+
+func output(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Stderr = t.Output()
+	out, err := cmd.Output()
+	must(t, err)
+	return string(out)
+}

@@ -1,0 +1,2 @@
+// Package releasetest tests the make targets and workflows that release Quorate (docs/development/releasing.md).
+package releasetest
