@@ -81,7 +81,7 @@ func (m *Machine) reviewReturn(now time.Duration) {
 	}
 	longerChallenge := reluctance * max(0, m.witnessWait()-m.cfg.stopDelay()) // for a distant witness (R8k)
 	needed := now-x.othersActed > takeoverHolds*m.cfg.Hold()+longerChallenge
-	if repaired || needed || m.v.Leaving {
+	if repaired || needed && enforced(R17Return) || m.v.Leaving {
 		x.active = false
 		x.until = now
 		m.changed, m.stale = true, true

@@ -26,4 +26,6 @@ const (
 	R14a Rule = "R14a" // in a kept view, only a connected node that carries it is the taker of the witness
 	R15  Rule = "R15"  // after a blackout the view waits for its other members
 	R17  Rule = "R17"  // a member that blocks the others excludes itself
+
+	R17Return Rule = "R17 return" // an excluded node returns when the others have no quorum
 )

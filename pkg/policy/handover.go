@@ -13,6 +13,9 @@ func (p *planner) plannedWithdrawal(g *groupState, target *nodeState, reason mod
 	if !ok || !p.s.Cluster.HandOver || !enforced(RuleHandOver) {
 		return a, ok
 	}
+	if !enforced(RuleLostOwner) {
+		a.Unproven = slices.DeleteFunc(a.Unproven, func(o model.Owner) bool { return !p.alive(o) })
+	}
 	onlyOwner := len(a.Unproven) == 1 && a.Unproven[0].ID == g.Assignment.ID
 	// Nothing would move a group of priority 0 on from a successor that turns out to be unfit.
 	mayStart := g.Priority != 0 && g.Invalid == "" && g.Namesake == "" && p.providersStay(g)

@@ -15,6 +15,7 @@ const (
 	RuleSuccessor   Rule = "O49 successor"    // a successor needs a proof like any owner
 	RuleStay        Rule = "O49 stay"         // the owner keeps the group if the successor is lost first
 	RuleFormerOwner Rule = "O49 former owner" // the former owner must still release the group when the successor is lost
+	RuleLostOwner   Rule = "O49 lost owner"   // a planned move still needs the proof for an earlier owner that was lost
 
 	RuleOutranked Rule = "O7" // a running owner's or member's epoch is raised above its resources' statuses
 

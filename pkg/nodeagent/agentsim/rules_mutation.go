@@ -23,6 +23,7 @@ const (
 	RuleAwaitRelease = groups.RuleAwaitRelease
 	RuleExactRelease = groups.RuleExactRelease
 	RuleOnlyRelease  = groups.RuleOnlyRelease
+	RuleNewestEpoch  = groups.RuleNewestEpoch
 )
 
 // The rule that the mutation check has switched off in each component; empty for none.

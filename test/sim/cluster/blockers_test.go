@@ -3,6 +3,9 @@ package cluster
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/membership"
+	"github.com/quorate/quorate/pkg/model"
 )
 
 // watchGenerations returns a function that reports whether a node has ended its generation since this call.
@@ -45,6 +48,41 @@ func TestBlockerIsExcluded(t *testing.T) {
 		t.Run(kind+" on a member", blockedBy(kind, 2).test)
 	}
 }
+
+// holdUpCheckpoint has all agents report that they wait for a node, as they do when its disk has no room for a save.
+// The node names itself too, which keeps it excluded. The simulation has no checkpoints of its own.
+func (s *stage) holdUpCheckpoint(full *node) (repair func()) {
+	repaired := false
+	var report func()
+	report = func() {
+		if repaired {
+			return
+		}
+		for _, n := range s.nodes {
+			if n.host.On() {
+				n.host.SetWait("checkpoint", membership.Wait{For: []model.NodeID{full.id}})
+			}
+		}
+		s.After(membership.WaitExpiry/2, report)
+	}
+	report()
+	return func() { repaired = true }
+}
+
+// excludedVoter loses the owner while node 2 is excluded. Votes are static, so node 1 has quorum only with node 2.
+var excludedVoter = scenario{layout: Layout{nodes: 3, witness: true, groups: bareProcess}, script: func(s *stage) {
+	repair := s.holdUpCheckpoint(s.n(2))
+	defer repair()
+	s.awaitView(s.n(1), s.n(3))
+	for range 20 {
+		s.pass(time.Second)
+		s.require(s.n(2).host.Status().Excluded, "R17", "a host with a full disk is back before its vote is needed")
+	}
+	s.inject("powerout", s.n(3))
+	s.must(s.servesDespite(s.n(3), stepLimit))
+}}
+
+func TestExcludedVoterReturns(t *testing.T) { excludedVoter.test(t) }
 
 // The journal on a full disk can never be cleared, so it would keep the manager from deciding long after the outage.
 func TestBystanderWithFullDisk(t *testing.T) {

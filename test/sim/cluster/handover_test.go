@@ -1,5 +1,3 @@
-//go:build mutation
-
 package cluster
 
 import (
@@ -98,6 +96,25 @@ var handOvers = map[string]scenario{
 		s.lose(s.n(2))
 		s.await("the cancellation", func() bool { return s.assignment().Epoch > 2 })
 		s.n(3).writesRefused = false
+		s.pass(5 * time.Second)
+	}),
+	// The group moves again while its second owner still waits for the first one's deadline (O2).
+	"earlier owner lost": handOverScenario(bareProcess, func(s *stage) {
+		s.lose(s.n(3))
+		s.awaitAssigned(s.n(2))
+		s.moveTo(s.n(1))
+	}),
+	// A restore brings back the hand-over of a deleted group, while a third node runs the group's replacement. The
+	// deletion skipped the finalizer, so the successor has seen no later epoch and would accept the reserved one again.
+	"restored withdrawal": handOverScenario(bareProcess, func(s *stage) {
+		s.beginMove(s.n(2))
+		s.api.takeBackup()
+		s.awaitOnline(s.n(2))
+		s.must(s.settle("after the move", stepLimit))
+		s.pass(time.Second)
+		s.recreateOn(s.n(1))
+		restore(s.Cluster, Fault{For: time.Millisecond})
+		s.inject("apicut", s.n(1))
 		s.pass(5 * time.Second)
 	}),
 }

@@ -11,6 +11,18 @@ import (
 	"github.com/quorate/quorate/pkg/reservation"
 )
 
+// withAddress is a group whose process depends on an address.
+var withAddress = []groupShape{{address: true, uses: true}}
+
+// takeOffline stops the group, and lets every cache and copy learn that.
+func (s *stage) takeOffline() {
+	s.want(v1alpha1.DesiredOffline)
+	s.await("g0 offline", func() bool {
+		return s.assignment().Node == "" && len(s.assignment().Unproven) == 0 && s.api.group("g0").Status.State == v1alpha1.GroupOffline
+	})
+	s.pass(time.Second)
+}
+
 // unreportedStart moves a group that its owner has started, while its last report still says that nothing runs (O1).
 var unreportedStart = scenario{layout: Layout{nodes: 3, groups: bareProcess}, script: func(s *stage) {
 	s.takeOffline()
@@ -20,13 +32,6 @@ var unreportedStart = scenario{layout: Layout{nodes: 3, groups: bareProcess}, sc
 	s.stallWatches(s.n(3))
 	s.requestMove(s.n(2))
 	s.pass(2 * time.Second)
-}}
-
-// passedOnBeforeProof moves a group again while its second owner still waits for the first one's deadline (O2).
-var passedOnBeforeProof = scenario{layout: Layout{nodes: 3, groups: bareProcess}, script: func(s *stage) {
-	s.lose(s.n(3))
-	s.awaitAssigned(s.n(2))
-	s.moveTo(s.n(1))
 }}
 
 // ownerLost isolates the owner, whose resources linger while the next owner takes over (O1, O4, O13, S4).
@@ -212,10 +217,7 @@ var epochOnlyOnDisk = scenario{layout: Layout{nodes: 3, groups: bareProcess}, sc
 // recreatedWhileRunning replaces a group without waiting for its finalizer, as a restore can. The new one prefers another node (O11).
 var recreatedWhileRunning = scenario{layout: Layout{nodes: 3, groups: bareProcess}, script: func(s *stage) {
 	s.n(3).slowStops = true
-	s.api.remove(ref{"ResourceGroup", "g0"})
-	s.specs["g0"].PreferredOwners = []string{s.n(2).name}
-	s.remake(ref{"ResourceGroup", "g0"})
-	s.awaitOnline(s.n(2))
+	s.recreateOn(s.n(2))
 }}
 
 // isolatedWithBareProcess isolates a node that may freeze one of its groups, and must stop the other. Its I/O hangs, or the disk

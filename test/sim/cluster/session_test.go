@@ -307,3 +307,6 @@ func TestNoWaitForLostManager(t *testing.T) {
 		s.require(len(s.n(1).agent.journal.Machine().Journal()) > 0, "J12", "the hosts wait for a manager whose host they have lost")
 	}}.test(t)
 }
+
+// inSession reports whether the node's disk says that it follows a journal.
+func (n *node) inSession() bool { return n.kept() != nil && n.kept().Pending }

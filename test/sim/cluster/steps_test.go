@@ -1,5 +1,3 @@
-//go:build mutation
-
 package cluster
 
 import (
@@ -11,18 +9,12 @@ import (
 // forGood is the duration of a fault that ends only with the scenario.
 const forGood = time.Hour
 
-// Groups whose process depends on an address or a disk.
-var (
-	withAddress = []groupShape{{address: true, uses: true}}
-	withDisk    = []groupShape{{disks: 1, uses: true}}
-)
+// withDisk is a group whose process depends on a disk.
+var withDisk = []groupShape{{disks: 1, uses: true}}
 
 func (s *stage) awaitAssigned(n *node) {
 	s.await("an assignment to "+n.name, func() bool { return s.assignment().Node == n.name })
 }
-
-// inSession reports whether the node's disk says that it follows a journal.
-func (n *node) inSession() bool { return n.kept() != nil && n.kept().Pending }
 
 func (s *stage) assignment() *v1alpha1.Assignment { return s.api.group("g0").Status.Assignment }
 
@@ -47,16 +39,15 @@ func (s *stage) stallWatches(nodes ...*node) {
 	}
 }
 
-// takeOffline stops the group, and lets every cache and copy learn that.
-func (s *stage) takeOffline() {
-	s.want(v1alpha1.DesiredOffline)
-	s.await("g0 offline", func() bool {
-		return s.assignment().Node == "" && len(s.assignment().Unproven) == 0 && s.api.group("g0").Status.State == v1alpha1.GroupOffline
-	})
-	s.pass(time.Second)
-}
-
 // pause makes the node ineligible for new groups.
 func (s *stage) pause(n *node) {
 	availability(s.Cluster, Fault{Node: int(n.id), For: forGood}, v1alpha1.AvailabilityPaused)
+}
+
+// recreateOn deletes the group without waiting for its finalizer, and starts a new one of the same name on the node.
+func (s *stage) recreateOn(n *node) {
+	s.api.remove(ref{"ResourceGroup", "g0"})
+	s.specs["g0"].PreferredOwners = []string{n.name}
+	s.remake(ref{"ResourceGroup", "g0"})
+	s.awaitOnline(n)
 }

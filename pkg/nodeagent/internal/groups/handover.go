@@ -153,7 +153,8 @@ func (rec *Reconciler) asFormerOwner(h *openHandOver, withdrawal *v1alpha1.Assig
 // the withdrawal comes from a restored backup, and a third node may have the group.
 func (rec *Reconciler) hasReleased(h handOver) bool {
 	return slices.ContainsFunc(rec.cfg.Monitor.Named(h.Namespace, h.Name), func(r monitor.GroupReport) bool {
-		stopped := r.Running == 0 && r.Released == h.Epoch && r.Floor <= h.Epoch
+		newest := r.Floor <= h.Epoch || !enforced(ruleNewestEpoch)
+		stopped := r.Running == 0 && r.Released == h.Epoch && newest
 		return r.Group.UID == h.UID && r.Generation == h.From.Generation && (stopped || !enforced(ruleStopFirst))
 	})
 }

@@ -14,4 +14,5 @@ const (
 	ruleAwaitRelease rule = "O49 await"      // the successor applies nothing before the release
 	ruleExactRelease rule = "O49 exact"      // a release counts only for the hand-over that it names
 	ruleOnlyRelease  rule = "O49 only"       // the former owner's death is no release
+	ruleNewestEpoch  rule = "O49 newest"     // an owner that knows a higher epoch sends no release
 )

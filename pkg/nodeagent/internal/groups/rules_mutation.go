@@ -13,6 +13,7 @@ const (
 	RuleAwaitRelease = ruleAwaitRelease
 	RuleExactRelease = ruleExactRelease
 	RuleOnlyRelease  = ruleOnlyRelease
+	RuleNewestEpoch  = ruleNewestEpoch
 )
 
 // Disabled is the rule that the mutation check has switched off; empty for none.
