@@ -14,6 +14,7 @@ func TestMutation(t *testing.T) {
 	}{
 		"fence": {ruleFence, lateSaveMeetsFullDisk}, "stopped": {ruleStopped, lateSaveWithoutSuccessor},
 		"deposit": {ruleDeposit, slowWitness}, "content": {ruleContent, fullWitness},
+		"erased": {ruleInSync, erasedReplica}, "reverted": {ruleInSync, revertedReplica},
 		"volatile": {ruleVolatile, volatileSurvivor},
 		"setting":  {ruleSetting, votesBecomeDynamic}, "stale": {ruleStale, func() *world { return staleRecord(1) }},
 	} {

@@ -17,5 +17,6 @@ const (
 	ruleVolatile rule = "O41-volatile" // a copy in memory counts only if every quorum includes a durable one
 	ruleDeposit  rule = "O48-deposit"  // a save that one of two nodes makes alone is safe only when it is on the witness
 	ruleContent  rule = "O48-content"  // a node that cannot get that save from the witness waits
+	ruleInSync   rule = "O48-in-sync"  // and so does a node that was never in sync under the deposit's vote record
 	ruleLocal    rule = "O35"          // files that descend from the newest save are not restored
 )

@@ -98,7 +98,7 @@ func (m *Machine) withdraw(strict bool) bool {
 		return false
 	}
 	// A replica that was never in sync under this record may lack saves that reached both nodes, unless the deposit is the last save.
-	hasSharedSaves := m.replica.Record == d.Record || d.Alone && !strict
+	hasSharedSaves := m.replica.Record == d.Record || d.Alone && !strict || !enforced(ruleInSync)
 	hasDeposit := m.replica.Head.Version.Compare(d.Head.Version) >= 0 || !enforced(ruleContent)
 	return hasSharedSaves && hasDeposit
 }

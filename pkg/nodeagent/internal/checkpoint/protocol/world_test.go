@@ -71,6 +71,8 @@ type world struct {
 	lateSaves bool
 	// slow hosts store no vote record while their disk is full, answer queries with Stalled then, and adopt late.
 	slow bool
+	// writers makes claims as strict as those for a replication record; see Hints.
+	writers []model.NodeID
 
 	view    model.ViewID
 	members map[model.NodeID]model.Generation
@@ -250,7 +252,7 @@ func (w *world) decide(h *host, accept string) {
 	if !h.claiming || !w.member(h) || h.cluster.View != w.view {
 		return
 	}
-	d := h.machine.Decide(w.now, Hints{EverSaved: w.safe != "", Accept: accept})
+	d := h.machine.Decide(w.now, Hints{EverSaved: w.safe != "", Accept: accept, Writers: w.writers})
 	if !d.Ready {
 		return
 	}
