@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Usage: hack/mutants.sh [SEEDS]
-# Runs every mutant and prints one line for each. SEEDS is the number of seeds for each directed scenario of the cluster simulation.
+# Runs every mutant that needs no root, and prints one line for each. The stage postgres-mutants runs those of PostgreSQL.
+# SEEDS is the number of seeds for each directed scenario of the cluster simulation.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 . hack/test-stages.sh

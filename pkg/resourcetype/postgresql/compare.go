@@ -35,7 +35,7 @@ type proof struct {
 
 // compareCopies gives this instance the most advanced WAL of the in-sync instances that answer, or refuses the promotion (O45).
 func (i *instance) compareCopies(ctx context.Context) (proof, error) {
-	if i.goal.Forced || i.goal.Create {
+	if i.goal.Forced || i.goal.Create || !enforced(ruleCompare) {
 		return proof{Verified: !i.goal.Forced}, nil
 	}
 	w, err := i.openWAL()

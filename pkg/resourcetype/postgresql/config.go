@@ -124,7 +124,11 @@ func (i *instance) renderSettings() string {
 	}
 	if i.state.Promoted {
 		// Queries on the standby must not delay the replay that precedes the promotion.
-		return text + "max_standby_archive_delay = 0\nmax_standby_streaming_delay = 0\n" + pgconf.Line("synchronous_standby_names", i.state.Names.String())
+		text += "max_standby_archive_delay = 0\nmax_standby_streaming_delay = 0\n"
+		if !enforced(ruleSynchronous) {
+			return text
+		}
+		return text + pgconf.Line("synchronous_standby_names", i.state.Names.String())
 	}
 	text += pgconf.Line("synchronous_standby_names", notPromoted)
 	if i.state.Upstream.Node != "" {

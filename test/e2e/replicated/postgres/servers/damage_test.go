@@ -54,6 +54,7 @@ func each(do func(*node), nodes ...*node) {
 
 // After a power cut of all hosts, the damaged copy is the first candidate. It either completes its WAL or leaves the promotion to another.
 func TestDamageToOneCopyLosesNothing(t *testing.T) {
+	t.Parallel()
 	for name, damage := range map[string]func(spot string) string{
 		"zeroed": pg.ZeroWAL, "truncated": pg.TruncateWAL, "snapshot": func(string) string { return pg.RevertToSnapshot },
 		"deleted": func(string) string { return `find "$data/pg_wal" -type f -delete` },

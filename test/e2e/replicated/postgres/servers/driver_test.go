@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -93,9 +92,10 @@ type node struct {
 
 type cluster struct{ nodes []*node }
 
-// newCluster returns three empty hosts without a primary.
+// newCluster returns three empty hosts without a primary. Clusters share nothing, so it makes the test parallel.
 func newCluster(t *testing.T) (a, b, c *node) {
 	t.Helper()
+	t.Parallel()
 	root := cgrouptest.Root(t)
 	top, err := os.MkdirTemp("", "pg") //nolint:usetesting // the path of a socket must be short, and open to the user postgres
 	must(t, err)
@@ -143,12 +143,18 @@ func newReplicated(t *testing.T) (a, b, c *node) {
 	return a, b, c
 }
 
+// freePort reserves a port until the test ends, so that no other test or connection gets it while its server is down.
+// The socket never listens, and so lets a server with SO_REUSEADDR bind the same port.
 func freePort(t *testing.T) int32 {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	must(t, err)
-	defer l.Close()
-	return int32(l.Addr().(*net.TCPAddr).Port)
+	t.Cleanup(func() { syscall.Close(socket) })
+	must(t, syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
+	must(t, syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
+	address, err := syscall.Getsockname(socket)
+	must(t, err)
+	return int32(address.(*syscall.SockaddrInet4).Port)
 }
 
 func (n *node) finish() {
@@ -407,15 +413,23 @@ func (n *node) insert(value string) {
 	n.exec("INSERT INTO t VALUES ('" + value + "')")
 }
 
-// insertBlocked returns once an insert waits for a standby. The channel gets its outcome.
-func (n *node) insertBlocked(value string) <-chan error {
-	n.t.Helper()
+// beginInsert returns at once. The channel gets the outcome of the insert.
+func (n *node) beginInsert(value string) <-chan error {
 	outcome := make(chan error, 1)
 	go func() {
 		_, err := n.try("INSERT INTO t VALUES ('" + value + "')")
 		outcome <- err
 	}()
-	n.awaitValue("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE 'INSERT%'", "1")
+	return outcome
+}
+
+const blockedInserts = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE 'INSERT%'"
+
+// insertBlocked returns once an insert waits for a standby. The channel gets its outcome.
+func (n *node) insertBlocked(value string) <-chan error {
+	n.t.Helper()
+	outcome := n.beginInsert(value)
+	n.awaitValue(blockedInserts, "1")
 	return outcome
 }
 

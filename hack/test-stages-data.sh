@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+# Stages of hack/test.sh that test the PostgreSQL type against real servers. They need root and make build, but no lab.
+
+# server_tests [FLAG...]: runs the tests in parallel, with their databases on a private tmpfs. They kill processes and
+# never cut the power, so flushes to a disk would only cost time.
+server_tests() {
+  # A test mostly waits, and its three servers take up to about 1 GiB.
+  local parallel=$((4 * $(nproc))) free_gib
+  free_gib=$(awk '$1 == "MemAvailable:" { print int($2 / 2^20) }' /proc/meminfo)
+  ((parallel <= free_gib)) || parallel=$((free_gib > 0 ? free_gib : 1))
+  local in_memory='mount -t tmpfs -o size=100% tmpfs /dev/shm && TMPDIR=/dev/shm exec "$@"'
+  go_test -parallel "$parallel" -exec "unshare --mount --ipc sh -c '$in_memory' sh" "$@" \
+    ./test/e2e/replicated/postgres/servers
+}
+
+stage_postgres_servers() { server_tests; }
+
+# Without synchronous replication, or without the comparison before a promotion, a failover must lose a commit.
+stage_postgres_mutants() { required=TestMutation server_tests -tags "$MUTANT_TAGS" -run '^TestMutation$'; }
