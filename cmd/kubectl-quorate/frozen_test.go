@@ -27,6 +27,8 @@ func TestFrozenOutput(t *testing.T) {
 	frozen.JSON[ocf.Metadata](t, "cli/ocf-describe.json")
 	frozen.JSON[whatif.Result](t, "cli/simulate.json")
 	frozen.JSON[overview.Overview](t, "cli/status.json")
-	frozen.JSON[overview.GroupTree](t, "cli/tree.json")
+	frozen.JSON(t, "cli/tree.json", func(g *overview.GroupTree) {
+		g.Resources[0].Needs = []overview.Branch{{Name: "disk"}}
+	})
 	frozen.JSON[assessment.Report](t, "cli/validate.json")
 }

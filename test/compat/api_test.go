@@ -32,6 +32,7 @@ func TestFrozenKinds(t *testing.T) {
 	frozen.JSON[v1alpha1.QuorumConfig](t, "api/quorumconfig.json")
 	frozen.JSON[v1alpha1.ResourceGroup](t, "api/resourcegroup.json")
 	frozen.JSON[v1alpha1.Resource](t, "api/resource.json")
+	frozen.JSON[v1alpha1.LogRequest](t, "api/logrequest.json")
 }
 
 // apiServer is a real API server with the CRDs of this tree.

@@ -42,6 +42,7 @@ func TestFrozenObject(t *testing.T) {
 }
 
 func TestFrozenKey(t *testing.T) {
+	frozen.Versioned[storedKey](t, "arbiter/key-fields.json", keyFile.Format)
 	sum := sha256.Sum256([]byte("key"))
 	write := func() ([]byte, error) { return fileformat.Marshal(keyFile.Format, storedKey{SHA256: sum[:]}) }
 	frozen.Each(t, "arbiter/key.json", write, func(t *testing.T, s frozen.Sample) {

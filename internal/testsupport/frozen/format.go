@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/quorate/quorate/internal/fileformat"
 )
 
 // Format checks both directions. For an upgrade, decode must return the values that the release decoded. For a rollback,
@@ -43,6 +45,30 @@ func JSON[T any](t *testing.T, name string, adjust ...func(*T)) {
 		v := new(T)
 		return v, json.Unmarshal(raw, v)
 	}, adjust...)
+}
+
+// Versioned is Format for a type that the product passes to package fileformat.
+func Versioned[T any](t *testing.T, name string, version int, adjust ...func(*T)) {
+	t.Helper()
+	encode := func(v *T) ([]byte, error) { return fileformat.Marshal(version, v) }
+	decode := func(raw []byte) (*T, error) {
+		v := new(T)
+		return v, fileformat.Unmarshal(raw, version, v)
+	}
+	Format(t, name, encode, decode, adjust...)
+}
+
+// Unchanged requires v to have everything that it had in each release. It suits constants, such as the names of files
+// and requests, and results that two versions must agree on.
+func Unchanged[T any](t *testing.T, name string, v T) {
+	t.Helper()
+	raw, err := json.MarshalIndent(v, "", " ")
+	must(t, err)
+	write := func() ([]byte, error) { return append(raw, '\n'), nil }
+	Each(t, name, write, func(t *testing.T, s Sample) {
+		t.Helper()
+		WantContent(t, s.Bytes, raw)
+	})
 }
 
 // File is Format for functions that save and load the file at path.

@@ -54,9 +54,11 @@ var sampleRecord = record{
 func TestFrozenRecord(t *testing.T) {
 	write := func() ([]byte, error) { return []byte(sampleRecord.encode()), nil }
 	frozen.Each(t, "cli/roll-record.json", write, func(t *testing.T, s frozen.Sample) {
-		if got, err := decodeRecord(string(s.Bytes)); err != nil || !reflect.DeepEqual(got, sampleRecord) {
+		got, err := decodeRecord(string(s.Bytes))
+		if err != nil || !reflect.DeepEqual(got, sampleRecord) {
 			t.Errorf("got %+v, %v", got, err)
 		}
+		frozen.WantValues(t, s, got)
 	})
 }
 

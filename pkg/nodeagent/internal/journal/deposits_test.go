@@ -85,6 +85,7 @@ func TestFrozenDeposits(t *testing.T) {
 		if err != nil || string(rest) != "state" || !bytes.Equal(found.appendTo(rest), s.Bytes) {
 			t.Errorf("got %q, %v, %v", rest, found, err)
 		}
+		frozen.WantValues(t, s, depositsFile{found})
 	})
 }
 

@@ -34,3 +34,5 @@ func TestFrozenJournalWithFencing(t *testing.T) {
 		e.Fencing.Proof.Proof = v1alpha1.ProofPowerFenced
 	})
 }
+
+func TestFrozenStoredState(t *testing.T) { frozen.JSON[storedState](t, "state/journal-fields.json") }

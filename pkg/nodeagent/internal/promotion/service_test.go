@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
@@ -155,19 +154,11 @@ func TestRequestsOf(t *testing.T) {
 	}
 }
 
-func frozenFormat[T any](t *testing.T, name string, adjust ...func(*T)) {
-	t.Helper()
-	frozen.Format(t, name, func(v *T) ([]byte, error) { return fileformat.Marshal(format, v) }, func(raw []byte) (*T, error) {
-		v := new(T)
-		return v, fileformat.Unmarshal(raw, format, v)
-	}, adjust...)
-}
-
 func TestFrozenFormats(t *testing.T) {
 	frozen.JSON[roles.Record](t, "state/replication-record.json")
-	frozenFormat(t, "state/replication-replica.json", func(s *storedRecord) { s.Record = []byte("{}") })
-	frozenFormat(t, "run/instance-spec.json", func(d *desired) { d.Spec = []byte("{}") })
-	frozenFormat[envelope](t, "wire/promotion.json")
+	frozen.Versioned(t, "state/replication-replica.json", format, func(s *storedRecord) { s.Record = []byte("{}") })
+	frozen.Versioned(t, "run/instance-spec.json", format, func(d *desired) { d.Spec = []byte("{}") })
+	frozen.Versioned[envelope](t, "wire/promotion.json", format)
 }
 
 func FuzzReceive(f *testing.F) {

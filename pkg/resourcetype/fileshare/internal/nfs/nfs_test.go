@@ -10,21 +10,14 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
-func frozenFormat[T any](t *testing.T, name string, format int) {
-	frozen.Format(t, name, func(v *T) ([]byte, error) { return fileformat.Marshal(format, v) }, func(raw []byte) (*T, error) {
-		v := new(T)
-		return v, fileformat.Unmarshal(raw, format, v)
-	})
-}
-
 func TestFrozenFormats(t *testing.T) {
-	frozenFormat[persistent](t, "shares/nfs-server.json", persistentFormat)
-	frozenFormat[run](t, "run/share-nfs.json", runFile.Format)
+	frozen.Versioned[persistent](t, "shares/nfs-server.json", persistentFormat)
+	frozen.Versioned[run](t, "run/share-nfs.json", runFile.Format)
+	frozen.Versioned[aclSearch](t, "shares/nfs-acl-search.json", searchFormat)
 	// The key is stored on the disk: another one would make every file handle stale.
 	if key := exportKey(backend.Export{Name: "docs", Path: "/srv/docs", Handle: "0c"}); key != "473c8af5522b266f90b0e21e" {
 		t.Errorf("the key of an export is %s", key)

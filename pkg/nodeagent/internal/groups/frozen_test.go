@@ -1,0 +1,9 @@
+package groups
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/frozen"
+)
+
+func TestFrozenHandOver(t *testing.T) { frozen.JSON[handOver](t, "wire/"+HandOverChannel+".json") }
