@@ -83,6 +83,25 @@ var handOvers = map[string]scenario{
 		s.lose(s.n(3))
 		s.pass(3 * time.Second)
 	}),
+	"assigned after the former owner's loss": handOverScenario(bareProcess, func(s *stage) {
+		s.stallWatches(s.n(3))
+		s.beginMove(s.n(2))
+		s.lose(s.n(3))
+		s.awaitOnline(s.n(2))
+	}),
+	// Only the lost successor knows that it has used the reserved epoch.
+	"reservation erased by a restore": handOverScenario(bareProcess, func(s *stage) {
+		s.api.takeBackup()
+		backedUp := s.assignment().Epoch
+		s.beginMove(s.n(2))
+		reserved := s.assignment().Epoch + 1
+		managersDie(s.Cluster, Fault{For: 8 * time.Second})
+		s.awaitOnline(s.n(2))
+		s.inject("powerout", s.n(2))
+		restore(s.Cluster, Fault{For: time.Millisecond})
+		s.await("a new epoch", func() bool { return s.assignment().Epoch > backedUp })
+		s.require(s.assignment().Epoch > reserved, "O49", "the reserved epoch is used again")
+	}),
 	"successor lost before the release": handOverScenario(bareProcess, func(s *stage) {
 		s.stallWatches(s.n(3))
 		s.beginMove(s.n(2))

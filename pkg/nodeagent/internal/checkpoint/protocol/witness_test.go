@@ -56,6 +56,15 @@ func TestNodeThatWasNotInSyncWaits(t *testing.T) {
 	}
 }
 
+func TestDepositFollowsTheVoteRecord(t *testing.T) {
+	l := newLive(sim.Options{Nodes: 2, StaticVotes: true, Witness: true})
+	l.work(l.hosts[0])
+	l.real.ChangeWitness(false, time.Millisecond)
+	l.pass(10 * time.Second)
+	second := l.hosts[1]
+	l.restartSecondAlone(second.stored, second.data).wantRunning(t, second)
+}
+
 // heldWitness is a witness that the node holds, and whose writes are immediate.
 type heldWitness struct{ deposit *Deposit }
 

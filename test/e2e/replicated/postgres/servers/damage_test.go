@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -90,6 +91,13 @@ func TestDamageToOneCopyLosesNothing(t *testing.T) {
 func isReady(s resourcetype.InstanceState) bool { return s.Ready }
 
 func TestDamageUnseenByThePromotionSparesTheOtherCopies(t *testing.T) {
+	t.Parallel()
+	t.Run("automatic", func(t *testing.T) { promoteRevertedCopy(t, false) })
+	t.Run("forced", func(t *testing.T) { promoteRevertedCopy(t, true) })
+}
+
+// promoteRevertedCopy expects the other copies, which are down during the promotion, to keep their newer commits.
+func promoteRevertedCopy(t *testing.T, forced bool) {
 	a, b, c := newReplicated(t)
 	b.crash()
 	b.sh(pg.TakeSnapshot)
@@ -99,6 +107,7 @@ func TestDamageUnseenByThePromotionSparesTheOtherCopies(t *testing.T) {
 	each((*node).crash, a, b, c)
 	b.sh(pg.RevertToSnapshot)
 	b.boot()
+	b.set(func() { b.goal.Forced = forced })
 	b.promote(a, c)
 	for _, n := range []*node{a, c} {
 		copies := n.copies()
@@ -233,4 +242,21 @@ func TestDamageToAStandbyHealsUnderTheSamePrimary(t *testing.T) {
 	b.follow(a)
 	a.insert("late")
 	each(func(n *node) { n.awaitValue(countQuery, "1001") }, b, c)
+}
+
+// The WAL is complete when the copies are compared, and damaged by the time that the server replays it.
+func TestDamageAfterTheComparisonFailsThePromotion(t *testing.T) {
+	a, b, c := newReplicated(t)
+	startup := b.auxiliary("startup")
+	must(t, syscall.Kill(startup, syscall.SIGSTOP))
+	spot := a.commitRows()
+	a.crash()
+	outcome := make(chan error, 1)
+	go func() { outcome <- b.tryPromote(c) }()
+	b.awaitShell(`test -e "$data/promote"`)
+	b.sh(pg.ZeroWAL(spot))
+	must(t, syscall.Kill(startup, syscall.SIGCONT))
+	if err := <-outcome; err == nil || !strings.Contains(err.Error(), "before the end of the WAL") {
+		t.Errorf("the promotion of a server that has replayed only some commits: %v", err)
+	}
 }

@@ -59,3 +59,15 @@ func TestFailoverKeepsAcknowledgedCommits(t *testing.T) {
 		})
 	}
 }
+
+// crash keeps unflushed writes, so no failover in this package can show that a server flushes before it confirms.
+func TestServersFlushCommits(t *testing.T) {
+	a, b, _ := newReplicated(t)
+	for _, n := range []*node{a, b} {
+		for _, setting := range []string{"fsync", "full_page_writes", "synchronous_commit"} {
+			if got := n.exec("SHOW " + setting); got != "on" {
+				t.Errorf("%s: %s = %s", n.name, setting, got)
+			}
+		}
+	}
+}

@@ -1,0 +1,53 @@
+package membership
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/model"
+)
+
+// excludeThird excludes node 3, and returns how long it stays away, up to the limit. It calls fault once a second.
+func (c *cluster) excludeThird(limit time.Duration, fault func(*cluster)) time.Duration {
+	began := c.now
+	c.machines[3].cfg.ExcludeBlockers = true
+	c.machines[3].exclude(began)
+	for c.status(3).Excluded && c.now-began < limit {
+		fault(c)
+		c.run(time.Second)
+	}
+	return c.now - began
+}
+
+func TestR17EndOfAnExclusion(t *testing.T) {
+	const never = time.Minute
+	fullDisk := func(c *cluster) { c.machines[3].SetWait("disk", Wait{For: []model.NodeID{3}}, c.now) }
+	for name, tc := range map[string]struct {
+		fault func(*cluster)
+		want  time.Duration
+	}{
+		"repaired":          {func(*cluster) {}, 10 * time.Second},
+		"full disk":         {fullDisk, never},
+		"broken connection": {func(c *cluster) { c.machines[3].SetLinks(map[model.NodeID]bool{1: false}) }, never},
+		"shutdown":          {func(c *cluster) { c.machines[3].Leave(c.now) }, 0},
+		"others without quorum": {func(c *cluster) {
+			fullDisk(c)
+			c.isolate(1, true)
+		}, 6 * time.Second},
+	} {
+		got := newCluster(t, 3).form().excludeThird(never, tc.fault)
+		if got < tc.want || got > tc.want+2*time.Second {
+			t.Errorf("%s: excluded for %v, want %v", name, got, tc.want)
+		}
+	}
+}
+
+func TestR17RepeatedExclusionsGrow(t *testing.T) {
+	c := newCluster(t, 3).form()
+	for _, seconds := range []int{10, 20, 40, 80, 160, 300, 300} {
+		want := time.Duration(seconds) * time.Second
+		if got := c.excludeThird(time.Hour, func(*cluster) {}); got < want || got > want+time.Second {
+			t.Fatalf("excluded for %v, want %v", got, want)
+		}
+	}
+}
