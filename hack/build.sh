@@ -8,11 +8,11 @@ command -v go >/dev/null || fail "Go is not installed: install Go 1.26.6 or newe
 # One go build keeps all cores busy. It names each binary for its directory, and skips those that are up to date.
 built="$BIN/.build"
 mkdir -p "$built"
-[ $# -gt 0 ] || set -- ./cmd/... ./test/visits
+[ $# -gt 0 ] || set -- ./cmd/... ./test/visits ./test/bench/quorate-bench
 go_build -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=${VERSION:-dev}" -o "$built/" "$@" ||
   fail "the build failed: see the messages above"
 for pair in agent:quorate-agent onhost:quorate-on-host manager:quorate-manager lab:quorate-lab visits:quorate-visits \
-  kubectl-quorate:kubectl-quorate quorate:quorate arbiter:quorate-arbiter; do
+  kubectl-quorate:kubectl-quorate quorate:quorate arbiter:quorate-arbiter quorate-bench:quorate-bench; do
   [ -e "$built/${pair%:*}" ] || continue
   [ "$built/${pair%:*}" -ef "$BIN/${pair#*:}" ] || ln -f "$built/${pair%:*}" "$BIN/${pair#*:}"
 done

@@ -5,7 +5,7 @@
 cd "$ROOT"
 
 find_root || true # hack/lab.sh reports it
-if hack/lab.sh "$1"; then
+if hack/lab.sh "$1" ./cmd/{agent,kubectl-quorate,lab,manager,onhost} ./test/visits; then
   exec "${as_root[@]}" env QUORATE_BIN="$BIN" KUBEBUILDER_ASSETS="$BIN/controlplane" "$BIN/quorate-lab" demo "${@:2}"
 elif [ $? -ne "$UNFIT" ]; then
   exit 1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Usage: hack/lab.sh plain|kubelet
-# Installs and builds what a lab with this kind of hosts needs, and nothing else.
+# Usage: hack/lab.sh plain|kubelet [PACKAGE...]
+# Installs and builds what a lab with this kind of hosts needs, and nothing else. Packages limit the programs to build.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
@@ -20,7 +20,7 @@ hack/preflight.sh "$hosts"
 say "[2/$steps] checking Debian packages"
 hack/setup.sh lab "${packages[@]}"
 say "[3/$steps] building Quorate"
-hack/build.sh
+hack/build.sh "${@:2}"
 say "[4/$steps] finding or building etcd, kube-apiserver, kubectl${parts[*]:+, the kubelet and helm}"
 hack/controlplane.sh "${parts[@]}"
 if [ "$hosts" = kubelet ]; then

@@ -8,7 +8,6 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/test/auditor"
-	"github.com/quorate/quorate/test/bench"
 	"github.com/quorate/quorate/test/demo"
 	"github.com/quorate/quorate/test/lab/cli"
 )
@@ -17,6 +16,6 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	root := cli.New()
-	root.AddCommand(demo.Command(), bench.Command(), auditor.Command())
+	root.AddCommand(demo.Command(), benchCommand(), auditor.Command())
 	os.Exit(cli.Report(os.Stderr, root.ExecuteContext(ctx))) //nolint:gocritic // the process ends here, with or without stop
 }
