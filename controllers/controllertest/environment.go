@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -24,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/apiserver"
 )
 
 // startTimeout bounds the start of etcd and the API server: seconds on an idle machine, half a minute beside other tests (it is tried five times).
@@ -54,7 +54,7 @@ func Start(ctx context.Context, config string) (*Environment, error) {
 		return nil, err
 	}
 	ctrl.SetLogger(logr.Discard()) // what matters is in the errors
-	cfg, err := e.startServers()
+	cfg, err := apiserver.Start(e.env)
 	if err != nil {
 		// A definition that is refused leaves the servers running.
 		return nil, errors.Join(fmt.Errorf("starting the control plane: %w", err), e.env.Stop())
@@ -63,19 +63,6 @@ func Start(ctx context.Context, config string) (*Environment, error) {
 		return nil, errors.Join(err, e.env.Stop())
 	}
 	return e, nil
-}
-
-// startServers starts etcd and the API server. In a test they collect garbage less often, which saves CPU time; a benchmark program
-// gets the default. The servers take the setting from this process's environment, because envtest has no other way to pass it.
-func (e *Environment) startServers() (*rest.Config, error) {
-	if _, set := os.LookupEnv("GOGC"); set || !testing.Testing() {
-		return e.env.Start()
-	}
-	if err := os.Setenv("GOGC", "400"); err != nil {
-		return nil, err
-	}
-	cfg, err := e.env.Start()
-	return cfg, errors.Join(err, os.Unsetenv("GOGC"))
 }
 
 func (e *Environment) install(ctx context.Context, cfg *rest.Config, config string) error {

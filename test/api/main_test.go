@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/apiserver"
 	"github.com/quorate/quorate/internal/testsupport/binding"
 	"github.com/quorate/quorate/internal/testsupport/need"
 )
@@ -62,7 +63,7 @@ func start(ctx context.Context) error {
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		return err
 	}
-	cfg, err := testEnv.Start()
+	cfg, err := apiserver.Start(testEnv)
 	if err != nil {
 		return err
 	}

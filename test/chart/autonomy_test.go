@@ -83,8 +83,9 @@ func TestUpgradeKeepsAutonomy(t *testing.T) {
 	if err := os.WriteFile(values, []byte(madeCluster), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	upgrade := func() { s.helm("upgrade", "quorate", path, "--values", values) }
-	s.helm("install", "quorate", withoutAutonomy(t), "--create-namespace", "--values", values)
+	const noValidation = "--disable-openapi-validation" // it is slow, and TestLife validates the same manifests
+	upgrade := func() { s.helm("upgrade", "quorate", path, "--values", values, noValidation) }
+	s.helm("install", "quorate", withoutAutonomy(t), "--create-namespace", "--values", values, noValidation)
 	upgrade()
 	s.expectAutonomy("an upgrade", "Disabled")
 

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
+	"github.com/quorate/quorate/internal/testsupport/apiserver"
 	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
@@ -29,7 +30,7 @@ func newServer(t *testing.T) *server {
 	t.Helper()
 	need.Test(t, need.APIServer, need.Helm)
 	env := &envtest.Environment{ControlPlaneStartTimeout: time.Minute, ControlPlaneStopTimeout: time.Minute}
-	cfg, err := env.Start()
+	cfg, err := apiserver.Start(env)
 	if err != nil {
 		t.Fatalf("starting the API server that KUBEBUILDER_ASSETS names: %v", err)
 	}

@@ -35,6 +35,7 @@ func run(t *testing.T, name string, args ...string) ([]byte, error) {
 	// Helm keeps its own files where nobody else's are.
 	home := t.TempDir()
 	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home, "HOME="+home)
+	cmd.Env = append(cmd.Env, "GOGC=400") // saves CPU time
 	stdout, stderr := &bytes.Buffer{}, &bytes.Buffer{}
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	if err := cmd.Run(); err != nil {

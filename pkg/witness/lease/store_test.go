@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
+	"github.com/quorate/quorate/internal/testsupport/apiserver"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quorum"
@@ -46,7 +47,7 @@ func run(m *testing.M) int {
 			fmt.Fprintln(os.Stderr, "stopping the control plane:", err)
 		}
 	}()
-	cfg, err := testEnv.Start()
+	cfg, err := apiserver.Start(testEnv)
 	if err == nil {
 		admin, err = client.New(cfg, client.Options{})
 	}
