@@ -3,4 +3,5 @@
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 build_tool "$ROOT/hack/lint" github.com/golangci/golangci-lint/v2/cmd/golangci-lint golangci-lint
-"$BIN/golangci-lint" run --timeout 15m "$@"
+# With an empty cache the linter analyses every dependency. It runs faster when it collects garbage less often.
+GOGC="${GOGC:-300}" GOMEMLIMIT="${GOMEMLIMIT:-6GiB}" "$BIN/golangci-lint" run --timeout 15m "$@"

@@ -33,7 +33,10 @@ func moduleVersions(t *testing.T, dir string) map[string]string {
 
 // TestToolsShareLibraries: one library of another version makes Go compile every package above it again.
 func TestToolsShareLibraries(t *testing.T) {
-	for tool, base := range map[string]string{"hack/controlplane": ".", "hack/helm": ".", "hack/etcdutl": "hack/controlplane"} {
+	bases := map[string]string{
+		"hack/controlplane": ".", "hack/helm": ".", "hack/tools": ".", "hack/etcdutl": "hack/controlplane",
+	}
+	for tool, base := range bases {
 		wanted := moduleVersions(t, root+"/"+base)
 		for path, version := range moduleVersions(t, root+"/"+tool) {
 			if want, shared := wanted[path]; shared && version != want {
