@@ -6,7 +6,9 @@
 # provide TARGET...: sets up what a stage needs beyond the tools of make test.
 provide() { [ -n "${QUORATE_TEST_PARTIAL:-}" ] || make --no-print-directory "$@"; }
 
-stage_failover() { only ./test/e2e TestHostKill TestIsolation; }
+FAILOVER_TESTS=(TestHostKill TestIsolation)
+
+stage_failover() { only ./test/e2e "${FAILOVER_TESTS[@]}"; }
 
 # Every resource type has an entry in the table of make test-contract. This needs no lab.
 stage_contract_table() { only ./test/e2e/contract TestTableIsComplete; }
@@ -16,7 +18,7 @@ cited() { tests_in ./test/e2e | grep -Fxf <(grep -oE '\bTest\w+' docs/guarantees
 
 stage_lab_short() {
   # shellcheck disable=SC2046 # one argument per test
-  only ./test/e2e $(cited) TestHostKill TestIsolation TestBadInput
+  only ./test/e2e $(cited | grep -vFxf <(printf '%s\n' "${FAILOVER_TESTS[@]}")) TestBadInput
   only ./test/e2e/twonode TestSplitInTheMiddle
   only ./test/e2e/stale TestQuorumLostWithoutManager
 }
@@ -32,47 +34,67 @@ stage_guest_short() {
 }
 
 # ---- Packages outside test/e2e. Each is in exactly one of the stages compute, storms, system and tooling.
+# The exception is test/structure, which make verify runs.
 
 # These packages keep a core busy. They never run at the same time as tests that depend on the real clock.
-COMPUTE='^\./(api|test/(pacemaker|structure|e2e/replicated/history)|pkg/(assessment|autonomy|balance|decision|impact|importer|lifecycle|manifest|membership|overview|policy|quorum|snapshot|status|validation|whatif))(/|$)'
+COMPUTE='^\./(api|test/(pacemaker|e2e/replicated/history)|pkg/(assessment|autonomy|balance|decision|impact|importer|lifecycle|manifest|membership|overview|policy|quorum|snapshot|status|validation|whatif))(/|$)'
 
-# The tests of the lab itself, of the scripts' helpers and of the Debian package.
-TOOLING='^\./(hack/.*|packaging|test/lab)$'
+# No automatic failover depends on these, so make test leaves them to make test-ci: the CLI's subcommands, the
+# Pacemaker importer, the chart, the packages, the alerts, the lab itself and other helpers.
+TOOLING='^\./(cmd/kubectl-quorate/internal|hack|packaging|pkg/importer)(/|$)'
+TOOLING+='|^\./test/(bench|chart|dist|internal|lab|monitoring|pacemaker|vm)(/|$)'
 
 # These take longest. They start first, so that the stage does not end with one of them running alone.
-SLOWEST='^\./(controllers|pkg/sharefilter|test/chart)$'
+SLOWEST='^\./(cmd/kubectl-quorate/internal/change|controllers|pkg/sharefilter|test/(api|chart|compat))$'
 
 # These check deadlines of less than a second. They overlap with each other, but not with API servers and containers.
 PUNCTUAL='^\./pkg/(addressguard|guardian|heartbeat|resourcetype/(ipaddress|networkname)|watchdog)$'
 
-stage_compute() {
+# The slow simulations, which search many random seeds or schedules.
+SEARCHES='^Test(Storm.*|Cluster|Deterministic|Edits|Explore|Harmless|LastingFaults|Operations)$'
+
+compute_packages() { packages ./... | grep -E "$COMPUTE"; }
+
+system_packages() { packages ./... | grep -vE "$COMPUTE|^\./test/(e2e|sim|structure)(/|$)"; }
+
+# compute_test ARGUMENT...: CPU-bound tests run faster when they collect garbage less often.
+compute_test() { GOGC=800 GOMEMLIMIT=1GiB go_test "$@"; }
+
+# system_test PACKAGE...: most of these tests wait, so more packages run than there are cores.
+system_test() {
   # shellcheck disable=SC2046
-  go_test $(packages ./... | grep -E "$COMPUTE")
+  go_test -p $(($(nproc) + 2)) $(printf '%s\n' "$@" | grep -E "$SLOWEST") $(printf '%s\n' "$@" | grep -vE "$SLOWEST")
 }
 
-stage_storms() { go_test ./test/sim/...; }
+# shellcheck disable=SC2046
+stage_compute() { compute_test $(compute_packages | grep -vE "$TOOLING"); }
 
-# The same tests with the first quarter of their seeds.
-stage_storms_short() {
-  go_test ./test/sim -sim.seeds 250
-  go_test ./test/sim/cluster -sim.seeds 50
-  go_test ./test/sim/balance -sim.seeds 15
+stage_storms() { compute_test ./test/sim/...; }
+
+# storms-short and storms-search are the two parts of storms. test/sim/balance has only searches.
+stage_storms_short() { compute_test ./test/sim ./test/sim/cluster -skip "$SEARCHES"; }
+
+stage_storms_search() {
+  compute_test ./test/sim ./test/sim/cluster -run "$SEARCHES"
+  # shellcheck disable=SC2046
+  compute_test $(packages ./test/sim/... | grep -vxE '\./test/sim(/cluster)?')
 }
 
+# shellcheck disable=SC2046
 stage_system() {
-  # Most of these tests wait, so more packages run than there are cores. The compiler and the linker yield to them.
-  local all overlap=(-p $(($(nproc) + 2)) -toolexec nice)
-  all="$(packages ./... | grep -vE "$COMPUTE|$TOOLING|^\./test/(e2e|sim)(/|$)")"
-  # shellcheck disable=SC2046
-  go_test "${overlap[@]}" $(grep -E "$PUNCTUAL" <<<"$all")
-  # shellcheck disable=SC2046
-  go_test "${overlap[@]}" $(grep -E "$SLOWEST" <<<"$all") $(grep -vE "$SLOWEST|$PUNCTUAL" <<<"$all")
+  local all
+  all="$(system_packages | grep -vE "$TOOLING")"
+  system_test $(grep -E "$PUNCTUAL" <<<"$all")
+  system_test $(grep -vE "$PUNCTUAL" <<<"$all")
 }
 
+# shellcheck disable=SC2046
 stage_tooling() {
-  provide stock-host
-  # shellcheck disable=SC2046
-  go_test $(packages ./... | grep -E "$TOOLING")
+  provide stock-host helm prometheus
+  compute_test $(compute_packages | grep -E "$TOOLING")
+  system_test $(system_packages | grep -E "$TOOLING" | grep -vxE '\./(packaging|test/lab)')
+  # Labs depend on the real clock, so they do not compete with the packages above.
+  go_test ./packaging ./test/lab
   gate -- go -C hack/sbom test -json -vet=off -count=1 ./...
 }
 

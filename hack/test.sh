@@ -16,8 +16,11 @@ status=0
 # gate [FLAGS] -- COMMAND: a failure does not stop the run, so that one run shows all failures.
 gate() { "$BIN/testgate" -results "$results" -skips hack/test-skips.txt ${VERBOSE:+-v} ${RUN:+-filtered} "$@" || status=1; }
 
-# The linter runs go vet.
-go_test() { gate -require "${required:-}" -- "${as_root[@]}" go test -json -vet=off -count=1 -timeout "${TIMEOUT:-25m}" "$@" ${RUN:+-run "$RUN"}; }
+# The linter runs go vet. The compiler and the linker yield to running tests, and collect garbage only when they must.
+go_test() {
+  gate -require "${required:-}" -- "${as_root[@]}" go test -json -vet=off -count=1 -timeout "${TIMEOUT:-25m}" \
+    -toolexec 'nice env GOGC=off GOMEMLIMIT=1GiB' "$@" ${RUN:+-run "$RUN"}
+}
 
 in_guest() { gate -- "$BIN/quorate-vm" test --json ${RUN:+--run "$RUN"} "$@"; }
 
