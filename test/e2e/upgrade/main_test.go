@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/replicatedpg"
@@ -22,19 +23,25 @@ var (
 	programs     string
 )
 
-// fromEachRelease runs a test once for each release. It sets older and newer, and builds the named programs of older.
+// fromEachRelease runs a test once for each release.
 func fromEachRelease(t *testing.T, test func(*testing.T), names ...string) {
 	t.Helper()
 	e2etest.Long(t)
-	var err error
-	newer, err = current(t.Context())
-	beside.Must(t, err)
 	for _, from := range origins(t) {
 		t.Run(from.Version, func(t *testing.T) {
-			older = earlier(t, from, names...)
+			useReleases(t, from, names...)
 			test(t)
 		})
 	}
+}
+
+// useReleases sets older and newer, and builds the named programs of older.
+func useReleases(t *testing.T, from frozen.Release, names ...string) {
+	t.Helper()
+	var err error
+	newer, err = current(t.Context())
+	beside.Must(t, err)
+	older = earlier(t, from, names...)
 }
 
 // startOldCluster brings up three hosts of the older release, with a disk witness and autonomy.

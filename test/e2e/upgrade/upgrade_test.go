@@ -63,6 +63,29 @@ func rollingUpgrade(t *testing.T) {
 	checkWorkloads(c)
 }
 
+// TestUpgradeFromLastRelease is the short form of TestRollingUpgrade: no rollbacks, shares or database.
+func TestUpgradeFromLastRelease(t *testing.T) {
+	e2etest.Long(t)
+	releases := origins(t)
+	useReleases(t, releases[len(releases)-1], agent, manager)
+	c := startOldCluster(t)
+	workloads = nil
+	wantAgents(c, map[string]*release{"node-a": older, "node-b": older, "node-c": older})
+
+	unnoticed(c, "new definitions and managers, and a new agent on node-a", func() {
+		c.Must(newer.define(c.Ctx, beside.AdminKubeconfig(t, c.Lab)))
+		replaceManagers(c, newer)
+		replaceAgent(c, "node-a", newer)
+	})
+	dies(c, beside.Shop, "node-a", "node-c")
+	unnoticed(c, "new agents on the other hosts", func() {
+		replaceAgent(c, "node-b", newer)
+		replaceAgent(c, "node-c", newer)
+	})
+	wantUpgraded(c, metav1.ConditionTrue, "all agents and the manager have version "+newer.version)
+	dies(c, beside.News, "node-b", "node-c")
+}
+
 func replaceManagers(c *e2etest.Test, r *release) {
 	c.Helper()
 	c.Must(r.install(programs, manager))
