@@ -8,6 +8,7 @@ cd "$ROOT"
 if_possible() {
   "$@" && return
   [ $? -eq "$UNFIT" ] || exit 1
+  [ -n "${QUORATE_TEST_PARTIAL:-}" ] || say "running the tests that this machine supports; the summary lists the others"
   export QUORATE_TEST_PARTIAL=1
 }
 
@@ -28,7 +29,6 @@ find_root || true # the preflight reports it
 if_possible hack/preflight.sh test
 if_possible hack/setup.sh ca-certificates:/etc/ssl/certs/ca-certificates.crt # for Go's downloads
 if_possible install_and_compile "$@"
-[ -z "${QUORATE_TEST_PARTIAL:-}" ] || say "running the tests that this machine supports; the summary lists the others"
 hack/controlplane.sh helm
 if_possible hack/prometheus.sh
 hack/test.sh "$@"
