@@ -40,12 +40,12 @@ stage_guest_short() {
 COMPUTE='^\./(api|test/(pacemaker|e2e/replicated/history)|pkg/(assessment|autonomy|balance|decision|impact|importer|lifecycle|manifest|membership|overview|policy|quorum|snapshot|status|validation|whatif))(/|$)'
 
 # No automatic failover depends on these, so make test leaves them to make test-ci: the CLI's subcommands, the
-# Pacemaker importer, the chart, the packages, the alerts, the lab itself and other helpers.
+# Pacemaker importer, the chart, the packages, the alerts, the scripts, the lab itself and other helpers.
 TOOLING='^\./(cmd/kubectl-quorate/internal|hack|packaging|pkg/importer)(/|$)'
-TOOLING+='|^\./test/(bench|chart|dist|internal|lab|monitoring|pacemaker|vm)(/|$)'
+TOOLING+='|^\./test/(bench|chart|dist|internal|lab|monitoring|pacemaker|quickstart|vm)(/|$)'
 
 # These take longest. They start first, so that the stage does not end with one of them running alone.
-SLOWEST='^\./(cmd/kubectl-quorate/internal/change|controllers|pkg/sharefilter|test/(api|chart|compat))$'
+SLOWEST='^\./(cmd/kubectl-quorate/internal/change|controllers|pkg/sharefilter|test/(api|chart|compat|quickstart))$'
 
 # These check deadlines of less than a second. They overlap with each other, but not with API servers and containers.
 PUNCTUAL='^\./pkg/(addressguard|guardian|heartbeat|resourcetype/(ipaddress|networkname)|watchdog)$'
