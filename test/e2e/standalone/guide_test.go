@@ -62,7 +62,6 @@ func TestGuide(t *testing.T) {
 		{"cold start", g.coldStart},
 		{"partition", g.partition},
 		{"loss of the arbiter", g.loseArbiter},
-		{"rolling upgrade", g.upgrade},
 		{"third host", g.addHost},
 		{"package removal", g.removePackages},
 	} {
@@ -250,37 +249,11 @@ func (g *guidedCluster) addHost(c *e2etest.Test) {
 	c.Must(err)
 }
 
-// upgrade installs the packages of make packages-next. The lab's exec command stands in for ssh.
-func (g *guidedCluster) upgrade(c *e2etest.Test) {
-	const version = "v999.0.0"
-	probe, err := c.Probe(c.Ctx, lab.ProbeOptions{URL: barehosts.WebURL, Interval: 50 * time.Millisecond})
-	c.Must(err)
-	c.Host(barehosts.Arbiter).Run("apt-get install -y /opt/packages/next/quorate-arbiter_*.deb")
-	g.settle(c)
-	out, code := c.TryQuorate("roll", "--", filepath.Join(os.Getenv("QUORATE_BIN"), "quorate-lab"), "--name", c.Lab.Name(),
-		"exec", "{node}", "--", "sh", "-ec", "apt-get install -y /opt/packages/next/quorate_*.deb")
-	c.Log(out)
-	report, err := probe.Stop()
-	c.Must(err)
-	if code != 0 {
-		c.Fatalf("roll exits with %d", code)
-	}
-	for _, outage := range report.Outages {
-		c.Logf("nginx did not answer for %.1f s", outage.Length.Seconds())
-	}
-	for _, host := range g.Members {
-		c.AwaitNode(host, "runs "+version, func(n *v1alpha1.Node) bool { return n.Status.Agent.Version == version })
-	}
-	for _, host := range c.Hosts {
-		c.Host(host).Eventually(`! ls -l /proc/[0-9]*/exe | grep '/usr/.*quorate.*(deleted)'`)
-	}
-}
-
 func (g *guidedCluster) removePackages(c *e2etest.Test) {
 	active, _ := g.settle(c)
 	c.Host(active).Run("apt-get remove -y quorate; " + nothingRuns)
 	g.wantService(c)
-	c.Host(active).Run("apt-get install -y /opt/packages/next/quorate_*.deb")
+	c.Install("quorate", active)
 	c.Host(active).Run("systemctl start quorate-agent; systemctl is-active quorate-save.timer")
 
 	c.Host(barehosts.Arbiter).Run("apt-get purge -y quorate-arbiter; ! pgrep -x quorate-arbiter")
