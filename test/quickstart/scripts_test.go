@@ -39,7 +39,7 @@ func TestFrozenMakeTargets(t *testing.T) {
 		t.Errorf("make help must begin with the demo:\n%s", help)
 	}
 	var targets []string
-	for line := range strings.Lines(help) {
+	for line := range strings.Lines(shell(t, "make help-all")) {
 		if strings.HasPrefix(line, "  ") {
 			targets = append(targets, strings.Fields(line)[0])
 		}
@@ -48,7 +48,7 @@ func TestFrozenMakeTargets(t *testing.T) {
 	frozen.Each(t, "cli/make-targets.list", write, func(t *testing.T, s frozen.Sample) {
 		for target := range strings.FieldsSeq(string(s.Bytes)) {
 			if !slices.Contains(targets, target) {
-				t.Errorf("make help lacks the released target %s", target)
+				t.Errorf("make help-all lacks the released target %s", target)
 			}
 		}
 	})
