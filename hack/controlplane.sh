@@ -2,9 +2,10 @@
 # Links the Kubernetes programs of the lab and the tests into bin/controlplane (docs/development/testing.md#kubernetes-programs).
 #   hack/controlplane.sh           etcd, kube-apiserver and kubectl: a valid KUBEBUILDER_ASSETS
 #   hack/controlplane.sh helm      also helm
-#   hack/controlplane.sh kubelet   also kubelet, kube-scheduler and kube-controller-manager
+#   hack/controlplane.sh kubelet   also kubelet, kube-proxy, kube-scheduler and kube-controller-manager
 #   hack/controlplane.sh etcdutl   also etcdutl, which restores snapshots of etcd
 #   hack/controlplane.sh package   only bin/quorate-controlplane-GOARCH, which the quorate package ships; always from source
+#   hack/controlplane.sh packaged  the programs of the quorate package, but never from source: fails if one is missing
 # Several parts may be named. Packaged programs are used where possible; QUORATE_TOOLS=source builds all from source.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/packaged.sh"
@@ -37,15 +38,22 @@ kubernetes_range=(1.34 "1.$((${minor%%.*} + 1))")
 etcd_range=(3.4.23 4)
 helm_range=(4.2 5)
 
-# The three programs are linked only together, because the source build is one binary for all of them.
+pod_programs=(kubelet kube-proxy kube-scheduler kube-controller-manager)
+# The programs that are wanted in addition to etcd, kube-apiserver and kubectl.
+extra_programs=()
+
+# The programs are linked only together, so that their versions match.
 link_packaged_controlplane() {
-  local server server_minor kubectl etcd
+  local server server_minor kubectl etcd name extras=()
   server="$(obtain_program kube-apiserver "${kubernetes_range[@]}")" || return
   server_minor="$(program_version kube-apiserver "$server" | cut -d. -f2)"
   # kubectl supports servers within one minor version of its own.
   kubectl="$(obtain_program kubectl "1.$server_minor" "1.$((server_minor + 2))")" || return
   etcd="$(obtain_program etcd "${etcd_range[@]}")" || return
-  link_programs "$etcd" "$server" "$kubectl"
+  for name in "${extra_programs[@]}"; do
+    extras+=("$(obtain_program "$name" "1.$server_minor" "1.$((server_minor + 1))")") || return
+  done
+  link_programs "$etcd" "$server" "$kubectl" "${extras[@]}"
 }
 
 link_packaged_helm() {
@@ -62,17 +70,24 @@ use_packaged() {
 }
 
 [[ ${QUORATE_TOOLS:-} =~ ^(source)?$ ]] || fail "QUORATE_TOOLS=$QUORATE_TOOLS is not known: use QUORATE_TOOLS=source, or unset it"
+if [ "$*" = packaged ]; then
+  extra_programs=(kube-controller-manager)
+  use_packaged controlplane "$ROOT/hack/controlplane" ./standalone "quorate-controlplane-$(go env GOARCH)" "$flags"
+  exit
+fi
+
 helm_source=("$ROOT/hack/helm" helm.sh/helm/v4/cmd/helm controlplane/helm "-s -w")
 for part in "$@"; do
   case "$part" in
-    kubelet) build ./kubelet kubernetes kubelet kube-scheduler kube-controller-manager ;;
+    kubelet) extra_programs=("${pod_programs[@]}") ;;
     helm) use_packaged helm "${helm_source[@]}" || build_tool "${helm_source[@]}" ;;
     etcdutl) build_tool "$ROOT/hack/etcdutl" go.etcd.io/etcd/etcdutl/v3 controlplane/etcdutl ;;
     *) fail "unknown part '$part': there are kubelet, helm and etcdutl" ;;
   esac
 done
 
-# The kubelet must not be newer than the API server, nor etcdutl newer than etcd.
-if [ -e "$BIN/controlplane/kubelet" ] || [ -e "$BIN/controlplane/etcdutl" ]; then QUORATE_TOOLS=source; fi
-use_packaged controlplane "$ROOT/hack/controlplane" . controlplane/controlplane "$flags" ||
-  build . controlplane etcd kube-apiserver kubectl
+# A kubelet from source must not be newer than the API server, nor etcdutl newer than etcd.
+if [ -e "$BIN/controlplane/kubernetes" ] || [ -e "$BIN/controlplane/etcdutl" ]; then QUORATE_TOOLS=source; fi
+if use_packaged controlplane "$ROOT/hack/controlplane" . controlplane/controlplane "$flags"; then exit; fi
+build . controlplane etcd kube-apiserver kubectl
+[ ${#extra_programs[@]} -eq 0 ] || build ./kubelet kubernetes "${pod_programs[@]}"

@@ -27,6 +27,19 @@ build_nfpm() {
   fi
 }
 
+# package_description NAME: prints the input of nfpm. If CONTROL_PLANE is a directory of separate programs, they replace
+# the single binary and its links.
+package_description() {
+  local name edits=()
+  if [ -d "${CONTROL_PLANE:-}" ]; then
+    edits=(-e '/CONTROL_PLANE/d')
+    for name in etcd kube-apiserver kube-controller-manager kubectl; do
+      edits+=(-e "s|src: controlplane, \(dst: .*/$name\), type: symlink|src: '$(realpath "$CONTROL_PLANE/$name")', \1|")
+    done
+  fi
+  sed -e '' "${edits[@]}" "$ROOT/packaging/nfpm/$1.yaml"
+}
+
 # build_package NAME FORMAT VERSION ARCHITECTURE BINARY DIRECTORY: packages a binary as packaging/nfpm/NAME.yaml describes, and
 # prints the package's path. BINARY and DIRECTORY are absolute. COMPRESSION selects the compression of a deb.
 # For a package of several built files, BINARY is their directory.
@@ -38,7 +51,7 @@ build_package() {
     rpm:amd64) file="$name-$version-1.x86_64.rpm" ;;
     rpm:arm64) file="$name-$version-1.aarch64.rpm" ;;
   esac
-  cat "$ROOT/packaging/nfpm/$name.yaml" - <<END |
+  cat <(package_description "$name") - <<END |
 version: "$version"
 version_schema: none
 arch: $architecture
@@ -62,6 +75,9 @@ third_party_licenses() {
   done
 }
 
+# Packages for tests set this to a directory with etcd and the Kubernetes programs. Release packages compile them.
+packaged_control_plane=
+
 # build_standalone VERSION ARCHITECTURE WORK DIRECTORY FORMAT...: compiles into WORK, and writes the packages quorate and
 # quorate-arbiter to DIRECTORY. Both paths are absolute.
 build_standalone() (
@@ -69,13 +85,16 @@ build_standalone() (
   commands=(./cmd/{agent,manager,kubectl-quorate,quorate})
   export CGO_ENABLED=0 GOOS=linux GOARCH="$2"
   mkdir -p "$work"
-  "$ROOT/hack/controlplane.sh" package
   go_build -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$version" -o "$work/" "${commands[@]}" ./cmd/arbiter ||
     fail "cannot compile the programs of the quorate package for $GOARCH"
   third_party_licenses "$ROOT" "${commands[@]}" >"$work/quorate.licenses"
-  third_party_licenses "$ROOT/hack/controlplane" ./standalone >>"$work/quorate.licenses"
   third_party_licenses "$ROOT" ./cmd/arbiter >"$work/arbiter.licenses"
-  CONTROL_PLANE="$(realpath "$BIN/quorate-controlplane-$GOARCH")"
+  CONTROL_PLANE="$packaged_control_plane"
+  if [ -z "$CONTROL_PLANE" ]; then
+    "$ROOT/hack/controlplane.sh" package
+    third_party_licenses "$ROOT/hack/controlplane" ./standalone >>"$work/quorate.licenses"
+    CONTROL_PLANE="$(realpath "$BIN/quorate-controlplane-$GOARCH")"
+  fi
   export CONTROL_PLANE
   for format in "${@:5}"; do
     build_package quorate "$format" "$version" "$GOARCH" "$work" "$directory" >/dev/null

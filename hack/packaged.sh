@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Finds ready-made builds of etcd, kube-apiserver, kubectl and helm: on the PATH, from Debian, or from conda-forge.
+# Finds ready-made builds of etcd, the Kubernetes programs and helm: on the PATH, from Debian, or from conda-forge.
 
 # program_version NAME FILE: prints MAJOR.MINOR.PATCH.
 program_version() {
@@ -41,16 +41,16 @@ unpack_conda() (
   mv -T "$work/env" "$out"
 )
 
-# Debian has no kube-apiserver or helm, and its kubectl is too old.
+# Debian has no kube-apiserver or helm, and its kubectl is too old. conda-forge's kubernetes-server has all other programs.
 declare -A debian_package=([etcd]=etcd-server)
-declare -A conda_package=([etcd]=etcd [kube-apiserver]=kubernetes-server [kubectl]=kubernetes-client [helm]=kubernetes-helm)
+declare -A conda_package=([etcd]=etcd [kubectl]=kubernetes-client [helm]=kubernetes-helm)
 
 # obtain_program NAME LOWEST BELOW: like find_program, but tries Debian and then conda-forge if $download is yes.
 obtain_program() {
   find_program "$@" && return
   [ "$download" = yes ] || return
   [ -n "${debian_package[$1]:-}" ] && unpack_debian "${debian_package[$1]}" >&2 && find_program "$@" && return
-  unpack_conda "${conda_package[$1]}" "$2" "$3" >&2 && find_program "$@"
+  unpack_conda "${conda_package[$1]:-kubernetes-server}" "$2" "$3" >&2 && find_program "$@"
 }
 
 # link_programs FILE...

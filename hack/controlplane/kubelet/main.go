@@ -1,4 +1,4 @@
-// Command kubelet is what runs pods: kubelet, kube-scheduler and kube-controller-manager in one binary. The name it is called by (a
+// Command kubelet is what runs pods: kubelet, kube-proxy, kube-scheduler and kube-controller-manager in one binary. The name it is called by (a
 // symbolic link), or its first argument, picks the component.
 //
 // It is apart from the control plane's binary, since most tests need no pods and should not wait for this to compile.
@@ -16,6 +16,7 @@ import (
 	_ "k8s.io/component-base/metrics/prometheus/clientgo"
 	_ "k8s.io/component-base/metrics/prometheus/version"
 	controllermanager "k8s.io/kubernetes/cmd/kube-controller-manager/app"
+	proxy "k8s.io/kubernetes/cmd/kube-proxy/app"
 	scheduler "k8s.io/kubernetes/cmd/kube-scheduler/app"
 	kubelet "k8s.io/kubernetes/cmd/kubelet/app"
 )
@@ -24,6 +25,7 @@ func main() {
 	name := filepath.Base(os.Args[0])
 	components := map[string]func() *cobra.Command{
 		"kube-controller-manager": controllermanager.NewControllerManagerCommand,
+		"kube-proxy":              proxy.NewProxyCommand,
 		"kube-scheduler":          func() *cobra.Command { return scheduler.NewSchedulerCommand() },
 		"kubelet":                 func() *cobra.Command { return kubelet.NewKubeletCommand(context.Background()) },
 	}
@@ -33,7 +35,7 @@ func main() {
 	}
 	newCommand, known := components[name]
 	if !known {
-		fmt.Fprintln(os.Stderr, "usage: kubernetes kubelet|kube-scheduler|kube-controller-manager [flags]")
+		fmt.Fprintln(os.Stderr, "usage: kubernetes kubelet|kube-proxy|kube-scheduler|kube-controller-manager [flags]")
 		os.Exit(2)
 	}
 	os.Exit(cli.Run(newCommand()))

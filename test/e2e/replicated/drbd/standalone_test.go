@@ -59,8 +59,8 @@ for program in kube-apiserver kube-controller-manager quorate-manager; do
 GODEBUG=asyncpreemptoff=1 GOGC=400 exec /payload/offload run %[3]s "\$0" "\$@"
 END
 done
-ln -s /usr/lib/quorate/controlplane /payload/etcd
-rm /usr/lib/quorate/etcd
+mv /usr/lib/quorate/etcd /usr/lib/quorate/etcd.real
+ln -s /usr/lib/quorate/etcd.real /payload/etcd
 printf '#!/bin/sh\nGODEBUG=asyncpreemptoff=1 GOGC=400 exec /payload/etcd "$@" --log-level=error --heartbeat-interval=500 --election-timeout=2500' >/usr/lib/quorate/etcd
 chmod +x /usr/lib/quorate/etcd /usr/lib/quorate/kube-* /usr/lib/quorate/quorate-manager
 echo 1000000 >/proc/$$/timerslack_ns
