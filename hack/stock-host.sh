@@ -3,7 +3,7 @@
 # Builds the Debian root file system that `quorate-lab up --systemd` boots, and links it as bin/stock-host. The first build takes about two
 # minutes; the result is kept in the tool cache. The lab adds each host's own configuration in an overlay (test/lab/internal/stockhost).
 # With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync and the OCF agents.
-# With "servers" it builds bin/stock-host-servers, which also has containerd, the OCF agents, Samba and NFS-Ganesha.
+# With "servers" it builds bin/stock-host-servers, which also has containerd, CNI plugins, the OCF agents, Samba and NFS-Ganesha.
 # With "debian13" it builds bin/stock-host-debian13: the same from Debian 13, with winbind and the file servers' clients.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/debian-root.sh"
@@ -26,6 +26,7 @@ case "${1:-}" in
   servers | debian13)
     name=stock-host-$1
     packages+=(containerd runc busybox-static resource-agents bind9-dnsutils kmod)
+    packages+=(containernetworking-plugins iptables)
     packages+=(samba samba-vfs-modules nfs-ganesha nfs-ganesha-vfs)
     disabled+=(smbd nmbd nfs-ganesha)
     if [ "$1" = debian13 ]; then

@@ -125,6 +125,9 @@ func complete(o *Options) error {
 	if o.Hosts < 1 || o.Hosts > 26 {
 		return fmt.Errorf("hosts: %d: use 1 to 26", o.Hosts)
 	}
+	if err := completeInstall(o); err != nil {
+		return err
+	}
 	if err := errors.Join(checkAPI(o), checkKubelet(o), completeSystemd(o)); err != nil {
 		return err
 	}

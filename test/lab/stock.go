@@ -31,16 +31,20 @@ func completeSystemd(o *Options) error {
 		return errors.New("--package and --host-root need --systemd")
 	case !o.Systemd:
 		return nil
-	case o.Kubelet:
-		return errors.New("hosts with systemd run no kubelet: choose one of --systemd and --kubelet")
+	case o.Kubelet && o.Package != "":
+		return errors.New("agents in pods come from an image: choose one of --package and --install helm")
+	}
+	target := "stock-host"
+	if o.Kubelet {
+		target = "stock-host-servers" // it has containerd
 	}
 	roots := filepath.SplitList(o.HostRoot)
 	if len(roots) == 0 {
-		roots = []string{filepath.Join(repository(), "bin", "stock-host")}
+		roots = []string{filepath.Join(repository(), "bin", target)}
 	}
 	for i := range roots {
 		if _, err := os.Stat(filepath.Join(roots[i], "lib/systemd/systemd")); err != nil {
-			return fmt.Errorf("%w: build the hosts' root file system with make stock-host, or name another with --host-root", err)
+			return fmt.Errorf("%w: build the hosts' root file system with make %s, or name another with --host-root", err, target)
 		}
 		if err := resolvePath("--host-root", &roots[i]); err != nil {
 			return err
@@ -64,7 +68,7 @@ func resolvePath(flag string, path *string) (err error) {
 
 // buildPackage packages the agent of BinDir into the lab's directory, if the hosts need a package and none was named.
 func buildPackage(ctx context.Context, layout protocol.Layout, o *Options) error {
-	if !o.Systemd || o.Package != "" || o.NoAgents || o.NoControlPlane {
+	if !o.Systemd || o.Kubelet || o.Package != "" || o.NoAgents || o.NoControlPlane {
 		return nil
 	}
 	if err := layout.MakeDirs(); err != nil {

@@ -145,10 +145,13 @@ func wantFailure(t *testing.T, err error, text string) {
 func TestStockRefusals(t *testing.T) {
 	wantFailure(t, start(t, "t-plain", 1).Reboot(t.Context(), stockHost), "--systemd")
 	for want, o := range map[string]lab.Options{
-		"choose one of --systemd and --kubelet": {Systemd: true, Kubelet: true},
-		"make stock-host":                       {Systemd: true, HostRoot: t.TempDir()},
-		"--package: stat":                       {Systemd: true, Package: "missing.deb"},
-		"need --systemd":                        {Package: "agent.deb"},
+		"--package and --install helm": {Install: "helm", Package: "agent.deb"},
+		"use helm or standalone":       {Install: "Helm"},
+		"runs its own API server":      {Install: "standalone", APIOnHosts: 1},
+		"make lab INSTALL=standalone":  {Install: "standalone", Packages: t.TempDir()},
+		"make stock-host":              {Systemd: true, HostRoot: t.TempDir()},
+		"--package: stat":              {Systemd: true, Package: "missing.deb"},
+		"need --systemd":               {Package: "agent.deb"},
 	} {
 		_, err := lab.Up(t.Context(), o, nil)
 		wantFailure(t, err, want)

@@ -31,7 +31,7 @@ func upCommand(f *flags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if !o.WithDefaults().NoControlPlane {
+			if o.Install != "" || !o.WithDefaults().NoControlPlane {
 				fmt.Fprintf(out, "         export KUBECONFIG=%s\n", l.Kubeconfig())
 			}
 			return nil
@@ -46,9 +46,10 @@ func upCommand(f *flags) *cobra.Command {
 	fs.StringVar(&o.ControlPlane, "controlplane-dir", "", "directory of etcd, kube-apiserver, kubectl (default $KUBEBUILDER_ASSETS, else bin/controlplane)")
 	fs.StringVar(&o.ConfigDir, "config-dir", "", "directory that contains the api kustomization (default $QUORATE_CONFIG, else config)")
 	fs.StringVar(&o.Cluster, "cluster", "demo", "name of the cluster that agents belong to")
-	fs.BoolVar(&o.Kubelet, "kubelet", false, "run a kubelet and containerd on every host, with agents and managers as pods (needs make lab HOSTS=kubelet)")
-	fs.StringVar(&o.Image, "image", "", "with --kubelet: archive of the image quorate:dev (default quorate-image.tar beside the binaries)")
-	fs.StringVar(&o.Chart, "chart", "", "with --kubelet: directory of the chart (default $QUORATE_CHART, else charts/quorate)")
+	fs.StringVar(&o.Install, "install", "", "install as users do: helm or standalone (needs make lab INSTALL=...)")
+	fs.BoolVar(&o.Kubelet, "kubelet", false, "the same as --install helm")
+	fs.StringVar(&o.Image, "image", "", "with --install helm: archive of the image quorate:dev (default quorate-image.tar beside the binaries)")
+	fs.StringVar(&o.Chart, "chart", "", "with --install helm: directory of the chart (default $QUORATE_CHART, else charts/quorate)")
 	fs.BoolVar(&o.Systemd, "systemd", false, "boot Debian with systemd on every host and install the agent from its package (needs make stock-host)")
 	fs.StringVar(&o.HostRoot, "host-root", "", "with --systemd: root file system of the hosts (default bin/stock-host of the checkout)")
 	fs.StringVar(&o.Package, "package", "", "with --systemd: the agent's Debian package (default: built from the agent in --bin-dir)")

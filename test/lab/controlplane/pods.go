@@ -18,7 +18,7 @@ const (
 // Kubelet is the name of its binary and of its process on a host.
 const Kubelet = "kubelet"
 
-// PodPort is that of an API server with pods: they find it through the Service "kubernetes", whose port is always this.
+// PodPort is the port of the Service "kubernetes", through which pods find the API server.
 const PodPort = "443"
 
 // RunPods adds what a cluster with kubelets needs beside etcd and the API server.
@@ -47,10 +47,11 @@ func (c *ControlPlane) KubeletBind() host.Bind {
 // KubeletPath is where hosts find the kubelet.
 const KubeletPath = assets + "/" + Kubelet
 
-// podFlags are those of an API server whose clients are kubelets and pods. There is no proxy for Services, so it calls their pods itself.
+// podFlags are those of an API server whose clients are kubelets and pods. Its host has no kube-proxy, so it calls webhooks' pods itself.
 func podFlags() []string {
 	return []string{
 		"--authorization-mode=Node", // one more
+		"--endpoint-reconciler-type=lease",
 		"--enable-admission-plugins=NodeRestriction", "--enable-aggregator-routing=true", "--kubelet-preferred-address-types=InternalIP",
 	}
 }

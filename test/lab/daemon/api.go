@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -28,11 +26,6 @@ func (d *Daemon) powerOnWithAPI(ctx context.Context) error {
 		return err
 	}
 	d.story.say("started %d hosts and a client host", d.options.Hosts)
-	if d.options.Kubelet { // images are unpacked while the API server starts
-		if err := d.bootAll(); err != nil {
-			return err
-		}
-	}
 	switch {
 	case d.options.APIServers() == 0:
 		return nil
@@ -105,15 +98,10 @@ func (d *Daemon) installSystem(ctx context.Context) error {
 }
 
 func (d *Daemon) applyManifests(ctx context.Context) error {
-	if d.options.Manifests == "" || d.options.NoControlPlane {
+	if d.options.Manifests == "" || len(d.outside) == 0 {
 		return nil
 	}
-	// The operator's own kubeconfig leads through the machine's network, which is not reached from here.
-	inside := filepath.Join(d.layout.Host("controlplane"), "operator.kubeconfig")
-	if err := d.authority.WriteKubeconfig(inside, d.cp.URLs(""), install.Operator()); err != nil {
-		return err
-	}
-	err := install.Manifests(ctx, d.kubectl(inside), d.options.Manifests)
+	err := install.Manifests(ctx, d.kubectl(d.layout.Kubeconfig()), d.options.Manifests)
 	if err == nil {
 		d.story.say("applied %s", d.options.Manifests)
 	}
@@ -121,7 +109,8 @@ func (d *Daemon) applyManifests(ctx context.Context) error {
 }
 
 func (d *Daemon) kubectl(kubeconfig string) install.Kubectl {
-	return install.Kubectl{Path: d.cp.Kubectl(), Kubeconfig: kubeconfig, CacheDir: filepath.Join(d.layout.Dir(), "kubectl-cache")}
+	path := filepath.Join(d.options.ControlPlane, "kubectl")
+	return install.Kubectl{Path: path, Kubeconfig: kubeconfig, CacheDir: filepath.Join(d.layout.Dir(), "kubectl-cache")}
 }
 
 func (d *Daemon) setAPI(s protocol.APIState) {
@@ -139,6 +128,9 @@ func (d *Daemon) api() protocol.APIState {
 // apiOperation stops, starts, freezes or thaws all API servers with their etcds. The kernels of their hosts go on: a stopped server's clients are
 // refused, a frozen one's wait. Of hosts without power nothing happens.
 func (d *Daemon) apiOperation(ctx context.Context, op string) error {
+	if d.standalone() {
+		return fmt.Errorf("api %s: a standalone cluster runs its own API server: use host kill or host freeze on its host", op)
+	}
 	if d.options.NoControlPlane {
 		return errors.New("this lab has no API server")
 	}
@@ -241,33 +233,4 @@ func freezeIfThere(group cgroup.Group, frozen bool) error {
 		return nil
 	}
 	return group.Freeze(frozen)
-}
-
-// forward carries connections from outside of the lab to the API server.
-func forward(outside net.Listener, target string) {
-	for {
-		conn, err := outside.Accept()
-		if err != nil {
-			return
-		}
-		go func() {
-			defer conn.Close()
-			inside, err := net.DialTimeout("tcp", target, 10*time.Second)
-			if err != nil {
-				return
-			}
-			defer inside.Close()
-			go func() {
-				_, _ = io.Copy(inside, conn)
-				closeWrite(inside)
-			}()
-			_, _ = io.Copy(conn, inside)
-		}()
-	}
-}
-
-func closeWrite(conn net.Conn) {
-	if tcp, ok := conn.(*net.TCPConn); ok {
-		_ = tcp.CloseWrite()
-	}
 }

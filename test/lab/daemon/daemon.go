@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/test/internal/form"
 	"github.com/quorate/quorate/test/lab/array"
 	"github.com/quorate/quorate/test/lab/cgroup"
 	"github.com/quorate/quorate/test/lab/controlplane"
@@ -70,14 +71,14 @@ func Main(name string) error {
 	if err != nil {
 		return fmt.Errorf("options of the lab: %w", err)
 	}
-	for i := range d.options.APIServers() {
+	for i := range max(1, d.options.APIServers()) {
 		unix.CloseOnExec(ListenerFD + i)
 	}
 	if err := ownMounts(); err != nil {
 		return err
 	}
 	d.planHosts()
-	if d.disks, err = array.New(layout.Disks(), d.options.Disks, d.options.DiskSize); err != nil {
+	if d.disks, err = array.New(layout.Disks(), d.sharedDisks(), d.options.DiskSize); err != nil {
 		return err
 	}
 	root, err := cgroup.Root()
@@ -114,7 +115,7 @@ func ownMounts() error {
 
 // up makes everything, telling the story as it goes.
 func (d *Daemon) up(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	d.story.say("lab %q: %d shared disks, networks hb, lan and mgmt", d.options.Name, d.options.Disks)
 	network.KeepFirewallsOut()
@@ -129,10 +130,12 @@ func (d *Daemon) up(ctx context.Context) error {
 		return err
 	}
 	for _, h := range d.hosts {
+		err := d.provision(h)
 		if h.node {
-			if err := errors.Join(d.watchButton(h), d.provision(h), d.createLocalDisk(ctx, h)); err != nil {
-				return err
-			}
+			err = errors.Join(err, d.watchButton(h), d.createLocalDisk(ctx, h))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	if err := d.serveBMC(); err != nil {
@@ -141,21 +144,24 @@ func (d *Daemon) up(ctx context.Context) error {
 	if err := d.powerOnWithAPI(ctx); err != nil {
 		return err
 	}
-	if err := d.installSystem(ctx); err != nil {
-		return err
+	return d.install(ctx)
+}
+
+// install installs Quorate on running hosts, and applies the manifests.
+func (d *Daemon) install(ctx context.Context) error {
+	steps := []func(context.Context) error{d.installSystem, d.installPackages, d.bootAll, d.applyManifests}
+	switch d.options.Install {
+	case form.Helm:
+		steps = []func(context.Context) error{d.installPackages, d.installSystem, d.applyManifests, d.waitNodes}
+	case form.Standalone:
+		steps = []func(context.Context) error{d.installPackages, d.formStandalone}
 	}
-	if err := d.installPackages(ctx); err != nil {
-		return err
-	}
-	if !d.options.Kubelet { // those with one have booted
-		if err := d.bootAll(); err != nil {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
 			return err
 		}
 	}
-	if err := d.applyManifests(ctx); err != nil {
-		return err
-	}
-	return d.waitNodes(ctx)
+	return nil
 }
 
 // writeIdentities makes the certificate authority and a kubeconfig for everyone who needs one.
@@ -170,26 +176,17 @@ func (d *Daemon) writeIdentities() error {
 	var servers []controlplane.Server
 	for _, h := range d.hosts {
 		if h.server {
-			server := controlplane.Server{Host: h.name, IP: network.ManagementAddress(h.number)}
-			if d.options.Kubelet {
-				server.Port = controlplane.PodPort
-			}
-			servers = append(servers, server)
+			servers = append(servers, controlplane.Server{Host: h.name, IP: network.ManagementAddress(h.number)})
 		}
 	}
 	d.cp, err = controlplane.New(d.authority, d.options.ControlPlane, d.layout.Host(controlplane.Dir), servers, d.options.APIOnHosts > 0)
 	if err != nil {
 		return err
 	}
-	for i, s := range servers {
-		listener := os.NewFile(uintptr(ListenerFD+i), "listener")
-		outside, err := net.FileListener(listener)
-		listener.Close()
-		if err != nil {
-			return fmt.Errorf("forward to the API server of %s: %w", s.Host, err)
+	for _, s := range servers {
+		if err := d.publish((&net.Dialer{}).DialContext, s.Address()); err != nil {
+			return err
 		}
-		d.outside = append(d.outside, "https://"+outside.Addr().String())
-		go forward(outside, s.Address())
 	}
 	return d.writeKubeconfigs()
 }

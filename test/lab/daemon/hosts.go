@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -58,6 +59,9 @@ func (d *Daemon) planHosts() {
 		d.hosts = append(d.hosts, &hostState{name: protocol.API, number: apiNumber, networks: []string{network.Management}, server: true})
 	}
 	d.hosts = append(d.hosts, &hostState{name: protocol.Client, number: clientNumber, networks: []string{"lan"}})
+	if d.standalone() {
+		d.hosts = append(d.hosts, &hostState{name: arbiterHost, number: arbiterNumber, networks: []string{network.Management}})
+	}
 	for n := range d.options.Hosts {
 		h := &hostState{
 			name: fmt.Sprintf("node-%c", 'a'+n), number: firstNode + n, node: true, manager: n < d.options.Managers,
@@ -68,6 +72,10 @@ func (d *Daemon) planHosts() {
 		}
 		d.hosts = append(d.hosts, h)
 	}
+}
+
+func (d *Daemon) nodes() []*hostState {
+	return slices.DeleteFunc(slices.Clone(d.hosts), func(h *hostState) bool { return !h.node })
 }
 
 func (d *Daemon) host(name string) (*hostState, error) {
@@ -211,8 +219,8 @@ func (d *Daemon) powerOnAll(ctx context.Context) error {
 }
 
 // bootAll starts the daemons of all hosts.
-func (d *Daemon) bootAll() error {
-	if (d.options.NoAgents && !d.options.Kubelet) || d.options.NoControlPlane {
+func (d *Daemon) bootAll(context.Context) error {
+	if d.options.NoAgents || d.options.NoControlPlane {
 		return nil
 	}
 	var errs []error
@@ -220,10 +228,6 @@ func (d *Daemon) bootAll() error {
 		if h.node {
 			errs = append(errs, h.machine.Boot())
 		}
-	}
-	if d.options.Kubelet {
-		d.story.say("starting containerd and a kubelet on every host")
-		return errors.Join(errs...)
 	}
 	d.story.say("agents run on every host, managers on the first %d", max(0, min(d.options.Managers, d.options.Hosts)))
 	return errors.Join(errs...)

@@ -2,17 +2,17 @@ package daemon
 
 import (
 	"context"
-	"embed"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/quorate/quorate/pkg/resourcetype/container/containertest"
 	"github.com/quorate/quorate/test/lab/cgroup"
 	"github.com/quorate/quorate/test/lab/controlplane"
 	"github.com/quorate/quorate/test/lab/host"
 	"github.com/quorate/quorate/test/lab/install"
+	"github.com/quorate/quorate/test/lab/internal/labobjects"
+	"github.com/quorate/quorate/test/lab/internal/stockhost"
 	"github.com/quorate/quorate/test/lab/network"
 	"github.com/quorate/quorate/test/lab/pki"
 	"github.com/quorate/quorate/test/lab/protocol"
@@ -21,12 +21,13 @@ import (
 const (
 	imageDir   = "/opt/quorate/images"
 	pauseImage = "quorate.test/pause:1"
-	// agentLabel is what the chart's DaemonSet looks for.
-	agentLabel = "quorate.io/agent=true"
+	kubeProxy  = "kube-proxy"
 )
 
-//go:embed kubelet
-var kubeletFiles embed.FS
+// kubeletScript makes a host a Kubernetes node. The lab has no registry, so it imports the images.
+const kubeletScript = `systemctl start containerd
+for image in ` + imageDir + `/*.tar; do ctr --namespace k8s.io images import "$image"; done
+systemctl enable --now kubelet kube-proxy`
 
 // preparePods makes what all hosts need to run pods.
 func (d *Daemon) preparePods() error {
@@ -67,39 +68,47 @@ func (d *Daemon) writePause() error {
 	return file.Close()
 }
 
-// writeKubelet configures a node's kubelet and its containerd, which are part of the host's own files.
+// writeKubelet writes the credentials of a node's kubelet and kube-proxy.
 func (d *Daemon) writeKubelet(h *hostState, etc string) error {
-	values := strings.NewReplacer("PAUSE", pauseImage, "PODS", network.PodRange(h.number), "ADDRESS", network.ManagementAddress(h.number))
-	for name, target := range map[string]string{
-		"containerd.toml": "containerd.toml", "kubelet.yaml": "kubelet.yaml", "start": "start-kubelet", "network.conflist": "cni/network.conflist",
+	for name, id := range map[string]pki.Identity{
+		controlplane.Kubelet: {User: "system:node:" + h.name, Groups: []string{"system:nodes"}},
+		kubeProxy:            {User: "system:kube-proxy"},
 	} {
-		content, err := kubeletFiles.ReadFile("kubelet/" + name)
-		if err != nil {
+		if err := d.authority.WriteKubeconfig(filepath.Join(etc, name+".kubeconfig"), d.cp.URLs(h.name), id); err != nil {
 			return err
 		}
-		path := filepath.Join(etc, target)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			return fmt.Errorf("kubelet of %s: %w", h.name, err)
-		}
-		if err := os.WriteFile(path, []byte(values.Replace(string(content))), 0o755); err != nil {
-			return fmt.Errorf("kubelet of %s: %w", h.name, err)
-		}
 	}
-	id := pki.Identity{User: "system:node:" + h.name, Groups: []string{"system:nodes"}}
-	return d.authority.WriteKubeconfig(filepath.Join(etc, "kubelet.kubeconfig"), d.cp.URLs(h.name), id)
+	return nil
 }
 
-// addKubelet makes a node one that runs pods. What a machine keeps on its disk outlives a power cut here too.
-func (d *Daemon) addKubelet(h *hostState, spec *host.Spec) error {
-	own := d.layout.Host(h.name)
-	for _, dir := range []string{"containerd", controlplane.Kubelet, "cni"} {
-		source := filepath.Join(own, "pods", dir)
-		if err := os.MkdirAll(source, 0o755); err != nil {
-			return fmt.Errorf("host %s: %w", h.name, err)
-		}
-		spec.Binds = append(spec.Binds, host.Bind{Source: source, Target: "/var/lib/" + dir})
+func (d *Daemon) configureKubernetes(h *hostState, root string) error {
+	if !d.options.Kubelet {
+		return nil
 	}
+	node := stockhost.Kubernetes{Name: h.name, Number: h.number, Gateway: apiNumber, Peers: d.peerNumbers(h)}
+	return stockhost.ConfigureKubernetes(root, node)
+}
+
+// peerNumbers lists the numbers of all nodes except a host.
+func (d *Daemon) peerNumbers(h *hostState) (numbers []int) {
+	for _, other := range d.nodes() {
+		if other != h {
+			numbers = append(numbers, other.number)
+		}
+	}
+	return numbers
+}
+
+// addKubelet makes a node one that runs pods.
+func (d *Daemon) addKubelet(h *hostState, spec *host.Spec) error {
+	state := filepath.Join(d.layout.Host(h.name), controlplane.Kubelet)
+	if err := os.MkdirAll(state, 0o755); err != nil {
+		return fmt.Errorf("host %s: %w", h.name, err)
+	}
+	proxy := filepath.Join(filepath.Dir(controlplane.KubeletPath), kubeProxy)
 	spec.Binds = append(spec.Binds, d.cp.KubeletBind(),
+		host.Bind{Source: state, Target: "/var/lib/kubelet"},
+		host.Bind{Source: filepath.Join(d.options.ControlPlane, kubeProxy), Target: proxy, ReadOnly: true},
 		host.Bind{Source: filepath.Join(d.layout.Host("images"), "pause.tar"), Target: imageDir + "/pause.tar", ReadOnly: true})
 	if d.options.Image != "" {
 		spec.Binds = append(spec.Binds, host.Bind{Source: d.options.Image, Target: imageDir + "/quorate.tar", ReadOnly: true})
@@ -111,38 +120,30 @@ func (d *Daemon) addKubelet(h *hostState, spec *host.Spec) error {
 		}
 		spec.Pods.Hierarchies[name] = group.Dir()
 	}
-	spec.Processes = append(spec.Processes,
-		host.Process{Name: "containerd", AutoStart: true, Restart: true, Args: []string{"/usr/bin/containerd", "-c", etcDir + "/containerd.toml"}},
-		host.Process{Name: controlplane.Kubelet, AutoStart: true, Restart: true, Args: []string{
-			etcDir + "/start-kubelet", d.cp.URLs(h.name)[0],
-			controlplane.KubeletPath, "--config=" + etcDir + "/kubelet.yaml", "--kubeconfig=" + etcDir + "/kubelet.kubeconfig",
-			"--root-dir=/var/lib/kubelet", "--cert-dir=/var/lib/kubelet/pki", "--hostname-override=" + h.name,
-			"--node-ip=" + network.ManagementAddress(h.number), "--node-labels=" + agentLabel,
-		}})
+	spec.Processes = []host.Process{{Name: "containerd"}, {Name: controlplane.Kubelet}, {Name: kubeProxy}}
 	return nil
 }
 
 // installChart installs the agents and managers as pods, with all that they need.
 func (d *Daemon) installChart(ctx context.Context) error {
-	err := install.Chart(ctx, d.kubectl(d.cp.AdminKubeconfig()), d.options.Chart, install.Values{Cluster: d.options.Cluster, ResetButton: resetButton})
+	err := install.Chart(ctx, d.kubectl(d.cp.AdminKubeconfig()), d.options.Chart, install.Values{Cluster: d.options.Cluster, ResetButton: systemdResetButton})
 	if err == nil {
 		d.story.say("created the heartbeat key and installed the chart with Helm")
 	}
 	return err
 }
 
-// waitNodes waits for the kubelets.
+// waitNodes adds the neighbouring pods, and waits for the kubelets.
 func (d *Daemon) waitNodes(ctx context.Context) error {
-	if !d.options.Kubelet {
-		return nil
+	admin := d.kubectl(d.cp.AdminKubeconfig())
+	if err := admin.Run(ctx, labobjects.Neighbours, "apply", "--server-side", "-f", "-"); err != nil {
+		return err
 	}
 	var names []string
-	for _, h := range d.hosts {
-		if h.node {
-			names = append(names, h.name)
-		}
+	for _, h := range d.nodes() {
+		names = append(names, h.name)
 	}
-	err := install.Nodes(ctx, d.kubectl(d.cp.AdminKubeconfig()), names)
+	err := install.Nodes(ctx, admin, names)
 	if err == nil {
 		d.story.say("all kubelets are ready for pods")
 	}
@@ -186,11 +187,5 @@ func (d *Daemon) connect(h *hostState, pid int) error {
 	if !d.options.Kubelet || !h.on(network.Management) {
 		return nil
 	}
-	var nodes []int
-	for _, other := range d.hosts {
-		if other.node {
-			nodes = append(nodes, other.number)
-		}
-	}
-	return network.RoutePods(pid, h.number, apiNumber, nodes)
+	return network.RoutePods(pid, h.number, apiNumber, d.peerNumbers(h))
 }

@@ -39,7 +39,7 @@ func (d *Daemon) spec(h *hostState, bootID string) (host.Spec, error) {
 		return spec, err
 	}
 	software, target := d.options.BinDir, binDir
-	if h.node && d.options.Packages != "" {
+	if d.bootsSystemd(h) && d.options.Packages != "" {
 		software, target = d.options.Packages, protocol.PackagesDir
 	}
 	if err := bind(software, target, true); err != nil {
@@ -50,8 +50,8 @@ func (d *Daemon) spec(h *hostState, bootID string) (host.Spec, error) {
 		// A host that boots while the API is stopped leaves its part stopped.
 		spec.Processes = d.cp.Processes(h.name, d.api() != protocol.APIStopped)
 	}
-	if !h.node {
-		return spec, nil
+	if err := d.addSystemd(h, &spec); err != nil || !h.node {
+		return spec, err
 	}
 	if err := bind(d.layout.Fence(), fenceDir, true); err != nil {
 		return spec, err
@@ -80,16 +80,24 @@ func (d *Daemon) spec(h *hostState, bootID string) (host.Spec, error) {
 	if err := d.addBackupShare(h, &spec); err != nil {
 		return spec, err
 	}
-	d.addSystemd(h, &spec, button)
+	err = d.addDaemons(h, &spec)
+	return spec, err
+}
+
+// addDaemons adds what a node runs in the lab's form of installation.
+func (d *Daemon) addDaemons(h *hostState, spec *host.Spec) error {
 	switch {
 	case d.options.Kubelet:
-		if err := d.addKubelet(h, &spec); err != nil {
-			return spec, err
-		}
+		return d.addKubelet(h, spec)
+	case d.standalone():
+		// The samples' program is all that the lab adds, so that the packages' commands are the ones on the PATH.
+		visits := filepath.Join(d.options.BinDir, "quorate-visits")
+		spec.Binds = append(spec.Binds, host.Bind{Source: visits, Target: binDir + "/quorate-visits", ReadOnly: true})
+		spec.Processes = []host.Process{{Name: "agent"}}
 	case !d.options.NoAgents && !d.options.NoControlPlane:
 		spec.Processes = append(spec.Processes, d.daemons(h)...)
 	}
-	return spec, nil
+	return nil
 }
 
 func (d *Daemon) daemons(h *hostState) []host.Process {

@@ -19,8 +19,6 @@ func (d *Daemon) status() protocol.Status {
 	}
 	if len(d.outside) > 0 {
 		s.Server = d.outside[0]
-	}
-	if !d.options.NoControlPlane {
 		s.Kubeconfig = d.layout.Kubeconfig()
 	}
 	for _, h := range d.hosts {

@@ -40,15 +40,9 @@ func Main() error {
 		return err
 	}
 	if spec.Systemd != nil {
-		return becomeSystemd(out)
+		return becomeSystemd(out, spec.Pods)
 	}
 	s := newSupervisor(&spec)
-	if spec.Pods != nil {
-		if err := s.enterGroups(spec.Pods); err != nil {
-			_ = out.Encode(response{Error: err.Error()})
-			return err
-		}
-	}
 	go s.reap()
 	if err := out.Encode(response{}); err != nil {
 		return err
@@ -78,10 +72,6 @@ type supervisor struct {
 	all    []*daemon
 	byPID  map[int]*daemon
 	childs chan os.Signal
-	// groups is where the host sees its unified control group, and on starts daemons: on a thread of its own, if they have namespaces that this
-	// process has not.
-	groups string
-	on     func(start func())
 }
 
 type daemon struct {
@@ -90,7 +80,7 @@ type daemon struct {
 }
 
 func newSupervisor(spec *Spec) *supervisor {
-	s := &supervisor{byPID: map[int]*daemon{}, childs: make(chan os.Signal, 1), groups: cgroupMount, on: func(start func()) { start() }}
+	s := &supervisor{byPID: map[int]*daemon{}, childs: make(chan os.Signal, 1)}
 	for _, p := range spec.Processes {
 		s.all = append(s.all, &daemon{Process: p, status: ProcessStatus{Name: p.Name}})
 	}
@@ -144,9 +134,7 @@ func (s *supervisor) start(d *daemon) error {
 	if d.status.PID != 0 {
 		return nil
 	}
-	var pid int
-	var err error
-	s.on(func() { pid, err = spawn(&d.Process, s.groups) })
+	pid, err := spawn(&d.Process)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", d.Name, err)
 	}
@@ -156,7 +144,7 @@ func (s *supervisor) start(d *daemon) error {
 	return nil
 }
 
-func spawn(p *Process, groups string) (int, error) {
+func spawn(p *Process) (int, error) {
 	log, err := os.OpenFile(filepath.Join("/var/log", p.Name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return 0, err
@@ -167,7 +155,7 @@ func spawn(p *Process, groups string) (int, error) {
 		return 0, err
 	}
 	defer null.Close()
-	dir := filepath.Join(groups, p.Name)
+	dir := filepath.Join(cgroupMount, p.Name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return 0, err
 	}

@@ -1,15 +1,11 @@
 package host
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/quorate/quorate/test/lab/enter"
 )
 
 const (
@@ -23,8 +19,10 @@ var settings = []string{
 	"vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops", "kernel/keys/root_maxkeys", "kernel/keys/root_maxbytes",
 }
 
-// mountForPods lays the control groups out as the machine does, each hierarchy beginning with the host's own group.
-func mountForPods(root string, spec *Spec) error {
+func copySettings(root string, spec *Spec) error {
+	if spec.Pods == nil {
+		return nil
+	}
 	for _, name := range settings {
 		target := filepath.Join("/proc/sys", name)
 		content, err := os.ReadFile(target)
@@ -39,6 +37,11 @@ func mountForPods(root string, spec *Spec) error {
 			return err
 		}
 	}
+	return nil
+}
+
+// mountForPods lays the control groups out as the machine does, each hierarchy beginning with the host's own group.
+func mountForPods(root string, spec *Spec) error {
 	if len(spec.Pods.Hierarchies) == 0 {
 		return bind(root, Bind{Source: spec.CgroupDir, Target: cgroupMount})
 	}
@@ -64,44 +67,19 @@ func mountForPods(root string, spec *Spec) error {
 	return bind(root, Bind{Source: spec.CgroupDir, Target: unifiedMount})
 }
 
-// enterGroups makes the host's control groups the roots of what its daemons see, as a machine's are: container runtimes compare the paths
-// in /proc with the mounts. This process joins the groups, and a thread of it starts all daemons from then on.
-func (s *supervisor) enterGroups(p *Pods) error {
-	if len(p.Hierarchies) > 0 {
-		s.groups = unifiedMount
+// joinGroups moves this process into the host's cgroup in every hierarchy. It returns the mount of the unified one.
+func joinGroups(p *Pods) (unified string, err error) {
+	if p == nil || len(p.Hierarchies) == 0 {
+		return cgroupMount, joinGroup(cgroupMount)
 	}
-	join := func(dir string) error { return os.WriteFile(filepath.Join(dir, "cgroup.procs"), []byte("0"), 0) }
-	work, entered := make(chan func()), make(chan error)
-	go func() {
-		runtime.LockOSThread() // for ever: nothing else may run in its namespace
-		entered <- func() error {
-			for name := range p.Hierarchies {
-				if err := join(filepath.Join(cgroupMount, name)); err != nil {
-					return err
-				}
-			}
-			if err := join(s.groups); err != nil {
-				return err
-			}
-			if err := unix.Unshare(unix.CLONE_NEWCGROUP); err != nil {
-				return err
-			}
-			return join(filepath.Join(s.groups, enter.InitGroup)) // by which the host is found
-		}()
-		for do := range work {
-			do()
+	for name := range p.Hierarchies {
+		if err := joinGroup(filepath.Join(cgroupMount, name)); err != nil {
+			return "", err
 		}
-	}()
-	if err := <-entered; err != nil {
-		return fmt.Errorf("enter the host's control groups: %w", err)
 	}
-	s.on = func(start func()) {
-		done := make(chan struct{})
-		work <- func() {
-			defer close(done)
-			start()
-		}
-		<-done
-	}
-	return nil
+	return unifiedMount, joinGroup(unifiedMount)
+}
+
+func joinGroup(dir string) error {
+	return os.WriteFile(filepath.Join(dir, "cgroup.procs"), []byte("0"), 0)
 }

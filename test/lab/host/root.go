@@ -42,7 +42,7 @@ func buildRoot(spec *Spec) error {
 	if err := unix.Unmount(".", unix.MNT_DETACH); err != nil {
 		return fmt.Errorf("leave the machine's root: %w", err)
 	}
-	if spec.Pods != nil || spec.Systemd != nil {
+	if spec.Systemd != nil {
 		// As systemd has it: what a pod mounts for its host has to be seen there. It goes no further than this namespace.
 		if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SHARED, ""); err != nil {
 			return fmt.Errorf("share mounts with pods: %w", err)

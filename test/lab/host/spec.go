@@ -18,7 +18,7 @@ type Spec struct {
 	LocalDisk *LocalDisk `json:"localDisk,omitempty"`
 	// Processes are the daemons of the host, in order of their start.
 	Processes []Process `json:"processes"`
-	// Pods is set for a host that runs pods.
+	// Pods is set for a host that runs pods. It needs Systemd.
 	Pods *Pods `json:"pods,omitempty"`
 	// Systemd is set for a host that boots systemd. Each process NAME is then the unit quorate-NAME.service.
 	Systemd *Systemd `json:"systemd,omitempty"`

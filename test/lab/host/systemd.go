@@ -26,7 +26,8 @@ type Systemd struct {
 
 // systemdSteps build the file system of a host that boots systemd.
 var systemdSteps = []func(string, *Spec) error{
-	mountDistribution, mountKernel, makeDevices, protectMachine, bindOwn, mountLocalDisk, writeIdentity, linkSyslog, writeUnits,
+	mountDistribution, mountKernel, makeDevices, protectMachine, copySettings,
+	bindOwn, mountLocalDisk, writeIdentity, linkSyslog, writeUnits,
 }
 
 func mountDistribution(root string, spec *Spec) error {
@@ -65,7 +66,13 @@ func linkSyslog(root string, spec *Spec) error {
 		os.Symlink(socket, filepath.Join(dir, "syslog")))
 }
 
-func unitName(process string) string { return "quorate-" + process + ".service" }
+func unitName(process string) string {
+	switch process {
+	case "containerd", "kubelet", "kube-proxy": // Quorate's units are ordered by their real names
+		return process + ".service"
+	}
+	return "quorate-" + process + ".service"
+}
 
 // writeUnits writes a unit for each process that has a command line. The others get their unit from a package.
 func writeUnits(root string, spec *Spec) error {
@@ -110,23 +117,21 @@ func unitWords(words []string) string {
 
 // prepareSystemd locks the calling thread and gives it the control group namespace and the capabilities that systemd
 // inherits from it.
-func prepareSystemd() error {
+func prepareSystemd(pods *Pods) error {
 	runtime.LockOSThread()
-	join := func(group string) error {
-		return os.WriteFile(filepath.Join(cgroupMount, group, "cgroup.procs"), []byte("0"), 0)
-	}
-	if err := join(""); err != nil {
+	unified, err := joinGroups(pods)
+	if err != nil {
 		return err
 	}
 	if err := unix.Unshare(unix.CLONE_NEWCGROUP); err != nil {
 		return fmt.Errorf("create the control group namespace: %w", err)
 	}
-	return errors.Join(join(enter.SystemdGroup), enter.DropMachineCapabilities())
+	return errors.Join(joinGroup(filepath.Join(unified, enter.SystemdGroup)), enter.DropMachineCapabilities())
 }
 
 // becomeSystemd answers the daemon and replaces this process.
-func becomeSystemd(out *json.Encoder) error {
-	if err := prepareSystemd(); err != nil {
+func becomeSystemd(out *json.Encoder, pods *Pods) error {
+	if err := prepareSystemd(pods); err != nil {
 		return errors.Join(err, out.Encode(response{Error: err.Error()}))
 	}
 	if err := out.Encode(response{}); err != nil {

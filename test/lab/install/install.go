@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/quorate/quorate/test/lab/internal/labobjects"
 	"github.com/quorate/quorate/test/lab/pki"
 	"github.com/quorate/quorate/test/lab/protocol"
 )
@@ -68,16 +69,13 @@ func byHand(ctx context.Context, k Kubectl, cluster string) error {
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails
 	objects := strings.NewReplacer(
-		"SYSTEM", protocol.Namespace, "SAMPLES", protocol.SampleNamespace, "CLUSTER", cluster,
+		"SYSTEM", protocol.Namespace, "CLUSTER", cluster,
 		"KEY", base64.StdEncoding.EncodeToString(key),
 	).Replace(template)
-	return k.Run(ctx, objects, "apply", "--server-side", "-f", "-")
+	return k.Run(ctx, objects+labobjects.Roles(cluster), "apply", "--server-side", "-f", "-")
 }
 
-// template holds what an installation makes by hand: the key that agents share. The first role makes a lab
-// whose cluster is not called demo work like one that is; with the second the lab's operator may replace the key, which elsewhere is an
-// act of who administers the Kubernetes cluster. With the others names in the samples' namespace are signed with the Secret lab-tsig, and the operator
-// sees their Services.
+// template holds the key that agents share, and a role that lets them read it if the cluster is not called demo.
 const template = `apiVersion: v1
 kind: Secret
 metadata: {name: CLUSTER-heartbeat-key, namespace: SYSTEM}
@@ -96,55 +94,16 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: lab-heartbeat-k
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "quorate:agents"}
 ---
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {name: lab-key-rotation, namespace: SYSTEM}
-rules:
-- {apiGroups: [""], resources: [secrets], resourceNames: [CLUSTER-heartbeat-key], verbs: [get, patch]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {name: lab-key-rotation, namespace: SYSTEM}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: lab-key-rotation}
-subjects:
-- {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "quorate:admins"}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {name: lab-name-key, namespace: SAMPLES}
-rules:
-- {apiGroups: [""], resources: [secrets], resourceNames: [lab-tsig], verbs: [get]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {name: lab-name-key, namespace: SAMPLES}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: lab-name-key}
-subjects:
-- {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "quorate:agents"}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {name: lab-names, namespace: SAMPLES}
-rules:
-- {apiGroups: [""], resources: [secrets], verbs: [create, delete]}
-- {apiGroups: [""], resources: [services], verbs: [get, list, watch]}
-- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {name: lab-names, namespace: SAMPLES}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: lab-names}
-subjects:
-- {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "quorate:admins"}
 `
 
-// Manifests applies a file, a directory, or a directory with a kustomization, as the operator.
+// Manifests applies a file, a directory, or a directory with a kustomization, as the operator. It takes over fields that
+// the installation has set.
 func Manifests(ctx context.Context, k Kubectl, path string) error {
 	flag := "-f"
 	if found, _ := filepath.Glob(filepath.Join(path, "kustomization.y*ml")); len(found) > 0 {
 		flag = "-k"
 	}
-	return k.Run(ctx, "", "apply", "--server-side", flag, path)
+	return k.Run(ctx, "", "apply", "--server-side", "--force-conflicts", flag, path)
 }
 
 // Agent is the identity of a host's agent.

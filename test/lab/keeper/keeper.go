@@ -136,7 +136,7 @@ func listen(layout protocol.Layout) ([]*os.File, error) {
 		return nil, fmt.Errorf("options of the lab: %w", err)
 	}
 	var files []*os.File
-	for range o.APIServers() {
+	for range max(1, o.APIServers()) { // a standalone cluster starts its own
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			return files, fmt.Errorf("listen for the API server: %w", err)

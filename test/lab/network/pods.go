@@ -8,8 +8,7 @@ import (
 	"github.com/vishvananda/netns"
 )
 
-// ServiceIP is the address of the Service "kubernetes", through which pods reach the API server: the first one of [ServiceRange]. No proxy
-// stands behind it; the API server's host has it.
+// ServiceIP is the address of the Service "kubernetes", through which pods reach the API server: the first one of [ServiceRange].
 const (
 	ServiceIP    = "10.96.0.1"
 	ServiceRange = "10.96.0.0/24"

@@ -1,10 +1,12 @@
 package protocol
 
 import (
+	"cmp"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/test/internal/form"
 	"github.com/quorate/quorate/test/lab/array"
 	"github.com/quorate/quorate/test/lab/host"
 	"github.com/quorate/quorate/test/lab/network"
@@ -35,7 +37,10 @@ type Options struct {
 	NoAgents bool `json:"noAgents,omitempty"`
 	// NoControlPlane leaves the API server out too, and with it everything that needs one.
 	NoControlPlane bool `json:"noControlPlane,omitempty"`
-	// Kubelet gives every host a kubelet and a containerd, and agents and managers run as pods.
+	// Install is the form of installation, "helm" or "standalone". Both imply Systemd. If empty, the lab starts the
+	// agents and managers itself.
+	Install string `json:"install,omitempty"`
+	// Kubelet is the same as Install "helm": the hosts are Kubernetes nodes, and agents and managers run as pods.
 	Kubelet bool `json:"kubelet,omitempty"`
 	// Image is the archive of the image quorate:dev for these pods; quorate-image.tar of BinDir if empty.
 	Image string `json:"image,omitempty"`
@@ -47,7 +52,7 @@ type Options struct {
 	HostRoot string `json:"hostRoot,omitempty"`
 	// Package is the agent's Debian package; if empty, one is built from the agent in BinDir.
 	Package string `json:"package,omitempty"`
-	// Packages is a directory that the nodes see as /opt/packages. It makes them bare hosts: they boot systemd, and get neither
+	// Packages is a directory that the nodes see as /opt/packages. Without Install, it makes them bare hosts: they boot systemd, and get neither
 	// an API server nor any program of Quorate from the lab.
 	Packages string `json:"packages,omitempty"`
 	// Disks is how many shared disks there are; 8 if zero.
@@ -67,7 +72,12 @@ func (o Options) WithDefaults() Options {
 	if o.Name == "" {
 		o.Name = DefaultName
 	}
-	if o.Packages != "" {
+	if o.Kubelet || o.Install == form.Helm {
+		o.Install = cmp.Or(o.Install, form.Helm)
+		o.Kubelet = true
+		o.Systemd = true
+	}
+	if o.Packages != "" || o.Install == form.Standalone {
 		o.Systemd = true
 		o.NoControlPlane = true
 	}

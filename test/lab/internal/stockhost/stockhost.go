@@ -73,13 +73,18 @@ func Configure(root string, c Config) error {
 	for _, n := range network.Networks() {
 		files["etc/systemd/network/50-"+n.Interface()+".network"] = n.NetworkdFile(c.Number, c.Client)
 	}
+	errs := []error{writeFiles(root, files)}
+	for _, unit := range masked {
+		errs = append(errs, os.Symlink(os.DevNull, filepath.Join(root, "etc/systemd/system", unit)))
+	}
+	return errors.Join(errs...)
+}
+
+func writeFiles(root string, files map[string]string) error {
 	var errs []error
 	for name, content := range files {
 		path := filepath.Join(root, name)
 		errs = append(errs, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o644))
-	}
-	for _, unit := range masked {
-		errs = append(errs, os.Symlink(os.DevNull, filepath.Join(root, "etc/systemd/system", unit)))
 	}
 	return errors.Join(errs...)
 }

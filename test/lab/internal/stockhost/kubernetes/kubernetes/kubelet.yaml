@@ -1,9 +1,8 @@
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 failCgroupV1: false
-cgroupDriver: cgroupfs
+cgroupDriver: systemd
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
-address: ADDRESS
 healthzBindAddress: 127.0.0.1
 readOnlyPort: 0
 authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
