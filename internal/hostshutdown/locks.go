@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/durable"
 )
 
 const (
@@ -43,7 +45,7 @@ func hold(path string) (io.Closer, error) {
 	for {
 		err := unix.Flock(int(f.Fd()), unix.LOCK_SH)
 		if err == nil {
-			return f, nil
+			return durable.KeepLocked(f, unix.LOCK_SH), nil
 		}
 		if !errors.Is(err, unix.EINTR) {
 			return nil, errors.Join(fmt.Errorf("locking %s: %w", path, err), f.Close())

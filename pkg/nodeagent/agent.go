@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"sync"
 	"time"
@@ -165,7 +166,7 @@ func (a *agent) beginHeartbeats(renewals *renewalLoops) error {
 }
 
 // open takes the host's agent lock, and returns it with the stored settings, if there are any.
-func (a *agent) open(now func() time.Duration) (*os.File, *state.Settings, error) {
+func (a *agent) open(now func() time.Duration) (io.Closer, *state.Settings, error) {
 	var err error
 	if a.files, err = state.OpenFiles(a.opts.StateDir, a.opts.RunDir); err != nil {
 		return nil, nil, err

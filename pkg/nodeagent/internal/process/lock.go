@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -25,7 +26,7 @@ const handoverLimit = 10 * handoverGrace
 
 // Lock takes the host's agent lock. It waits for a running agent to exit or, with relieve, terminates it. The kernel
 // releases the lock however the holder exits.
-func Lock(f *state.Files, relieve bool) (*os.File, error) {
+func Lock(f *state.Files, relieve bool) (io.Closer, error) {
 	file, err := os.OpenFile(filepath.Join(f.RunDir, state.LockFile), os.O_RDWR|os.O_CREATE|unix.O_CLOEXEC, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("opening the agent's lock: %w", err)
@@ -44,7 +45,7 @@ func Lock(f *state.Files, relieve bool) (*os.File, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("waiting for another agent on this host to exit: %w", err), file.Close())
 	}
-	return file, nil
+	return durable.KeepLocked(file, unix.LOCK_EX), nil
 }
 
 // relieveHolder ends the agent that holds the lock, and takes that unless it takes too long.

@@ -67,7 +67,12 @@ func TestRelieve(t *testing.T) {
 			if status.Signal() != map[bool]syscall.Signal{false: syscall.SIGTERM, true: syscall.SIGKILL}[deaf] || deaf && took < handoverGrace {
 				t.Errorf("%s, after %s", holder.ProcessState, took)
 			}
-			if pid, err := processHolding(lock); pid != os.Getpid() || err != nil {
+			file, err := os.Open(f.RunDir + "/" + state.LockFile)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer file.Close()
+			if pid, err := processHolding(file); pid != os.Getpid() || err != nil {
 				t.Errorf("process %d holds the lock now: %v", pid, err)
 			}
 		})
