@@ -49,6 +49,13 @@ func TestLook(t *testing.T) {
 		Regarding: corev1.ObjectReference{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "Node", Name: "look-b"},
 	})
 	look(t, 0, "events look-b", "Lost", "last heartbeat from look-b", "ReservationPreempted", "NodeDown        qnode/look-b: password=hunter2")
+	w.Create(&corev1.Event{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "kubelet"}, Reason: "NodeReady",
+		InvolvedObject: corev1.ObjectReference{Kind: "Node", Name: "look-b"},
+	})
+	if out := look(t, 0, "events look-b"); strings.Contains(out, "NodeReady") {
+		t.Errorf("an Event of the Kubernetes node is shown as one of the Quorate Node:\n%s", out)
+	}
 	t.Run("console", func(t *testing.T) { consoleFollowsTheAPI(t, w) })
 	look(t, 0, "disks", "/array/disk-1.img", "look/shop-disk")
 	look(t, 0, "logs", "journalctl -u quorate-manager")
@@ -76,7 +83,7 @@ func TestNoServer(t *testing.T) {
 }
 
 // look runs a command line, and wants its exit code and these texts.
-func look(t *testing.T, code int, line string, want ...string) {
+func look(t *testing.T, code int, line string, want ...string) string {
 	t.Helper()
 	var printed bytes.Buffer
 	c := command("kubectl-quorate", cli.NewEnv())
@@ -91,6 +98,7 @@ func look(t *testing.T, code int, line string, want ...string) {
 			t.Errorf("%s: %q is missing:\n%s", line, text, printed.String())
 		}
 	}
+	return printed.String()
 }
 
 // safeBuffer is written and read at the same time.

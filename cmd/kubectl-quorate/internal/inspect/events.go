@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	eventsv1 "k8s.io/api/events/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
@@ -75,7 +76,7 @@ func (o *eventsOptions) run(c *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		if err := api.List(c.Context(), &events); err != nil {
+		if err := api.List(c.Context(), &events, client.MatchingFieldsSelector{Selector: load.OwnEvents}); err != nil {
 			return fmt.Errorf("listing Events: %w", err)
 		}
 	}

@@ -27,6 +27,9 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
+// OwnEvents selects the Events about Quorate's objects. Kubernetes and other projects also have kinds Node and Cluster.
+var OwnEvents = fields.OneTermEqualSelector("regarding.apiVersion", v1alpha1.SchemeGroupVersion.String())
+
 const (
 	// MaxEvents is how many of the newest Events a Mirror keeps.
 	MaxEvents = 5000
@@ -109,9 +112,8 @@ func (m *Mirror) Run(ctx context.Context, env *cli.Env) error {
 		return m.resources.mirror(ctx, config, subject{&v1alpha1.Resource{}, "resources", m.namespace, all}, required)
 	})
 	if m.withEvents {
-		ours := fields.OneTermEqualSelector("regarding.apiVersion", v1alpha1.SchemeGroupVersion.String())
 		work.Go(func() error {
-			return m.events.mirror(ctx, config, subject{&eventsv1.Event{}, "events", "", ours}, func() bool { return false })
+			return m.events.mirror(ctx, config, subject{&eventsv1.Event{}, "events", "", OwnEvents}, func() bool { return false })
 		})
 	}
 	return work.Wait()
