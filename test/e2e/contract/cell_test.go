@@ -17,7 +17,6 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/internal/e2etest"
-	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
 
@@ -37,8 +36,10 @@ type cell struct {
 	name string
 	// variables are expanded in specs, and set in scripts.
 	variables map[string]string
-	// restartAgents returns when the agents of both nodes have been restarted.
-	restartAgents func()
+	// together runs a step that affects all checks of the phase. It returns when one of them has run it.
+	together func(step func())
+	// keep leaves the group in place when the check ends.
+	keep bool
 }
 
 func (b *bed) newCell(test *e2etest.Test, f *fixture) *cell {
@@ -164,6 +165,9 @@ func (c *cell) createGroup() {
 		if c.Failed() {
 			c.Log(observe.Describe(c.Group(c.name)))
 		}
+		if c.keep {
+			return
+		}
 		for _, r := range c.resources() {
 			manifests += "\n---\n{apiVersion: quorate.io/v1alpha1, kind: Resource, metadata: {namespace: demo, name: " + r.Name + "}}"
 		}
@@ -272,11 +276,7 @@ func (c *cell) groupOffline() error {
 
 // answers uses the resource once, as a client does.
 func (c *cell) answers() error {
-	host := lab.Client
-	if c.local {
-		host = cmp.Or(c.status().Node, home)
-	}
-	_, err := c.try(host, c.use)
+	_, err := c.try(c.user(cmp.Or(c.status().Node, home)), c.use)
 	return err
 }
 

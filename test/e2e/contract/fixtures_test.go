@@ -30,6 +30,8 @@ type fixture struct {
 	// use succeeds if the resource serves. It runs on the client, or on the owner if local is set.
 	use   string
 	local bool
+	// store writes data durably, and load succeeds if the resource has it. They run where use does.
+	store, load string
 
 	// outages each stop the service on the owner, behind the agent's back. The first must be one that is noticed quickly.
 	outages    []string
@@ -85,6 +87,9 @@ const (
 	listening = `test -n "$(listeners $ADDRESS $PORT)"`
 	webProbe  = "health: {isAlive: {http: {port: $PORT}, timeout: 10s}}\n"
 	onAddress = "dependsOn: [{name: $NAME-ip}]\n"
+	storeFile = "echo $NAME >$MOUNT/stored; sync -f $MOUNT"
+	loadFile  = "grep -x $NAME $MOUNT/stored"
+	psql      = `timeout 10 psql "postgres://tester:secret@$ADDRESS:$PORT/tester" -c `
 
 	noProgram = "it runs no program, so it has no output"
 	reserved  = "a node reserves all disks of a group before it starts any resource (O12), so a disk is never optional"
@@ -160,9 +165,7 @@ var fixtures = []*fixture{
 	},
 	{
 		kind: v1alpha1.TypeContainer, server: true,
-		// containerd's overlays cannot be on the host's root, which is an overlay itself.
-		install: `systemctl stop containerd; mount -t tmpfs none /var/lib/containerd; systemctl start containerd
-ctr -n quorate images import /var/log/image.tar`,
+		install: "ctr -n quorate images import /var/log/image.tar",
 		support: []support{address},
 		spec: onAddress + webProbe + `container:
   image: ` + image + `
@@ -251,7 +254,9 @@ postgreSQL:
   parameters:
   - {name: shared_buffers, value: 8MB}
   - {name: recovery_end_command, value: ". /srv/contract/lib.sh; gate $NAME recovery"}`,
-		use: `timeout 10 psql "postgres://tester:secret@$ADDRESS:$PORT/tester" -c 'SELECT txid_current()'`,
+		use:   psql + "'SELECT txid_current()'",
+		store: psql + "'CREATE TABLE stored ()'",
+		load:  psql + "'TABLE stored'",
 		outages: []string{crash, freeze,
 			// A smart shutdown refuses new clients, and waits for the open session for ever.
 			`setsid runuser -u postgres -- psql -p $PORT -c 'SELECT pg_sleep(3600)' >/dev/null 2>&1 &
@@ -277,6 +282,8 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 [ "$(hostname)" != node-a ] || mkfs.ext4 -q $DISK`,
 		spec:         "loopbackDisk: {file: $DISK, size: 16Mi, mountPath: $MOUNT, fsck: Force}",
 		use:          "writable",
+		store:        storeFile,
+		load:         loadFile,
 		outages:      diskOutages,
 		operations:   []operation{{name: "fsck"}},
 		stray:        fault{cause: "mkdir -p $MOUNT; mount -w -o loop $DISK $MOUNT", repair: "umount $MOUNT", symptom: "writable"},
@@ -346,6 +353,8 @@ until grep -q begin $STATE/$NAME.stop.log; do sleep 0.2; done`,
 		prepare:      "shared_disk; intercept e2fsck \"*/dev/$device\\ *|*$NAME*\" fsck",
 		spec:         "physicalDisk: {device: /dev/disk/by-partlabel/$NAME, fsType: ext4, mountPath: $MOUNT, fsck: Force}",
 		use:          "writable",
+		store:        storeFile,
+		load:         loadFile,
 		outages:      diskOutages,
 		operations:   []operation{{name: "fsck"}},
 		stray:        fault{cause: "mkdir -p $MOUNT; mount -w /dev/disk/by-partlabel/$NAME $MOUNT", repair: "umount $MOUNT", symptom: "writable"},
@@ -360,6 +369,8 @@ until grep -q begin $STATE/$NAME.stop.log; do sleep 0.2; done`,
 		spec: `possibleOwners: [node-a, node-b]
 replicatedDisk: {device: /dev/disk/by-partlabel/$NAME, minor: $OCTET, port: $PORT, fsType: ext4, mountPath: $MOUNT, fsck: Force}`,
 		use:     "writable",
+		store:   storeFile,
+		load:    loadFile,
 		outages: diskOutages,
 		operations: []operation{{name: "fsck"}, {
 			name: "copy", host: standby, during: v1alpha1.ResourceOnline, afterStart: true,

@@ -13,7 +13,7 @@ func TestGuests(t *testing.T) {
 	e2etest.Long(t)
 	b := &bed{
 		emulated:     true,
-		restartAgent: agentguests.RestartAgent,
+		restartAgent: func(c *cell, node string) { c.on(node, agentguests.RestartAgent) },
 		intervals:    "{looksAliveInterval: 5s, isAliveInterval: 15s}",
 		pause:        3 * time.Second,
 		settle:       20 * time.Second,

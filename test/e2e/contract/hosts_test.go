@@ -22,8 +22,8 @@ const image = "quorate.test/box:1"
 type bed struct {
 	*e2etest.Suite
 	emulated bool
-	// restartAgent is a script that returns when the next agent answers.
-	restartAgent string
+	// restartAgent returns when the next agent answers.
+	restartAgent func(c *cell, node string)
 	// intervals is the part of a spec that sets the intervals of health checks.
 	intervals string
 	// pause separates two polls. settle is how long the cluster may take to react to a change, or to start a resource.
@@ -105,14 +105,17 @@ func TestHosts(t *testing.T) {
 	e2etest.Long(t)
 	need.Test(t, need.Programs("named", "busybox", "psql", "smbclient", "nfs-ls"))
 	b := &bed{
-		restartAgent: "systemctl restart quorate-agent; until quorate-agent status; do sleep 0.5; done",
-		intervals:    "{looksAliveInterval: 2s, isAliveInterval: 4s}",
-		pause:        2 * time.Second,
-		settle:       10 * time.Second,
+		restartAgent: func(c *cell, node string) {
+			c.Agents().Restart(node)
+			c.on(node, "until quorate-agent status; do sleep 0.5; done")
+		},
+		intervals: "{looksAliveInterval: 2s, isAliveInterval: 4s}",
+		pause:     2 * time.Second,
+		settle:    10 * time.Second,
 	}
 	b.Suite = e2etest.Up(t, e2etest.Suite{
 		Options: lab.Options{
-			Name: "contract", Hosts: 2, Managers: 1, ManagerArgs: []string{"--leader-elect=false"}, Disks: 64, DiskSize: 16 << 20,
+			Name: "contract", Hosts: 2, Disks: 72, DiskSize: 16 << 20,
 			Systemd: true, HostRoot: filepath.Join(os.Getenv("QUORATE_BIN"), "stock-host-servers"),
 		},
 		Samples:  clusterFile(t, "11", "12", "1s"),

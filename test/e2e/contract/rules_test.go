@@ -23,6 +23,7 @@ const (
 	anyOf       = "anyOf"
 	retries     = "retries"
 	output      = "output"
+	failover    = "failover"
 )
 
 var rules = []rule{
@@ -68,6 +69,10 @@ var rules = []rule{
 	// A failure shows the workload's last output, and kubectl quorate logs fetches it.
 	{name: output, phases: []phase{
 		func(f *fixture) []check { return only(f.broken.symptom != "", "failure", checkOutput) },
+	}},
+	// After a power cut, the other node serves with the same data. The host loses its fixtures, so this rule is the last.
+	{name: failover, phases: []phase{
+		func(*fixture) []check { return []check{{"powerCut", checkFailover}} },
 	}},
 }
 
@@ -222,7 +227,11 @@ func checkShortTimeout(c *cell) {
 
 func checkAgentRestart(c *cell, op operation) {
 	release := c.holdOperation(op, op.patience())
-	c.restartAgents()
+	c.together(func() {
+		for _, node := range nodes {
+			c.bed.restartAgent(c, node)
+		}
+	})
 	c.throughout(c.bed.settle, "the next agent waits", c.stillWaits(op))
 	release()
 	c.finished(op)

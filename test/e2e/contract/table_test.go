@@ -125,45 +125,47 @@ func (b *bed) runTable(t *testing.T) {
 func (b *bed) runPhase(test *e2etest.Test, own []*fixture, p phase, record func(*fixture, bool)) {
 	var running sync.WaitGroup
 	var started atomic.Int64
-	restart := &agentRestart{}
-	restart.waiting.Add(1)
+	shared := &sharedStep{}
+	shared.waiting.Add(1)
 	for _, f := range own {
 		for _, c := range p(f) {
-			restart.waiting.Add(1)
+			shared.waiting.Add(1)
 			running.Go(func() {
-				arrive := sync.OnceFunc(restart.waiting.Done)
+				arrive := sync.OnceFunc(shared.waiting.Done)
 				defer arrive()
 				test.Step(f.String()+"/"+c.name, func(test *e2etest.Test) {
 					test.Cleanup(func() { record(f, test.Failed()) })
 					time.Sleep(time.Duration(started.Add(1)-1) * b.pause) // starting all at once would overload a small machine
 					cell := b.newCell(test, f)
-					cell.restartAgents = func() { arrive(); restart.await(cell) }
+					cell.together = func(step func()) {
+						arrive()
+						shared.await(cell, step)
+					}
 					c.run(cell)
 				})
 			})
 		}
 	}
-	restart.waiting.Done()
+	shared.waiting.Done()
 	running.Wait()
 }
 
-// agentRestart restarts the agents once, when all checks of a phase have asked for it or have ended.
-type agentRestart struct {
+// sharedStep runs once, when all checks of a phase have asked for it or have ended.
+type sharedStep struct {
 	waiting sync.WaitGroup
 	once    sync.Once
-	err     error
+	done    bool
 }
 
-func (r *agentRestart) await(c *cell) {
-	r.waiting.Wait()
-	r.once.Do(func() {
-		for _, node := range nodes {
-			if r.err == nil {
-				_, r.err = c.try(node, c.bed.restartAgent)
-			}
-		}
+func (s *sharedStep) await(c *cell, step func()) {
+	s.waiting.Wait()
+	s.once.Do(func() {
+		step()
+		s.done = true
 	})
-	c.Must(r.err)
+	if !s.done {
+		c.Fatal("the step that all checks share has failed in another check")
+	}
 }
 
 func (r *results) table(own []*fixture) string {

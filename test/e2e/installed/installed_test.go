@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/lab/install"
 	"github.com/quorate/quorate/test/lab/protocol"
 )
 
@@ -43,17 +44,6 @@ func TestInstallation(t *testing.T) {
 			t.Errorf("the agent of %s was started again %d times", all[i].Spec.NodeName, restarts)
 		}
 	}
-}
-
-// TestHostLost: the groups of a host that loses its power go on elsewhere, and its kubelet brings its agent back by itself.
-func TestHostLost(t *testing.T) {
-	c := bed.Begin(t)
-	other := c.Watch(beside.News)
-	c.PowerCut(beside.Shop.Home)
-	v := c.Served(beside.Shop, beside.Shop.Home)
-	t.Logf("%s is served by %s", beside.Shop.Group, v.Host)
-	beside.Quiet(t, other)
-	c.Rejoin(beside.Shop.Home)
 }
 
 // TestRollingUpdate: every agent is replaced, one host after the other, and no client notices.
@@ -116,7 +106,7 @@ func TestRemovedAndInstalledAgain(t *testing.T) {
 	c := bed.Begin(t)
 	served := visits(c)
 	shop, news := c.Watch(beside.Shop), c.Watch(beside.News)
-	uninstallChart(c)
+	c.Helm("uninstall", install.Release, "--wait")
 	podsReady(c, managers, 0)
 	var crds unstructured.UnstructuredList
 	crds.SetGroupVersionKind(apiextensionsv1.SchemeGroupVersion.WithKind("CustomResourceDefinitionList"))

@@ -5,8 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/internal/form"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/install"
 	"github.com/quorate/quorate/test/lab/protocol"
@@ -37,7 +35,7 @@ var (
 )
 
 var bed = &e2etest.Suite{
-	Options: lab.Options{Name: "inst", Kubelet: true}, Sites: e2etest.Demo, Timeout: 8 * time.Minute, Patience: patience, Prepare: awaitPods,
+	Options: lab.Options{Name: "inst", Install: form.Helm}, Sites: e2etest.Demo, Timeout: 8 * time.Minute, Patience: patience, Prepare: awaitPods,
 }
 
 func TestMain(m *testing.M) {
@@ -61,7 +59,6 @@ func TestMain(m *testing.M) {
 
 func awaitPods(c *e2etest.Test) {
 	admin = c.Admin()
-	c.OnFailure(logPods)
 	podsReady(c, agents, len(c.Hosts))
 	podsReady(c, managers, 2)
 }
@@ -98,45 +95,8 @@ func isReady(p *corev1.Pod) bool {
 	return false
 }
 
-// helm runs helm as an administrator of the Kubernetes cluster does, from outside.
-func helm(c *e2etest.Test, args func(kubeconfig string) []string) {
-	c.Helper()
-	cmd := exec.CommandContext(c.Ctx, filepath.Join(lab.ControlPlaneDir(), "helm"), args(beside.AdminKubeconfig(c.T, c.Lab))...)
-	cmd.Env = append(os.Environ(), "HOME="+c.TempDir())
-	if out, err := cmd.CombinedOutput(); err != nil {
-		c.Fatalf("%s: %v: %s", strings.Join(cmd.Args, " "), err, out)
-	}
-}
-
 func installChart(c *e2etest.Test) {
 	c.Helper()
-	chart, err := filepath.Abs("../../../charts/quorate")
-	c.Must(err)
-	helm(c, func(kubeconfig string) []string {
-		return install.Values{Cluster: "demo", ResetButton: "/run/sysrq-trigger"}.Arguments(kubeconfig, chart)
-	})
-}
-
-func uninstallChart(c *e2etest.Test) {
-	c.Helper()
-	helm(c, func(kubeconfig string) []string {
-		return []string{"uninstall", install.Release, "--kubeconfig=" + kubeconfig, "--namespace=" + protocol.Namespace, "--wait"}
-	})
-}
-
-// logPods adds the pods to the state that is logged after a failure.
-func logPods(c *e2etest.Test) {
-	for _, name := range []string{agents, managers} {
-		all, err := pods(c.Ctx, name)
-		if err != nil {
-			c.Log(err)
-		}
-		for i := range all {
-			c.Logf("pod %s on %s: %s %v", all[i].Name, all[i].Spec.NodeName, all[i].Status.Phase, all[i].Status.ContainerStatuses)
-		}
-	}
-	for _, host := range c.Hosts {
-		log, err := c.Host(host).Try("tail -qn 40 /var/log/pods/*/agent/*.log")
-		c.Logf("the agents' logs of %s (%v):\n%s", host, err, log)
-	}
+	values := install.Values{Cluster: "demo", ResetButton: "/dev/lab-sysrq-trigger"}
+	c.Helm(values.Arguments(c.AdminKubeconfig(), e2etest.Chart())...)
 }

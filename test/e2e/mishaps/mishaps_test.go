@@ -17,7 +17,7 @@ type mishap struct {
 	run  func(*scene)
 	// starts is how often PostgreSQL may start. With 0, its sessions must survive too.
 	starts int
-	// short puts the mishap into `make test`.
+	// short puts the mishap into `make ci`.
 	short bool
 }
 
@@ -33,10 +33,11 @@ var catalogue = []mishap{
 	{name: "virtual IP in use", run: virtualIPInUse, starts: 1},
 	{name: "hang after firewall reload", run: hangAfterFirewallReload, starts: 1},
 
-	{name: "agent restart", run: onOwner("systemctl restart quorate-agent"), short: true},
-	{name: "ten agent restarts", run: onOwner("for i in $(seq 10); do systemctl restart quorate-agent; sleep 0.3; done")},
-	{name: "run state deleted", run: runStateDeleted},
-	{name: "package reconfigured", run: onOwner("DEBIAN_FRONTEND=noninteractive dpkg-reconfigure quorate-agent")},
+	{name: "agent restart", run: agentRestarts(1), short: true},
+	{name: "ten agent restarts", run: agentRestarts(10)},
+	{name: "run state deleted", run: runStateDeleted, short: true},
+	{name: "reboot after run state deleted", run: rebootWithoutRunState, starts: 1},
+	{name: "package reconfigured", run: func(s *scene) { s.Agents().Reconfigure(s.owner) }},
 	{name: "systemd upgrade", run: onOwner("systemctl daemon-reexec; systemctl restart systemd-journald systemd-logind")},
 	{name: "standby reboot", run: standbyReboot},
 	{name: "owner reboot", run: ownerReboot, starts: 1, short: true},

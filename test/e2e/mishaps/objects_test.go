@@ -6,6 +6,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/test/e2e/beside"
 )
@@ -73,6 +74,7 @@ func badObjects(s *scene) {
 			if len(s.writer.Progress().Starts) == starts {
 				s.Error("the rows after the power cut did not come from a new server")
 			}
+			s.AwaitNodes(v1alpha1.NodeDown, s.owner) // the API server may have died with the owner
 			s.PowerOn(s.owner)
 		})
 	})

@@ -47,12 +47,14 @@ func (s *scene) currentOwner() (node string) {
 	return node
 }
 
+func (s *scene) onlineElsewhere(g *v1alpha1.ResourceGroup) bool {
+	return g.Status.State == v1alpha1.GroupOnline && g.Status.Owner != s.owner
+}
+
 // servedElsewhere waits until a host other than the original owner acknowledges rows.
 func (s *scene) servedElsewhere() {
 	s.Helper()
-	s.AwaitGroup(group, "online on another node", func(g *v1alpha1.ResourceGroup) bool {
-		return g.Status.State == v1alpha1.GroupOnline && g.Status.Owner != s.owner
-	})
+	s.AwaitGroup(group, "online on another node", s.onlineElsewhere)
 	s.Must(s.writer.WaitForRows(s.Ctx, recovery))
 }
 

@@ -2,6 +2,7 @@ package mishaps
 
 import (
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"sync"
 	"time"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/overview"
+	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/internal/form"
 )
 
 // keepsUnsyncedWrites runs stop, and checks that the file system was flushed.
@@ -52,28 +55,38 @@ func ownerCordoned(s *scene) {
 	admin := s.Admin()
 	cluster := &v1alpha1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
 	s.Must(admin.Patch(s.Ctx, cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec": {"drainOnCordon": true}}`))))
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: s.owner}, Spec: corev1.NodeSpec{Unschedulable: true}}
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: s.owner}}
+	s.Must(client.IgnoreAlreadyExists(admin.Create(s.Ctx, node))) // only a host with a kubelet has one
 	s.stopsCleanly(func() {
-		s.Must(admin.Create(s.Ctx, node))
+		s.AdminKubectl("cordon", s.owner)
 		s.servedElsewhere()
-		s.Must(admin.Delete(s.Ctx, node))
+		s.AdminKubectl("uncordon", s.owner)
 	})
+}
+
+func agentRestarts(count int) func(*scene) {
+	return func(s *scene) {
+		for range count {
+			s.Agents().Restart(s.owner)
+			time.Sleep(300 * time.Millisecond)
+		}
+	}
 }
 
 func agentStopped(s *scene) {
 	s.stopsCleanly(func() {
-		s.Host(s.owner).Run("systemctl stop quorate-agent")
+		s.Agents().Stop(s.owner)
 		s.servedElsewhere()
-		s.Host(s.owner).Run("systemctl start quorate-agent")
+		s.Agents().Start(s.owner)
 	})
 }
 
 // agentMisconfigured restarts the agent with a flag that it refuses, so that only the guardian is left.
 func agentMisconfigured(s *scene) {
 	s.keepsUnsyncedWrites(func() {
-		s.Host(s.owner).Run("echo QUORATE_ARGS=--tpyo >>/etc/default/quorate-agent; systemctl restart quorate-agent")
+		repair := s.Agents().Misconfigure(s.owner)
 		s.servedElsewhere()
-		s.Host(s.owner).Run("sed -i /tpyo/d /etc/default/quorate-agent")
+		repair()
 	})
 }
 
@@ -90,11 +103,26 @@ func allHostsShutDown(s *scene) {
 	})
 }
 
-// majorityLost cuts the power of both hosts that run a manager, so that no controller can update a status.
+// majorityLost cuts the power of two hosts, so that no agent has quorum.
 func majorityLost(s *scene) {
 	s.PowerCut(s.Hosts[:2]...)
-	s.waitStatus(10*time.Second, "is no longer Healthy", func(health overview.Health, _ string) bool {
-		return health != overview.Healthy
-	})
+	if e2etest.Form() == form.Standalone {
+		s.statusWithoutAPI(s.Hosts[2])
+	} else {
+		s.waitStatus(10*time.Second, "is no longer Healthy", func(health overview.Health, _ string) bool {
+			return health != overview.Healthy
+		})
+	}
 	s.PowerOn(s.Hosts[:2]...)
+}
+
+// statusWithoutAPI asks the last host, because the API server of a standalone cluster stops without quorum.
+func (s *scene) statusWithoutAPI(host string) {
+	time.Sleep(reaction)
+	out, err := s.Host(host).Try("timeout 7 quorate status -o json")
+	var status struct{ Clusters []overview.Overview }
+	s.KnownDefect("quorate status does not answer without the API server", json.Unmarshal([]byte(out), &status))
+	if err == nil {
+		s.Errorf("status reports a healthy cluster: %s", out)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 const stateDir = "/var/lib/quorate"
@@ -48,11 +49,21 @@ func runDirectoryFull(s *scene) {
 	})
 }
 
-// runStateDeleted is an administrator who frees space in the wrong place.
-func runStateDeleted(s *scene) {
+// deleteRunState is an administrator who frees space in the wrong place.
+func (s *scene) deleteRunState() {
 	s.Host(s.owner).Run("rm -rf /run/quorate/* || rm -rf /run/quorate/*") // the agent may write during the first attempt
 	s.statusNames(v1alpha1.ProblemRunStateDeleted)
-	s.Host(s.owner).Run("systemctl restart quorate-agent")
+}
+
+func runStateDeleted(s *scene) {
+	s.deleteRunState()
+	s.Agents().Restart(s.owner)
+}
+
+func rebootWithoutRunState(s *scene) {
+	s.deleteRunState()
+	time.Sleep(reaction)
+	ownerReboot(s)
 }
 
 func crashWhileFull(dir string) func(*scene) {
@@ -78,7 +89,7 @@ func stateDiskReadOnly(s *scene) {
 // stateDiskStalls moves the state to an ext4 file system and freezes it, as a snapshot backup does.
 func stateDiskStalls(s *scene) {
 	// The agent is paused for the moment of each switch, so that none of its writes is left behind.
-	const paused = "d=" + stateDir + "; agent=$(systemctl show -P MainPID quorate-agent); kill -STOP $agent; %s; kill -CONT $agent"
+	const paused = "d=" + stateDir + "; agent=" + e2etest.AgentPID + "; kill -STOP $agent; %s; kill -CONT $agent"
 	s.Host(s.owner).Run("mkdir -p /mnt/state; mkfs.ext4 -qF /tmp/state.img 32M; mount -o loop /tmp/state.img /mnt/state")
 	s.Host(s.owner).Run(fmt.Sprintf(paused, "cp -a $d/. /mnt/state; mount --bind /mnt/state $d") + "; fsfreeze -f /mnt/state")
 	defer s.Host(s.owner).Run("fsfreeze -u /mnt/state; sleep 1; " + fmt.Sprintf(paused, "umount -l $d; cp -a /mnt/state/. $d") + "; umount -l /mnt/state")

@@ -29,6 +29,9 @@ var bootScript string
 // Octets end the guests' addresses.
 var Octets = map[string]string{"node-a": "21", "node-b": "22"}
 
+// powerSwitches has an entry for each guest, by the names of its lab and its node.
+var powerSwitches = map[string]context.CancelFunc{}
+
 const (
 	// manager runs on a host of the lab.
 	manager = "setsid /opt/quorate/bin/quorate-manager --kubeconfig /opt/quorate/etc/manager.kubeconfig --namespace quorate-system " +
@@ -90,14 +93,16 @@ func boot(c *e2etest.Test, node string, files map[string]string) {
 		t.Cleanup(func() { _ = tap.Close() })
 		spec.NICs = append(spec.NICs, machine.NIC{Tap: tap, Address: netip.MustParsePrefix(fmt.Sprintf("10.77.%d.%s/24", i+1, Octets[node]))})
 	}
+	power, cut := context.WithCancel(t.Context())
+	powerSwitches[c.Lab.Name()+node] = cut
 	ended := make(chan struct{})
 	t.Cleanup(func() { <-ended })
 	go func() {
 		defer close(ended)
 		defer log.Close()
-		result, err := machine.Run(t.Context(), spec)
+		result, err := machine.Run(power, spec)
 		fmt.Fprintf(log, "---- the console:\n%s\n", result.Console)
-		if t.Context().Err() == nil {
+		if power.Err() == nil {
 			t.Errorf("%s went down by itself: %v", node, errors.Join(err, result.Err()))
 		}
 	}()
@@ -121,3 +126,6 @@ func Exec(c *e2etest.Test, host, script string) (string, error) {
 	}
 	return out, err
 }
+
+// PowerCut ends a guest at once. Nothing starts it again.
+func PowerCut(c *e2etest.Test, node string) { powerSwitches[c.Lab.Name()+node]() }

@@ -28,6 +28,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/form"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -60,6 +61,9 @@ type Suite struct {
 
 // Full reports whether the long tests run.
 func Full() bool { return os.Getenv("QUORATE_TEST_FULL") != "" }
+
+// Form is the form of installation of every cluster whose options name none.
+func Form() string { return os.Getenv("INSTALL") }
 
 // Long skips the test unless the long tests run.
 func Long(t testing.TB) {
@@ -170,6 +174,10 @@ func (s *Suite) bootWithSamples(ctx context.Context) error {
 func (s *Suite) patience() time.Duration { return cmp.Or(s.Patience, beside.Recovery) }
 
 func (s *Suite) start(setup []func(context.Context) error) (err error) {
+	if err := form.Check("INSTALL", Form()); err != nil {
+		return err
+	}
+	s.Options.Install = cmp.Or(s.Options.Install, Form())
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
 	if err := s.bootWithSamples(ctx); err != nil {
@@ -225,8 +233,11 @@ func (s *Suite) begin(t *testing.T) *Test {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(s.Timeout, 4*time.Minute))
 	t.Cleanup(cancel)
-	c := &Test{T: t, Bed: s.Bed, Ctx: ctx, patience: s.patience(), dumped: &sync.Once{}}
+	c := &Test{T: t, Bed: s.Bed, Ctx: ctx, patience: s.patience(), dumped: &sync.Once{}, form: s.Options.Install}
 	c.Defer((*Test).RepairLab)
+	if c.form == form.Helm {
+		c.Defer((*Test).checkNeighbours)
+	}
 	if s.Prepare != nil {
 		s.Prepare(c)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/form"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -23,6 +24,7 @@ type Test struct {
 	Ctx      context.Context
 	patience time.Duration
 	dumped   *sync.Once
+	form     string
 }
 
 // Must ends the test if there is an error.
@@ -79,6 +81,10 @@ func (c *Test) dump() {
 	for _, command := range []string{"status", "events"} {
 		out, _ := brief.QuorateCommand(command).CombinedOutput()
 		c.Logf("kubectl quorate %s:\n%s", command, out)
+	}
+	if c.form == form.Helm {
+		brief.dumpPods()
+		return
 	}
 	c.Dump(c.T)
 }

@@ -13,7 +13,7 @@ spec:
   - {name: addresses, role: Client, cidrs: [10.77.4.0/24]}
   - {name: balancers, role: Client, cidrs: [10.77.5.0/24]}
   - {name: west, role: Client, cidrs: [10.77.6.0/24]}
-  heartbeat: # no host fails in these tests, so a busy machine must not look like a failure
+  heartbeat: # a busy machine must not look like a failure
     interval: $INTERVAL
     threshold: 20
     keySecretRef: {namespace: quorate-system, name: demo-heartbeat-key}

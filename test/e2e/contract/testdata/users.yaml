@@ -15,3 +15,4 @@ metadata: {name: users, namespace: demo}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: users}
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "quorate:agents"}
+- {kind: ServiceAccount, name: quorate-agent, namespace: quorate-system}
