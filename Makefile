@@ -18,7 +18,7 @@ SUDO := $(shell [ "$$(id -u)" -eq 0 ] || echo sudo -E env "PATH=$$PATH")
 # The pure packages: no I/O, so they are tested with the race detector's cost left out and in seconds.
 PURE := ./pkg/model/... ./pkg/membership/... ./pkg/quorum/... ./pkg/policy/... ./pkg/lifecycle/... ./pkg/fenceplan/... ./pkg/snapshot/... ./pkg/status/... ./pkg/validation/... ./pkg/decision/... ./pkg/whatif/... ./pkg/impact/... ./pkg/manifest/... ./pkg/nearest/... ./pkg/importer/...
 N ?= 5
-HOSTS ?= plain
+HOSTS ?= $(if $(filter helm,$(INSTALL)),kubelet,plain)
 # make help lists these, in at most 24 lines of 80 columns.
 MAIN_TARGETS := demo test test-unit build verify help-all lab dist ci test-full generate fmt clean
 
@@ -55,8 +55,12 @@ help-all: ## List every target: set-up, test suites, benchmarks and releases.
 ##@ Set-up (other targets run these as needed)
 
 .PHONY: lab
-lab: ## Set up only quorate-lab and the tutorial (HOSTS=kubelet: pods too).
+lab: ## Set up quorate-lab and the tutorial (INSTALL=helm|standalone).
 	@VERSION='$(VERSION)' hack/lab.sh '$(HOSTS)'
+
+.PHONY: lab-helm lab-standalone
+lab-helm: build kubelet image
+lab-standalone: packages controlplane stock-host
 
 .PHONY: preflight
 preflight: ## Check that this machine can run the tests: root, kernel features and disk space.
@@ -79,8 +83,7 @@ controlplane: setup-if-possible ## Find or build etcd, kube-apiserver and kubect
 	@hack/controlplane.sh
 
 .PHONY: kubelet
-kubelet: setup ## Build kubelet, scheduler, controller manager and helm once, for labs whose hosts run pods (quorate-lab up --kubelet).
-	@hack/setup.sh containernetworking-plugins:/usr/lib/cni/bridge
+kubelet: stock-host-servers ## Find or build the Kubernetes node programs and helm, for labs whose hosts run pods.
 	@hack/controlplane.sh kubelet helm
 
 .PHONY: helm
@@ -150,7 +153,7 @@ test-replicated: ## All test-replicated suites.
 
 .PHONY: test-contract
 test-contract: ## All test-contract suites: one table of rules against every resource type.
-	@hack/test-full.sh $(filter test-contract-%,$(SUITES))
+	@hack/test-full.sh $(filter-out test-contract-hosts,$(filter test-contract-%,$(SUITES)))
 
 .PHONY: test-standalone
 test-standalone: ## All test-standalone suites: clusters without an outside Kubernetes.
@@ -159,6 +162,10 @@ test-standalone: ## All test-standalone suites: clusters without an outside Kube
 .PHONY: test-debian13
 test-debian13: ## All test-debian13 suites: Debian 13 hosts, alone and together with Debian 12.
 	@hack/test-full.sh $(filter test-debian13-%,$(SUITES))
+
+.PHONY: test-upgrade
+test-upgrade: ## Both test-upgrade suites.
+	@hack/test-full.sh $(filter test-upgrade-%,$(SUITES))
 
 .PHONY: test-fuzz
 test-fuzz: ## Both test-fuzz suites.
@@ -250,6 +257,7 @@ bench-replicated: build source-controlplane ## Time failover and switchover of r
 	@$(SUDO) QUORATE_BIN=$(BIN) KUBEBUILDER_ASSETS=$(KUBEBUILDER_ASSETS) $(BIN)/quorate-lab bench --replicated --repetitions $(N)
 
 .PHONY: bench-standalone
+bench-standalone: export QUORATE_TOOLS = source
 bench-standalone: packages stock-host ## Measure a standalone cluster: set-up, power cuts of the API's host, and memory (N=5).
 	@go build -o $(BIN)/bench-standalone ./test/bench/standalone
 	@$(SUDO) QUORATE_BIN=$(BIN) $(BIN)/bench-standalone -repetitions $(N)

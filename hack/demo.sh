@@ -4,6 +4,7 @@
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
+[ "${INSTALL:-}" != standalone ] || fail "the demo has no standalone form: see make lab INSTALL=standalone"
 find_root || true # hack/lab.sh reports it
 if hack/lab.sh "$1" ./cmd/{agent,kubectl-quorate,lab,manager,onhost} ./test/visits; then
   exec "${as_root[@]}" env QUORATE_BIN="$BIN" KUBEBUILDER_ASSETS="$BIN/controlplane" "$BIN/quorate-lab" demo "${@:2}"

@@ -36,7 +36,7 @@ github-matrix:
 packages: build ## Build only the quorate and quorate-arbiter debs, for this machine and uncompressed, into bin/packages.
 	@VERSION='$(VERSION)' hack/packages.sh
 
-# The rolling upgrade test installs these.
+# The same packages with a higher version, for trying an upgrade by hand.
 .PHONY: packages-next
 packages-next: packages
 	@VERSION=v999.0.0 hack/packages.sh $(BIN)/packages/next $(BIN)/.build-next

@@ -100,3 +100,8 @@ checksums() (cd "$1" && LC_ALL=C && GLOBIGNORE=SHA256SUMS:SHA256SUMS.sig && sha2
 
 # shard [I N]: prints every Nth line, starting with the Ith.
 shard() { sed -n "${1:-1}~${2:-1}p"; }
+
+check_install() {
+  [[ ${INSTALL:-} =~ ^(helm|standalone)?$ ]] ||
+    fail "INSTALL=$INSTALL is not known: use INSTALL=helm or INSTALL=standalone"
+}

@@ -9,11 +9,13 @@ packages=() parts=() steps=4
 case "$hosts" in
   plain) ;;
   kubelet)
-    packages=(containerd:/usr/bin/containerd "runc:/usr/sbin/runc /usr/bin/runc" containernetworking-plugins:/usr/lib/cni/bridge)
+    packages=(busybox-static:/usr/share/doc/busybox-static)
     parts=(kubelet helm) steps=5
     ;;
   *) fail "HOSTS=$hosts is not known: use HOSTS=plain (the default) or HOSTS=kubelet" ;;
 esac
+check_install
+[ "${INSTALL:-}" != standalone ] || steps=5
 
 say "[1/$steps] checking this machine"
 hack/preflight.sh "$hosts"
@@ -24,6 +26,11 @@ hack/build.sh "${@:2}"
 say "[4/$steps] finding or building etcd, kube-apiserver, kubectl${parts[*]:+, the kubelet and helm}"
 hack/controlplane.sh "${parts[@]}"
 if [ "$hosts" = kubelet ]; then
-  say "[5/$steps] building the container image"
+  say "[5/$steps] building the container image and the hosts' root file system"
   hack/image.sh
+  hack/stock-host.sh servers
+elif [ "${INSTALL:-}" = standalone ]; then
+  say "[5/$steps] building the packages and the hosts' root file system"
+  hack/packages.sh
+  hack/stock-host.sh
 fi

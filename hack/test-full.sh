@@ -14,7 +14,7 @@ list_settings() {
   local name
   for name in $({
     printf '%s\n' RUN INSTALL STAGES PLATFORMS VERSION "${!QUORATE_@}"
-    grep -ohP '\$\{\K[A-Z_]+(?=:[-+])' hack/test-suites.txt hack/test-stages.sh
+    grep -ohP '\$\{\K[A-Z_]+(?=:[-+])' hack/test-suites.txt hack/test-stages*.sh
   } | grep -vxE 'CI|VERBOSE|QUORATE_(BIN|LOGS|TOOL_CACHE)' | LC_ALL=C sort -u); do
     [ -z "${!name:-}" ] || echo "$name=${!name}"
   done

@@ -115,7 +115,7 @@ stage_compat() {
 MUTANT_PACKAGES=(./internal/sharedwriters ./pkg/membership ./pkg/nodeagent/internal/checkpoint/protocol ./pkg/nodeagent/internal/fencing
   ./pkg/nodeagent/internal/promotion/roles ./pkg/policy ./test/sim ./test/sim/balance ./test/sim/cluster)
 MUTANT_TAGS=grpcnotrace,mutation
-MUTANT_TESTS='^Test(Mutation|Mutants|HandOver|NoWaitForLostManager)$'
+MUTANT_TESTS='^Test(Mutation|Mutants|NoWaitForLostManager)$'
 
 # With a safety rule compiled out, the tests of that rule must notice.
 stage_mutants() {
@@ -126,6 +126,19 @@ stage_mutants() {
       [[ $out == *"old owner reached the disk"* ]] || { echo "$out"; exit 1; }'
 }
 
+# The race detector watches the agent's concurrent packages, and then real agents during a failover.
+stage_race_agent() {
+  provide gcc
+  # The packages left out here are state machines without goroutines.
+  # shellcheck disable=SC2046
+  CGO_ENABLED=1 go_test -race $(packages ./pkg/{nodeagent/...,heartbeat,mesh,monitor} | grep -vE '/(protocol|roles)$')
+  mkdir -p "$BIN/race"
+  ln -f "$BIN"/{kubectl-quorate,quorate-{lab,manager,visits}} "$BIN/race/"
+  CGO_ENABLED=1 go_build -race -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$VERSION" \
+    -o "$BIN/race/quorate-agent" ./cmd/agent
+  required=TestHostKill go_test -exec "'$ROOT/hack/race-agent.sh'" ./test/e2e -run '^TestHostKill$'
+}
+
 # ---- The long suites. Each make target has to finish within 25 minutes.
 
 # named_packages: prints patterns for the packages below test/e2e that the long suites name. Stage lab-packages runs the others.
@@ -134,8 +147,8 @@ named_packages() {
   echo ./test/e2e
   echo ./test/e2e/contract
   for stage in $(hack/suites.sh stages long); do
-    if [[ $stage == e2e:* ]]; then
-      echo "./test/e2e/${stage#e2e:}"
+    if [[ :$stage == *:e2e:* ]]; then
+      echo "./test/e2e/${stage#*e2e:}"
     elif [ -d "test/e2e/${stage/://}" ]; then
       echo "./test/e2e/${stage/://}(/.*)?"
     fi

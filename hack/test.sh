@@ -6,7 +6,7 @@
 # checks the names of the stages.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
-. hack/test-stages.sh
+for file in hack/test-stages*.sh; do . "$file"; done
 
 export PATH="$PATH:/usr/sbin:/sbin"
 export KUBEBUILDER_ASSETS="$BIN/controlplane" QUORATE_BIN="$BIN"
@@ -46,7 +46,7 @@ load_suite() {
   for word in $(hack/suites.sh stages "$1"); do
     case "$word" in
       *=*) eval "export $word" ;;
-      *) suite_stages+=("$word") ;;
+      *) eval "suite_stages+=(\"$word\")" ;;
     esac
   done
   [ ${#suite_stages[@]} -gt 0 ] || fail "hack/test-suites.txt has no suite $1"
@@ -62,6 +62,7 @@ stages=$(compgen -A function stage_ | sed 's/^stage_//; s/_/-/g')
 for stage; do
   grep -qFx -- "${stage%%:*}" <<<"$stages" || fail "there is no stage $stage; choose from: ${stages//$'\n'/ }"
 done
+check_install
 [ -z "$check_only" ] || exit 0
 
 find_root || [ -n "${QUORATE_TEST_PARTIAL:-}" ] || say "running without root: tests that need it will fail; make test leaves them out"
