@@ -52,7 +52,8 @@ func (d *Daemon) preparePods() error {
 // writePause makes the image of the process that holds a pod's namespaces.
 func (d *Daemon) writePause() error {
 	pause := containertest.Box(pauseImage)
-	pause.Command = []string{"/bin/busybox", "sleep", "2147483647"}
+	// As process 1 of its namespace, it would ignore SIGTERM without a handler, and delay the host's shutdown.
+	pause.Command = []string{"/bin/sh", "-c", "trap exit TERM; /bin/busybox sleep 2147483647 & wait"}
 	path := filepath.Join(d.layout.Host("images"), "pause.tar")
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return fmt.Errorf("container image: %w", err)
