@@ -167,6 +167,7 @@ type Group struct {
 	// StrayCopies has, by node, a resource of the group that runs there outside the cluster's control.
 	StrayCopies map[string]string `json:",omitempty"`
 	// CutOff has, by node, a network of the group's virtual IPs that the node has lost while the owner has it.
+	// Without an owner that has an address there, nodes are compared with the best possible owner.
 	CutOff map[string]string `json:",omitempty"`
 	// Tools are needed on every owner, and named as in Node.LackedTools. Package snapshot sets Unrunnable instead.
 	Tools []string `json:",omitempty"`

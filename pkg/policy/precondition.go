@@ -93,10 +93,12 @@ func (p *planner) findMet(g *groupState, r *model.OwnerReport) *nodeState {
 
 // lacks says why the node is no better than the owner, or "". The filters already cover hidden disks and missing images.
 func lacks(g *groupState, n *nodeState, r *model.OwnerReport) string {
+	// The node may hear nobody only because the owner has lost its address.
+	betterConnected := g.CutOff[g.Assignment.Node] == r.FailedNetwork && g.CutOff[n.Name] == ""
 	switch {
 	case r.Unmet == model.PreconditionAddressInUse:
 		return "would find the address in use too"
-	case slices.Contains(n.Isolated, r.FailedNetwork):
+	case slices.Contains(n.Isolated, r.FailedNetwork) && !betterConnected:
 		return "has lost network " + r.FailedNetwork + " too"
 	case r.Unmet == model.PreconditionMountBusy && slices.ContainsFunc(g.Disks, func(d string) bool { return slices.Contains(n.BusyDisks, d) }):
 		return "has processes that hold a disk of the group"

@@ -96,11 +96,30 @@ func cutOff(n *v1alpha1.Node, r *v1alpha1.Resource, group *model.Group, f *facts
 	if address == nil || address.WhenIsolated == v1alpha1.IsolationIgnore || r.Spec.DesiredState == v1alpha1.DesiredOffline {
 		return false
 	}
-	ownerLoss := connected
-	if i := slices.IndexFunc(f.troubled, func(n *v1alpha1.Node) bool { return n.Name == group.Assignment.Node }); i >= 0 {
-		ownerLoss = networkLoss(f.troubled[i].Status.Agent, address.Network)
+	loss := networkLoss(n.Status.Agent, address.Network)
+	return loss != connected && loss > acceptedLoss(address.Network, group, f.nodes)
+}
+
+// acceptedLoss is the networkLoss of the group's owner. If there is none, or it has no address, the best possible owner
+// sets the standard.
+func acceptedLoss(network string, group *model.Group, nodes []*v1alpha1.Node) int {
+	best := noAddress
+	if group.Assignment.Node == "" {
+		best = hearsNobody // so that previews name a missing address, even if every node lacks it
 	}
-	return networkLoss(n.Status.Agent, address.Network) > ownerLoss
+	for _, n := range nodes {
+		if n.Status.Agent == nil || n.Status.State == v1alpha1.NodeDown {
+			continue
+		}
+		loss := networkLoss(n.Status.Agent, network)
+		if n.Name == group.Assignment.Node && loss != noAddress {
+			return loss
+		}
+		if group.PossibleOwners == nil || slices.Contains(group.PossibleOwners, n.Name) {
+			best = min(best, loss)
+		}
+	}
+	return best
 }
 
 // The degrees of networkLoss. When one of two hosts loses its address, the other hears nobody.

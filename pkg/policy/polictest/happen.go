@@ -89,6 +89,11 @@ var worldCommands = map[string]command{
 	},
 	// isolate HOST...: the hosts report that they have lost network lan. Example: isolate a b
 	"isolate": eachHost(func(_ *World, h *host) { h.Isolated, h.Reached = []string{"lan"}, nil }, false),
+	// cutoff GROUP HOST: the host has less of network lan than another possible owner. Example: cutoff web a
+	"cutoff": func(e *Env, args []string) ([]string, error) {
+		e.World.group(args[0]).CutOff = map[string]string{args[1]: "lan"}
+		return nil, nil
+	},
 	// spec GROUP HASH: the group's resources are edited. Example: spec web v2
 	"spec": func(e *Env, args []string) ([]string, error) {
 		e.World.group(args[0]).SpecHash = args[1]

@@ -133,6 +133,11 @@ func renameGroup(g *model.Group, m naming) {
 	g.DrainedFrom, g.Assignment = m.nodeOrNone(g.DrainedFrom), m.assignment(g.Assignment)
 	g.Members = m.members(g.Members)
 	renamePlacement(g, m)
+	cutOff := map[string]string{}
+	for node, network := range g.CutOff {
+		cutOff[m.node(node)] = network
+	}
+	g.CutOff = cutOff
 	g.DependsOn = slices.Clone(g.DependsOn)
 	for i := range g.DependsOn {
 		g.DependsOn[i] = m.key(g.DependsOn[i])

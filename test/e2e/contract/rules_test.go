@@ -285,6 +285,7 @@ func checkPlacement(c *cell) {
 	c.await("the stop", c.groupOffline)
 	repair := c.inject(c.missing, standby)
 	c.await("explain says why", c.prints([]string{"explain", "rg/" + c.name}, standby, c.missing.symptom))
+	time.Sleep(c.bed.settle) // the fault may also change what home reports
 	if !c.balanced {
 		c.patchGroup(`{"preferredOwners": ["node-b", "node-a"]}`)
 	}
