@@ -210,6 +210,7 @@ func (a *agent) serve(ctx context.Context, now func() time.Duration, loops *sync
 	renewals.run(func(ctx context.Context) { a.lease.RenewAddresses(ctx, a.guard, a.renewalStep) })
 	a.initStrays()
 	loops.Go(func() { a.strays.Run(ctx) })
+	go a.expireKept(ctx) // not awaited: a deletion on a slow disk must not delay the agent's exit
 	for _, loop := range a.loops(now) {
 		loops.Go(func() { loop(ctx) })
 	}
