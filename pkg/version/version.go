@@ -10,7 +10,7 @@ var Version string
 // new is then used only where Cluster.status.functionalLevel has reached it. LowestLevel is the Level of the oldest release from which
 // a rolling upgrade is supported.
 const (
-	Level       = 3
+	Level       = 4
 	LowestLevel = 1
 )
 
@@ -19,6 +19,9 @@ const Level2 = 2
 
 // Level3 is the functional level of everything that the second release (9a44a695) would ignore or misread.
 const Level3 = 3
+
+// Level4 is the functional level of everything that the third release (8d8a852b) would ignore or misread.
+const Level4 = 4
 
 // Build is a program as the others of its cluster see it.
 type Build struct {
