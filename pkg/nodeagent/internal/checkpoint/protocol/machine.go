@@ -33,6 +33,8 @@ type Machine struct {
 	session *session
 	outbox  []Envelope
 	empty   bool
+	// firstDepositIn is the view in which the node began to write a deposit where there was none, until that is stored.
+	firstDepositIn model.ViewID
 }
 
 // New returns a machine for the replica that disk holds.

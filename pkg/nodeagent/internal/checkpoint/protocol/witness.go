@@ -1,5 +1,11 @@
 package protocol
 
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pkg/model"
+)
+
 // Rule O48: in a cluster of two nodes with static votes, either node has quorum with the witness alone. The witness then stands in for
 // the absent node. Every safe save was made either with both nodes in the view, and is on both, or by one alone, and is on the witness.
 
@@ -34,7 +40,25 @@ func (m *Machine) deposited() (d *Deposit, held bool) {
 
 // pair reports whether O48 applies.
 func (c *Cluster) pair() bool {
-	return c.acting() && !c.DynamicVotes && len(c.Nodes) == 2 && len(c.Record.Voters) == 2 && c.Record.WitnessCounts()
+	return c.votesAsPair() && len(c.Nodes) == 2
+}
+
+func (c *Cluster) votesAsPair() bool {
+	return c.acting() && !c.DynamicVotes && len(c.Record.Voters) == 2 && c.Record.WitnessCounts()
+}
+
+// awaitsRemoval reports whether a deposit that is no longer kept current could mislead the other voter. While that one
+// is absent, it may not know of a third node, and would start from the deposit. Dynamic votes need no such wait,
+// because a save is then safe only on all voters.
+func (m *Machine) awaitsRemoval() bool {
+	c := &m.cluster
+	if m.witness == nil || !c.votesAsPair() || !c.Record.HasVoter(c.Self.ID) {
+		return false
+	}
+	absent := func(id model.NodeID) bool { return !slices.Contains(c.Members, id) }
+	d, held := m.deposited()
+	mayExist := d != nil || m.firstDepositIn == c.View || !held && c.Deposits
+	return mayExist && slices.ContainsFunc(c.Record.Voters, absent)
 }
 
 // usesWitness reports whether the node must keep the deposit current. It must once there is one, even before it has seen the
@@ -44,8 +68,11 @@ func (m *Machine) usesWitness() bool {
 	return m.witness != nil && m.cluster.pair() && (m.cluster.Deposits || d != nil)
 }
 
-// AwaitsWitness reports whether the node is alone, and the witness lacks its newest save.
+// AwaitsWitness reports whether the node is alone, and the witness lacks its newest save or has an outdated deposit.
 func (m *Machine) AwaitsWitness() bool {
+	if !m.cluster.pair() {
+		return m.hasSaved() && m.awaitsRemoval()
+	}
 	if !m.hasSaved() || !m.usesWitness() || len(m.cluster.Members) > 1 || !enforced(ruleDeposit) {
 		return false
 	}
@@ -56,6 +83,9 @@ func (m *Machine) AwaitsWitness() bool {
 // deposit keeps the witness up to date while this node holds it. Only a replica with every safe save may be deposited.
 func (m *Machine) deposit() {
 	stored, held := m.deposited()
+	if stored != nil {
+		m.firstDepositIn = model.ViewID{}
+	}
 	if !m.cluster.pair() {
 		m.DropDeposit()
 	}
@@ -69,6 +99,9 @@ func (m *Machine) deposit() {
 	}
 	if next.Alone {
 		next.Data, _ = m.disk.Data() // without the content, the other node waits for this one
+	}
+	if stored == nil {
+		m.firstDepositIn = m.cluster.View
 	}
 	m.witness.Store(next)
 }

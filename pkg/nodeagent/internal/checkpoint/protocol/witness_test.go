@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quorum"
 	"github.com/quorate/quorate/test/sim"
@@ -63,6 +64,58 @@ func TestDepositFollowsTheVoteRecord(t *testing.T) {
 	l.pass(10 * time.Second)
 	second := l.hosts[1]
 	l.restartSecondAlone(second.stored, second.data).wantRunning(t, second)
+}
+
+// The survivor learns of a third node, and fails soon after a save. The other node still relies on the deposit.
+func TestThirdNodeEndsTheDeposit(t *testing.T) {
+	for _, delay := range []time.Duration{200 * time.Millisecond, 400 * time.Millisecond, 5 * time.Second} {
+		l := newLive(sim.Options{Nodes: 2, StaticVotes: true, Witness: true})
+		l.writeDelay = 350 * time.Millisecond
+		l.work(l.hosts[0])
+		l.real.Host(1).PowerOff()
+		l.pass(5 * time.Second)
+		l.work(l.hosts[1])
+		l.real.Host(2).SetNodes([]membership.NodeConfig{{ID: 1, Votes: 1}, {ID: 2, Votes: 1}, {ID: 3, Votes: 1}})
+		l.change(l.hosts[1])
+		l.pass(delay)
+		l.real.Host(2).PowerOff()
+		l.real.Host(1).PowerOn()
+		l.pass(5 * time.Second)
+		if l.work(l.hosts[0]); l.violation != "" {
+			t.Errorf("power cut after %s: %s", delay, l.violation)
+		}
+	}
+}
+
+// steppedWitness stores what was last written when the test says so.
+type steppedWitness struct{ stored, written *Deposit }
+
+func (w *steppedWitness) Stored() (*Deposit, bool) { return w.stored, true }
+func (w *steppedWitness) Store(d *Deposit)         { w.written = d }
+
+func TestThirdNodeDuringTheFirstDeposit(t *testing.T) {
+	witness := &steppedWitness{}
+	m := New(&host{}, Replica{})
+	m.SetWitness(witness)
+	pair := []model.NodeID{1, 2}
+	cluster := Cluster{
+		Self: model.Member{ID: 1, Generation: 1}, View: model.ViewID{Number: 3, Coordinator: 1},
+		Members: pair[:1], Nodes: pair, Deposits: true, Record: &quorum.Record{Number: 1, Voters: pair, Witness: 1},
+	}
+	for _, content := range []string{"of a pair", "of three"} {
+		m.Observe(cluster)
+		m.Adopt(1)
+		if err := m.Save(0, content, []byte(content)); err != nil {
+			t.Fatal(err)
+		}
+		cluster.Nodes = []model.NodeID{1, 2, 3}
+	}
+	for writes, want := range []bool{false, false, true} { // the deposit, then its removal
+		if m.Tick(0); m.Safe() != want {
+			t.Errorf("after %d writes, safe is %t", writes, !want)
+		}
+		witness.stored = witness.written
+	}
 }
 
 // heldWitness is a witness that the node holds, and whose writes are immediate.
