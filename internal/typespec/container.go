@@ -14,7 +14,8 @@ const AgentStateDir = "/var/lib/quorate"
 
 var container = Type{
 	Name: v1alpha1.TypeContainer, Field: "spec.container", RunsServer: true, RunsProbes: true, UsesPaths: true, UsesAddresses: true, ClusterAware: true,
-	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.Container != nil },
+	OwnCgroup: true,
+	isSet:     func(s *v1alpha1.ResourceSpec) bool { return s.Container != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		p := s.Container
 		d.Summary = p.Image
@@ -30,6 +31,7 @@ var container = Type{
 		}
 		for i, m := range p.Mounts {
 			d.claimPath(HostPath, fmt.Sprintf("spec.container.mounts[%d].hostPath", i), m.HostPath)
+			d.addSubPath(m)
 			if p.ClusterSupport && m.Path == AgentStateDir {
 				field := fmt.Sprintf("spec.container.mounts[%d].subPath", i)
 				d.Claims = append(d.Claims, Claim{Use: NodeState, Field: field, Path: path.Join(m.HostPath, m.SubPath), Disk: m.Disk})

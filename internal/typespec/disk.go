@@ -45,6 +45,9 @@ func (d *Description) addDisk(k Disk, deviceField string) {
 	d.Summary = strings.TrimSuffix(k.Device+" on "+k.MountPath, " on ")
 	d.claimPath(Device, deviceField, k.Device)
 	d.claimPath(MountPoint, d.Type.Field+".mountPath", k.MountPath)
+	if k.MountPath != "" {
+		d.Directories = []string{k.MountPath}
+	}
 	// Older agents never kill the holders of a mount, so Report is safe at every level.
 	if k.Shared && k.MountHolders == v1alpha1.MountHoldersKill {
 		d.gate(version.Level2, d.Type.Field+".mountHolders", true)

@@ -16,6 +16,7 @@ var fileShare = Type{
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		p, smb := s.FileShare, smbconf.Options(s.FileShare)
 		d.Summary = string(p.Protocol) + " " + p.ShareName
+		d.Directories = []string{p.Path}
 		port := int32(2049)
 		if p.Protocol == v1alpha1.ShareSMB {
 			port = 445

@@ -12,6 +12,7 @@ var ocf = Type{
 	isSet: func(s *v1alpha1.ResourceSpec) bool { return s.OCF != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.Summary = s.OCF.Agent
+		d.qualifier = s.OCF.Provider
 		d.Parameters = s.OCF.Parameters
 		d.addSecrets(s.OCF.SecretParameters)
 		d.gate(version.Level2, "spec.ocf.secretParameters", len(s.OCF.SecretParameters) > 0)

@@ -11,6 +11,9 @@ var physicalDisk = Type{
 	isSet:     func(s *v1alpha1.ResourceSpec) bool { return s.PhysicalDisk != nil },
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.addDisk(d.Type.disk(s), "spec.physicalDisk.device")
+		if lvm := s.PhysicalDisk.LVM; lvm != nil {
+			d.qualifier = lvm.VolumeGroup + "/" + lvm.LogicalVolume
+		}
 		d.gate(version.Level3, "spec.physicalDisk.sharedWriters", s.PhysicalDisk.SharedWriters)
 	},
 	disk: func(s *v1alpha1.ResourceSpec) Disk {

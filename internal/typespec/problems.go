@@ -17,6 +17,14 @@ const (
 	problemControllerMissing = "ControllerMissing"
 )
 
+// Warnings of the types' host checks. The node stays Ready.
+const (
+	// ProblemMountPointNotEmpty means that a disk hides files of the host when it is mounted.
+	ProblemMountPointNotEmpty = "MountPointNotEmpty"
+	// ProblemReloadFailed means that a running unit has rejected its configuration.
+	ProblemReloadFailed = "ReloadFailed"
+)
+
 // CannotRunReasons are the reasons with which a host reports that it cannot run a resource.
 var CannotRunReasons = []string{
 	v1alpha1.ProblemMissingTool, v1alpha1.ProblemContainerd, ProblemInvalidSpec, ProblemUnsupported, ProblemPortInUse, problemNotExecutable,

@@ -30,6 +30,8 @@ type Type struct {
 	ClusterAware bool
 	// RunsServer is set if spec.health applies. RunsProbes is set if its commands run as the workload does, not as root on the host.
 	RunsServer, RunsProbes bool
+	// OwnCgroup is set if a copy is recognised by a cgroup that Quorate creates, and so cannot be one of the host's own.
+	OwnCgroup bool
 	// Exclusive, if set, says why the type cannot be in a LoadBalanced group, and what to do instead.
 	Exclusive string
 
@@ -49,6 +51,10 @@ type Description struct {
 	Type *Type
 	// Summary is the parameter that identifies the resource best.
 	Summary string
+	// qualifier distinguishes objects of a host that have the same Summary and Parameters.
+	qualifier string
+	// Directories hold the resource's data on whichever node runs it. HostDirectories hold separate data on each node.
+	Directories, HostDirectories []string
 	// Program is a program of the hosts that the resource starts. It may lie on a disk of the group.
 	Program string
 	// ProbeField is the path of the type's own probes, if the spec has some.

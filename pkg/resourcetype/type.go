@@ -207,6 +207,9 @@ type Instance struct {
 	Containers map[string]netip.Addr
 	// Provisioned is the Resource's status.provisioned: its storage has held data, and must not be created again.
 	Provisioned bool `json:",omitempty"`
+	// UsedDirectories are the mount path, share path or container subPaths with which the resource was last online, as
+	// far as this node knows. They are set for Online alone.
+	UsedDirectories []string `json:",omitempty"`
 	// TakenOver says that another node had the resource online with this Spec, and has just handed it over.
 	TakenOver bool `json:"-"`
 	// ProviderFailed is there for Offline alone: something has failed without which the resource serves nobody, and is not started again before this
