@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -49,6 +50,8 @@ var problemRemedies = map[string]string{
 	v1alpha1.ProblemCertificateExpiring: issueCertificate,
 	v1alpha1.ProblemStrayCopy:           "unless this copy is intended, stop it on the host, and find out what started it",
 	v1alpha1.ProblemStrayCopyStopped:    "find out what started it on the host, such as a package script, a timer or an operator; this warning clears by itself",
+	typespec.ProblemMountPointNotEmpty:  "find out what wrote these files on the host, and move them away; they do not block a failover",
+	typespec.ProblemReloadFailed:        "correct the configuration, and reload the unit before the group moves or restarts",
 	v1alpha1.ProblemUnitEnabled:         "run the command in the message on the host, so that only Quorate starts the unit",
 	v1alpha1.ProblemNoWatchdog:          "load the watchdog's driver on the host, and check that no other process has the device open",
 }

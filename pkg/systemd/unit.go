@@ -19,6 +19,8 @@ type Unit struct {
 	// Result is how a service ended: success, exit-code, signal, timeout and so on; MainStatus is its exit status or signal.
 	Result     string
 	MainStatus int32
+	// ReloadResult is the Result of the last reload since the service started.
+	ReloadResult string
 	// Condition is false when a condition of the unit kept its last start from doing anything; Judged is false when systemd knows of no start,
 	// as of a unit that it has forgotten since.
 	Condition, Judged bool
@@ -69,6 +71,7 @@ func unitOf(p map[string]any) *Unit {
 		Condition: read[bool](p, "ConditionResult"), Judged: read[uint64](p, "ConditionTimestamp") > 0, Type: read[string](p, "Type"), Restart: read[string](p, "Restart"),
 		Environment: read[[]string](p, "Environment"), Slice: read[string](p, "Slice"), ControlGroup: read[string](p, "ControlGroup"),
 		DropIns: read[[]string](p, "DropInPaths"), Stale: read[bool](p, "NeedDaemonReload"),
+		ReloadResult: read[string](p, "ReloadResult"),
 		StartTimeout: timeout(p, "TimeoutStartUSec"), StopTimeout: timeout(p, "TimeoutStopUSec"),
 		Commands: commandsOf(p), SearchPath: read[[]string](p, "ExecSearchPath"),
 		SyslogIdentifier: read[string](p, "SyslogIdentifier"), ProtectHostname: read[bool](p, "ProtectHostname"),

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
@@ -163,12 +164,31 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 	var unfit *unfitError
 	switch {
 	case warning != "":
-		return []resourcetype.Problem{{Reason: v1alpha1.ProblemUnitEnabled, Object: s.unit, Message: warning}}
+		enabled := resourcetype.Problem{Reason: v1alpha1.ProblemUnitEnabled, Object: s.unit, Message: warning}
+		return append(s.failedReload(u), enabled)
 	case err == nil:
-		return nil
+		return s.failedReload(u)
 	case errors.As(err, &unfit):
 		return []resourcetype.Problem{{Reason: unfit.reason, Object: s.unit, Message: unfit.message}}
 	default:
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonToolMissing, Object: s.unit, Message: err.Error()}}
 	}
+}
+
+// failedReload warns of a unit that the cluster runs here, and that has rejected its configuration. The unit still
+// serves, and a restart would probably end that, so this must not fail a health check.
+func (s *subject) failedReload(u *systemd.Unit) []resourcetype.Problem {
+	failed := u.ReloadResult != "" && u.ReloadResult != "success"
+	if !failed || !u.Runs() || !s.hasPermit() {
+		return nil
+	}
+	consequence := "its next start on this host may fail"
+	if len(s.spec.Checkpoints) > 0 {
+		consequence = "its next start may fail on every host, because its checkpoint has the same files"
+	}
+	return []resourcetype.Problem{{
+		Reason: typespec.ProblemReloadFailed, Object: s.unit,
+		Message: fmt.Sprintf("the last reload of %[1]s failed (%[2]s), so %[3]s: see journalctl -u %[1]s",
+			s.unit, u.ReloadResult, consequence),
+	}}
 }

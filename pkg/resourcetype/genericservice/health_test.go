@@ -219,3 +219,16 @@ func TestOnlyAPersistentGuardExcusesAnEnabledUnit(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedReloadIsOnlyAWarning(t *testing.T) {
+	f := newFake(t, cgrouptest.Root(t))
+	typ, inst := f.typ(), instance(t, "web.service")
+	must(t, typ.Online(t.Context(), inst))
+	for result, want := range map[string]int{"success": 0, "exit-code": 1, "timeout": 1} {
+		f.set(func() { f.unit.ReloadResult = result })
+		if found := typ.Check(t.Context(), inst.Spec); len(found) != want || want > 0 && found[0].Reason != "ReloadFailed" {
+			t.Errorf("after a reload with the result %s: %+v", result, found)
+		}
+		must(t, typ.IsAlive(t.Context(), inst))
+	}
+}
