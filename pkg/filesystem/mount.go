@@ -68,8 +68,7 @@ func FindMounts(path string) ([]Mounted, error) {
 // ErrOccupied says that another mount, or files, are in the way of a mount.
 var ErrOccupied = errors.New("the mount point is occupied")
 
-// Vacant says that nothing is mounted at the path, and that nothing lies there that a mount would hide.
-func Vacant(path string) error {
+func refuseMount(path string) error {
 	m, found, err := FindMount(path)
 	if err != nil {
 		return err
@@ -77,20 +76,24 @@ func Vacant(path string) error {
 	if found {
 		return fmt.Errorf("%w: %s is already mounted on %s: unmount it, or choose another mountPath", ErrOccupied, m.Source, path)
 	}
-	entries, err := readDir(path)
+	return nil
+}
+
+// Vacant says that nothing is mounted at the path, and that nothing lies there that a mount would hide.
+func Vacant(path string) error {
+	if err := refuseMount(path); err != nil {
+		return err
+	}
+	names, err := FilesIn(path)
 	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return nil
 	case errors.Is(err, unix.ENOTDIR):
 		return fmt.Errorf("mountPath %s is not a directory: move it away, or choose another mountPath", path)
 	case err != nil:
 		return fmt.Errorf("inspecting the mount point: %w", err)
 	}
-	// The health check of an older agent may have left its file beneath the mount.
-	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == aliveFile })
-	if len(entries) > 0 {
+	if names != "" {
 		return fmt.Errorf("%w: mountPath %s is not empty: it contains %s, which the mount would hide, and which may have been written while the disk was "+
-			"not mounted; move it away, or choose another mountPath", ErrOccupied, path, namesOf(entries))
+			"not mounted; move it away, or choose another mountPath", ErrOccupied, path, names)
 	}
 	return nil
 }

@@ -180,6 +180,12 @@ func (g *group) online(ctx context.Context, t resourcetype.Type, inst *resourcet
 			return err
 		}
 	}
+	if used := g.monitor.opts.UsedDirectories; used != nil {
+		inst.UsedDirectories = used(inst.Resource.UID)
+	}
+	if err := g.stopUsersOfMountPoint(ctx, inst); err != nil {
+		return err
+	}
 	if err := g.prepare(ctx, inst, found); err != nil {
 		return err
 	}

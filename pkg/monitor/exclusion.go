@@ -27,6 +27,8 @@ type Outside struct {
 	Networks map[string]resourcetype.NetworkInfo
 	// Overlaps reports whether the call could affect another resource with this spec. It is nil for a call that changes nothing.
 	Overlaps func(spec json.RawMessage) bool
+	// beforeStart allows the call for a resource that is wanted here, until its start begins.
+	beforeStart bool
 }
 
 // covers reports whether a resource must not start or run during the call.
@@ -92,7 +94,7 @@ func (m *Monitor) inUse(o *Outside) bool {
 func (g *group) uses(o *Outside) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.wants(o.covers) {
+	if !o.beforeStart && g.wants(o.covers) {
 		return true
 	}
 	_, saved := g.machine.Saved()

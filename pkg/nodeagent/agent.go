@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/history"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/inventory"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/member"
@@ -98,6 +99,7 @@ type agent struct {
 	forcer     *override.Forcer
 	shutdown   *shutdown.Coordinator
 	strays     *strays.Watcher
+	history    *history.History
 }
 
 // Run runs the agent until ctx ends. It then returns without stopping anything: the next agent takes over what runs, and the
@@ -208,6 +210,7 @@ func (a *agent) serve(ctx context.Context, now func() time.Duration, loops *sync
 		return err
 	}
 	renewals.run(func(ctx context.Context) { a.lease.RenewAddresses(ctx, a.guard, a.renewalStep) })
+	go a.history.Run(ctx) // a state directory that hangs must not keep the agent from exiting
 	a.initStrays()
 	loops.Go(func() { a.strays.Run(ctx) })
 	go a.expireKept(ctx) // not awaited: a deletion on a slow disk must not delay the agent's exit

@@ -11,7 +11,7 @@
 //   - promotion: instances of promotable resources, and their replication records
 //   - publish: status writes
 //   - fencing, override: power fencing; forced quorum and foreign reservations
-//   - strays: copies of resources that were started outside the cluster
+//   - strays, history: copies of resources that were started outside the cluster; what each resource has run
 //   - logserver: answers to LogRequests
 //   - diagnosis: API errors of peers, expiring certificates, cloned hosts and full data disks
 //   - storageprobe: the steps of validate --storage

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/history"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/hosthealth"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/inventory"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
@@ -136,6 +137,7 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 	a.scanner = inventory.New(inventory.Config{
 		Log: a.log.WithName("inventory"), Cluster: cluster, Types: a.types, Secrets: a.secrets, Objects: a.objects,
 		Settings: a.enroller.Settings, Interfaces: netwatch.InterfacesByAddress, Problems: a.problems, OnChange: a.nodeChanged,
+		UsedDirectories: a.history.UsedDirectories,
 	})
 	a.unused = inventory.NewUnusedDisks(inventory.UnusedConfig{Log: a.log.WithName("inventory"), OnChange: a.nodeChanged})
 	a.clearer = override.NewClearer(override.ClearerConfig{
@@ -179,12 +181,14 @@ func (a *agent) initGuard(ctx context.Context, now func() time.Duration) {
 }
 
 func (a *agent) initMonitor(now func() time.Duration) error {
+	a.history = history.Load(a.log.WithName("history"), a.opts.StateDir, a.opts.Node)
 	log := a.log.WithName("monitor")
 	options := monitor.Options{
 		Types: a.types, Hosts: monitorHosts(&a.opts, log), Store: a.store.Store, Now: now, MayAct: a.groups.MayAct,
 		Variables: a.secrets.Variables, Isolated: a.reach.Isolated, OnChange: a.groupReported, NodeName: a.opts.Node,
 		Cluster: a.opts.Cluster, BootID: a.bootID, CgroupRoot: a.opts.CgroupRoot, RunDir: a.opts.RunDir, Log: log,
 		GuardsAddresses: a.guards.Get().Addresses, Checkpointer: a.checkpoints, Promoter: a.promotions, Peers: a.writerPeers(),
+		UsedDirectories: a.history.UsedDirectories,
 	}
 	if s := a.enroller.Settings(); s != nil {
 		options.Node, options.ClusterID = s.Self, s.ClusterID

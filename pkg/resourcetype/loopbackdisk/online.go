@@ -91,7 +91,7 @@ func (t *Type) clear(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 	if err := takeAway(ctx, inst); err != nil {
 		return err
 	}
-	return filesystem.Vacant(p.MountPath)
+	return diskfault.PrepareMountPoint(inst, p.MountPath)
 }
 
 // mayWrite is the check before each write: the lease (O8), then that the disk still is ours.

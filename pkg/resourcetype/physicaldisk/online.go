@@ -161,7 +161,7 @@ func (t *Type) clear(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 	if err := t.takeAway(ctx, inst, filesystem.Jobs{}); err != nil || p.MountPath == "" {
 		return err
 	}
-	return filesystem.Vacant(p.MountPath)
+	return diskfault.PrepareMountPoint(inst, p.MountPath)
 }
 
 // mayWrite is the check before each write: that the disk still is ours, then the lease (O8).

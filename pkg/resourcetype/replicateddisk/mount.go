@@ -80,7 +80,7 @@ func (d *disk) mount(ctx context.Context) error {
 	if err := d.place().TakeAway(ctx); err != nil {
 		return err
 	}
-	if err := filesystem.Vacant(d.spec.MountPath); err != nil {
+	if err := diskfault.PrepareMountPoint(d.inst, d.spec.MountPath); err != nil {
 		return err
 	}
 	path := d.device.Path()

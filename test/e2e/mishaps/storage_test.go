@@ -2,8 +2,6 @@ package mishaps
 
 import (
 	"time"
-
-	"github.com/quorate/quorate/api/v1alpha1"
 )
 
 // allDisks selects every shared disk in the lab's disk faults.
@@ -37,19 +35,21 @@ func shellInMount(s *scene) {
 	})
 }
 
-// filesInMountPoint is a script that writes to the mount point on a host that does not have the disk. A reboot must avoid that host.
+// filesInMountPoint is a script that writes to the mount point on the hosts that do not have the disk. One of them must
+// take the group over all the same, and keep the file.
 func filesInMountPoint(s *scene) {
-	s.Host(s.standby).Run("mkdir -p " + mountPath + "; touch " + mountPath + "/backup.sql")
+	others := s.Others(s.owner)
+	for _, host := range others {
+		s.Host(host).Run("mkdir -p " + mountPath + "; echo local >" + mountPath + "/backup.sql")
+	}
 	s.statusNames("backup.sql")
 	s.Must(s.Reboot(s.Ctx, s.owner))
 	s.servedElsewhere()
-	g := s.Group(group)
-	for _, f := range g.Status.Failures {
-		if f.Node == s.standby && f.Precondition == v1alpha1.ProblemMountBusy {
-			s.Errorf("the group was sent to the host that cannot mount it: %+v", f)
-		}
+	s.statusNames("hides files")
+	for _, host := range others {
+		s.Host(host).Run(`mount --bind --make-private "$(dirname "$1")" /mnt; file=/mnt/$(basename "$1")/backup.sql
+			grep -x local "$file"; rm "$file"; umount /mnt`, mountPath)
 	}
-	s.Host(s.standby).Run("rm " + mountPath + "/backup.sql")
 }
 
 // linkOnDataDisk replaces the file of the disk's health check with a link to a file of the host.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -49,6 +50,8 @@ type Config struct {
 	// Interfaces maps each of the host's addresses to its interface.
 	Interfaces func() (map[netip.Addr]net.Interface, error)
 	Problems   *state.Problems
+	// UsedDirectories supplies the field of that name in resourcetype.Instance.
+	UsedDirectories func(uid string) []string
 	// OnChange is called when Inventory has changed.
 	OnChange func()
 }
@@ -228,7 +231,8 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 		if !state.MayOwn(owners[snapshot.GroupKeyOf(r)], s.cfg.Settings()) {
 			// The host may use the directory for something else.
 			found.problems = slices.DeleteFunc(found.problems, func(p v1alpha1.AgentProblem) bool {
-				return p.Reason == v1alpha1.ProblemMountPointOccupied && p.Object == snapshot.Disk(r)
+				hasFiles := p.Reason == v1alpha1.ProblemMountPointOccupied || p.Reason == typespec.ProblemMountPointNotEmpty
+				return hasFiles && p.Object == typespec.DiskOf(&r.Spec).Device
 			})
 		}
 	}
@@ -300,6 +304,9 @@ func (s *Scanner) checkResource(ctx context.Context, r *v1alpha1.Resource, found
 	}
 	for _, p := range problems {
 		problem := v1alpha1.AgentProblem{Reason: problemReason(p.Reason), Object: p.Object, Message: p.Message}
+		if p.Reason == v1alpha1.ProblemMountPointOccupied && s.mayCover(r) {
+			problem.Reason = typespec.ProblemMountPointNotEmpty
+		}
 		found.problems = append(found.problems, attribute(problem, r))
 		if p.Reason == resourcetype.ReasonDeviceMissing {
 			disk.Visible, disk.Message = false, state.Truncate(p.Message, state.MaxProblemText)
@@ -315,6 +322,12 @@ func (s *Scanner) checkResource(ctx context.Context, r *v1alpha1.Resource, found
 	if imager, ok := t.(resourcetype.Imager); ok {
 		found.images.add(imager.Image(ctx, spec))
 	}
+}
+
+// mayCover reports whether a start of the disk would mount it over the files in its mount point.
+func (s *Scanner) mayCover(r *v1alpha1.Resource) bool {
+	inst := resourcetype.Instance{Provisioned: r.Status.Provisioned, UsedDirectories: s.cfg.UsedDirectories(r.Identity())}
+	return inst.MayCover(snapshot.MountPath(r))
 }
 
 // describe adds what the host knows of a disk. It reads nothing from one that does not answer.

@@ -99,26 +99,8 @@ func (d Disk) retry(ctx context.Context, inst *resourcetype.Instance, step func(
 	}
 }
 
-// Problems names what keeps a file system that is offline on this host from being mounted.
+// Problems names the files in the mount point, and the holders of a file system that is offline on this host.
 func (d Disk) Problems() []resourcetype.Problem { return append(d.occupied(), d.held()...) }
-
-func (d Disk) occupied() []resourcetype.Problem {
-	if d.MountPath == "" {
-		return nil
-	}
-	var err error
-	for range 2 { // the disk may be mounted or unmounted between two calls
-		if err = filesystem.Vacant(d.MountPath); !errors.Is(err, filesystem.ErrOccupied) {
-			return nil
-		}
-		if _, mounted, unknown := filesystem.FindMount(d.MountPath); mounted || unknown != nil {
-			return nil
-		}
-	}
-	return []resourcetype.Problem{{
-		Reason: v1alpha1.ProblemMountPointOccupied, Object: d.Name, Message: "this node cannot host the group: " + err.Error(),
-	}}
-}
 
 func (d Disk) held() []resourcetype.Problem {
 	place, found := d.Locate()
