@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
 )
@@ -39,7 +40,7 @@ func sources(inst *resourcetype.Instance, p *v1alpha1.Container) (all []source, 
 		if err != nil {
 			return all, err
 		}
-		dir, _, err := root.Use(m.SubPath, 0o755)
+		dir, err := useSubPath(inst, root, m)
 		_ = root.Dir.Close()
 		if datadir.IsLost(err) {
 			err = resourcetype.Confine(err) // the next host has the same disk, or would start empty below its own hostPath
@@ -79,6 +80,17 @@ func rootOf(inst *resourcetype.Instance, m v1alpha1.ContainerMount) (string, err
 		return "", fmt.Errorf("mount %s of %s: the disk %s is not mounted on %s; add it to the container's dependsOn", m.Path, inst.Resource, m.Disk, root)
 	}
 	return root, nil
+}
+
+// useSubPath opens the mount's subPath, and creates it if it has never been in use.
+func useSubPath(inst *resourcetype.Instance, root datadir.Root, m v1alpha1.ContainerMount) (*os.File, error) {
+	if inst.HasUsed(typespec.MountDirectory(m)) {
+		if err := root.Require(m.SubPath); err != nil {
+			return nil, err
+		}
+	}
+	dir, _, err := root.Use(m.SubPath, 0o755)
+	return dir, err
 }
 
 func openRootOf(inst *resourcetype.Instance, m v1alpha1.ContainerMount) (datadir.Root, error) {

@@ -2,6 +2,7 @@ package container
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
@@ -139,6 +141,14 @@ func TestLostSubPath(t *testing.T) {
 	}
 	if err := typ.Online(ctx, inst); !datadir.IsLost(err) || !resourcetype.IsConfined(err) {
 		t.Errorf("Online() = %v", err)
+	}
+	var spec v1alpha1.ResourceSpec
+	if err := errors.Join(json.Unmarshal(inst.Spec, &spec), os.RemoveAll(r.disk+"/.quorate-paths")); err != nil {
+		t.Fatal(err)
+	}
+	inst.UsedDirectories = typespec.Describe(&spec).Directories
+	if err := typ.Online(ctx, inst); !datadir.IsLost(err) {
+		t.Errorf("without the record on the disk, Online() = %v", err)
 	}
 	if err := errors.Join(os.Rename(r.disk+"/old", r.disk+"/a"), typ.Online(ctx, inst), typ.Terminate(ctx, inst)); err != nil {
 		t.Errorf("with the directory restored: %v", err)

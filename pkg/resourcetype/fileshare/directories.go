@@ -56,9 +56,15 @@ func openExisting(mount, path string) (dir *os.File, err error) {
 // relativePath is the share's path below the top of its disk.
 func (m *member) relativePath() string { return strings.TrimPrefix(m.Spec.Path, m.Mount) }
 
-// useDirectory creates the share's directory if it has never been in use. unrecorded says that an older agent may have used it.
-func (m *member) useDirectory(unrecorded bool) (created bool, err error) {
+// useDirectory creates the share's directory if it has never been in use. unrecorded says that an older agent may have used it,
+// and used that the share is known to have.
+func (m *member) useDirectory(unrecorded, used bool) (created bool, err error) {
 	err = onDisk(m.Mount, func(disk datadir.Root) error {
+		if used {
+			if err := disk.Require(m.relativePath()); err != nil {
+				return err
+			}
+		}
 		exists, err := disk.Exists(m.relativePath())
 		if err != nil {
 			return err

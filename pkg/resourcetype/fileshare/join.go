@@ -158,7 +158,7 @@ func (s *share) useDirectories(st *state, m *member) (stateMount string, created
 	if err != nil {
 		return "", false, err
 	}
-	if created, err = m.useDirectory(unrecorded); err != nil {
+	if created, err = m.useDirectory(unrecorded, s.inst.HasUsed(m.Spec.Path)); err != nil {
 		return "", false, fmt.Errorf("fileShare.path: %w", err)
 	}
 	return stateMount, created, nil

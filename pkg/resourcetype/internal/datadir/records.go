@@ -15,6 +15,7 @@ import (
 // LostError reports a path that has been in use and is missing.
 type LostError struct {
 	// Path was asked for. Missing is Path or its first missing parent, and Record is the record of Missing.
+	// Record is empty if deleting it would not help.
 	Path, Missing, Record string
 }
 
@@ -23,7 +24,11 @@ func (e *LostError) Error() string {
 	if e.Missing != e.Path {
 		what = fmt.Sprintf("%s, a parent of %s,", e.Missing, e.Path)
 	}
-	return fmt.Sprintf("%s existed before and is now missing: restore it, or delete the directory %s to start empty", what, e.Record)
+	remedy := "create " + e.Path
+	if e.Record != "" {
+		remedy = "delete the directory " + e.Record
+	}
+	return fmt.Sprintf("%s existed before and is now missing: restore it, or %s to start empty", what, remedy)
 }
 
 // IsLost reports whether err is or wraps a *LostError.
@@ -76,6 +81,19 @@ func (r Root) Exists(path string) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+// Require returns a *LostError unless path exists. It is for a path that the caller knows to have been in use, and
+// whose record may have been lost together with it.
+func (r Root) Require(path string) error {
+	exists, err := r.Exists(path)
+	if lost, ok := errors.AsType[*LostError](err); ok {
+		return &LostError{Path: lost.Path, Missing: lost.Missing}
+	}
+	if err != nil || exists {
+		return err
+	}
+	return &LostError{Path: r.absolute(path), Missing: r.absolute(path)}
 }
 
 func (r Root) stat(path string) (fs.FileInfo, error) {

@@ -48,6 +48,16 @@ func TestLostPathIsNotReplaced(t *testing.T) {
 	})
 }
 
+func TestPathIsLostWithItsRecord(t *testing.T) {
+	bothProtocols(t, func(t *testing.T, g server) {
+		ctx, share := t.Context(), g.share("data", g.protocol)
+		share.UsedDirectories = []string{g.mount + "/data"}
+		g.refused(share, "or create "+g.mount+"/data to start empty")
+		g.shell("mkdir data")
+		must(t, errors.Join(shares.Online(ctx, share), shares.Offline(ctx, share)))
+	})
+}
+
 // TestLostPathOfAnOlderAgent removes the records, which older agents do not write.
 func TestLostPathOfAnOlderAgent(t *testing.T) {
 	bothProtocols(t, func(t *testing.T, g server) {
