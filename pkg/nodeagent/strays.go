@@ -6,6 +6,6 @@ func (a *agent) initStrays() {
 	a.strays = strays.New(strays.Config{
 		Log: a.log.WithName("strays"), NodeName: a.opts.Node, Cluster: a.opts.Cluster, Types: a.types, Monitor: a.monitor.Monitor,
 		Problems: a.problems, Objects: a.objects, Settings: a.enroller.Settings, Adopted: statusSource{a}.GenerationBegun,
-		OtherManager: func() string { return strays.OtherManager("/") },
+		History: a.history, OtherManager: func() string { return strays.OtherManager("/") },
 	})
 }

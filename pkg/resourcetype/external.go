@@ -14,6 +14,12 @@ type StrayPreventer interface {
 	PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec) error
 }
 
+// StraySparer is a StrayFinder that can find copies which are harmless.
+type StraySparer interface {
+	// SpareStray says why the copy that FindStray has found should only be reported, or returns "".
+	SpareStray(ctx context.Context, inst *Instance) (string, error)
+}
+
 // Restarter is a Type whose online resources an operator or a package manager may restart in place.
 type Restarter interface {
 	// Restarting reports whether such a restart was under way at some moment after since. A probe that began then and failed does

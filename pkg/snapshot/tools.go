@@ -47,6 +47,9 @@ func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *fact
 		for _, r := range resources {
 			if hasStrayCopy(n.Status.Agent, r) {
 				note(&group.StrayCopies, n.Name, r.Name)
+				if r.Status.Provisioned { // the copy may be the host's own, and a start there would fail or take it over
+					note(&group.Unprepared, n.Name, "Resource "+r.Name+": the node runs a stray copy")
+				}
 			}
 			if cutOff(n, r, group, f) && !hasAlternative(n.Status.Agent, r, resources) {
 				note(&group.CutOff, n.Name, r.Spec.IPAddress.Network)

@@ -2,22 +2,16 @@ package genericservice
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
-const (
-	// strayGrace is how long a stray copy may take to stop before it is killed.
-	strayGrace = 10 * time.Second
-	// pacemakerDropIn exists while Pacemaker runs a unit.
-	pacemakerDropIn = "50-pacemaker.conf"
-)
+// pacemakerDropIn exists while Pacemaker runs a unit.
+const pacemakerDropIn = "50-pacemaker.conf"
 
 // FindStray implements resourcetype.StrayFinder.
 func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (string, error) {
@@ -57,7 +51,7 @@ func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error
 	if err := s.revokePermit(); err != nil {
 		return err
 	}
-	if err := s.stopWithin(ctx, strayGrace); err != nil {
+	if err := s.stop(ctx); err != nil {
 		return err
 	}
 	if _, err := s.end(ctx); err != nil {
@@ -77,26 +71,12 @@ func (s *subject) otherOwner(u *systemd.Unit) string {
 	return ""
 }
 
-// stopPredecessor stops a copy that runs on the node where the resource is about to start. Before the first start under the
-// cluster, that copy may hold the real data, so it gets the time of an ordinary stop.
+// stopPredecessor stops a copy that runs on the node where the resource is about to start. That copy may hold
+// real data, so it gets the time of an ordinary stop.
 func (s *subject) stopPredecessor(ctx context.Context) error {
 	if err := s.inst.MayStart(); err != nil {
 		return fmt.Errorf("not starting %s: %w", s.unit, err)
 	}
 	s.inst.Log.Info("Restarting a unit that was started outside the cluster", "unit", s.unit)
-	if !s.inst.Provisioned {
-		return s.stop(ctx)
-	}
-	return s.stopWithin(ctx, strayGrace)
-}
-
-// stopWithin is stop, but returns nil when the time is up. The caller kills what is left.
-func (s *subject) stopWithin(ctx context.Context, grace time.Duration) error {
-	limited, cancel := context.WithTimeout(ctx, grace)
-	defer cancel()
-	err := s.stop(limited)
-	if errors.Is(err, context.DeadlineExceeded) {
-		return ctx.Err()
-	}
-	return err
+	return s.stop(ctx)
 }

@@ -87,6 +87,29 @@ func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (stri
 	return cmp.Or(diskfault.DescribeMounts(p.File, found[0].mounts), attached), nil
 }
 
+// SpareStray implements resourcetype.StraySparer.
+func (t *Type) SpareStray(ctx context.Context, inst *resourcetype.Instance) (why string, err error) {
+	p, err := params(inst)
+	if err != nil {
+		return "", err
+	}
+	found, err := t.strays(ctx, inst, p)
+	for _, s := range found {
+		if why, err = s.spare(); why == "" {
+			break
+		}
+	}
+	return why, err
+}
+
+func (s stray) spare() (string, error) {
+	readOnly, _ := os.ReadFile(filepath.Join("/sys/block", filepath.Base(s.place.Device), "ro"))
+	if len(s.mounts) == 0 && string(readOnly) == "1\n" {
+		return "the loop device is read-only", nil
+	}
+	return diskfault.SpareRescueMount(s.place, s.place.Path)
+}
+
 // StopStray implements resourcetype.StrayFinder. A loop device that is open, for example for a repair, is detached at its last close.
 func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error {
 	p, err := params(inst)
@@ -95,6 +118,9 @@ func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error
 	}
 	found, err := t.strays(ctx, inst, p)
 	for _, s := range found {
+		if why, _ := s.spare(); why != "" {
+			continue
+		}
 		if len(s.mounts) > 0 {
 			if err := faults(inst).UnmountStray(ctx, inst, s.place); err != nil {
 				return err

@@ -60,3 +60,22 @@ func TestAnotherResourcesMountIsNoStray(t *testing.T) {
 	must(t, errors.Join(d.host().StopStray(t.Context(), inst), d.host().IsAlive(t.Context(), other)))
 	must(t, d.host().Offline(t.Context(), other))
 }
+
+func TestOnlyAReadOnlyMountElsewhereIsSpared(t *testing.T) {
+	d := newDisk(t)
+	inst := d.instance(1, 1)
+	tool(t, "mkfs.ext4", "-q", d.file)
+	must(t, os.Mkdir(d.mount, 0o755))
+	rescue := t.TempDir()
+	defer unix.Unmount(rescue, unix.MNT_DETACH)
+	for _, c := range []struct{ options, path, left string }{
+		{"loop,rw", rescue, ""}, {"loop,ro", d.mount, ""}, {"loop,ro", rescue, "is mounted on " + rescue},
+	} {
+		tool(t, "mount", "-o", c.options, d.file, c.path)
+		if why, err := d.host().SpareStray(t.Context(), inst); err != nil || (why == "") != (c.left == "") {
+			t.Errorf("%s on %s: SpareStray() = %q, %v", c.options, c.path, why, err)
+		}
+		must(t, d.host().StopStray(t.Context(), inst))
+		restarttest.WantStray(t, d.host(), inst, c.left)
+	}
+}

@@ -37,6 +37,16 @@ func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (stri
 	return diskfault.DescribeMounts(place.Device, paths), err
 }
 
+// SpareStray implements resourcetype.StraySparer.
+func (t *Type) SpareStray(_ context.Context, inst *resourcetype.Instance) (string, error) {
+	p, err := params(inst)
+	if err != nil {
+		return "", err
+	}
+	place, _ := t.locate(p)
+	return diskfault.SpareRescueMount(place, p.MountPath)
+}
+
 // StopStray implements resourcetype.StrayFinder. A name such as /dev/sdb, or that of a volume group, may mean one of the host's own
 // disks here. Such a device is unmounted only if it is on the resource's mountPath.
 func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error {

@@ -31,3 +31,15 @@ func TestStrayMount(t *testing.T) {
 	restarttest.RecordNeighbour(t, inst, `{"ocf":{"agent":"Filesystem","parameters":[{"name":"directory","value":"`+elsewhere+`"}]}}`)
 	restarttest.WantStray(t, host, inst, "")
 }
+
+func TestOnlyAReadOnlyMountIsSpared(t *testing.T) {
+	d := newDisk(t, "ext4")
+	inst, rescue := d.instance(1, 1, d.mounted("ext4")), t.TempDir()
+	for flags, spared := range map[uintptr]bool{0: false, unix.MS_RDONLY: true} {
+		must(t, unix.Mount(d.dev, rescue, "ext4", flags, ""))
+		if why, err := d.host().SpareStray(t.Context(), inst); err != nil || (why != "") != spared {
+			t.Errorf("flags %d: SpareStray() = %q, %v", flags, why, err)
+		}
+		must(t, unix.Unmount(rescue, 0))
+	}
+}

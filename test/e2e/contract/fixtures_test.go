@@ -40,6 +40,8 @@ type fixture struct {
 	stray fault
 	// strayRefused is set if the kernel or the storage refuses such a copy, even in maintenance.
 	strayRefused bool
+	// editable is set if an edit can make the resource name something that a host runs for itself.
+	editable bool
 	// missing takes something from a host that the resource needs. Its symptom is the word by which previews name it.
 	missing fault
 	// broken makes every start fail. Its symptom is a word of the workload's output.
@@ -181,7 +183,7 @@ var fixtures = []*fixture{
 		stray:      leftInCgroup("container"),
 	},
 	{
-		kind: v1alpha1.TypeGenericService, server: true,
+		kind: v1alpha1.TypeGenericService, editable: true, server: true,
 		prepare: `nginx_config
 cat >/etc/systemd/system/$NAME.service <<END
 [Service]
@@ -206,7 +208,7 @@ END`,
 		broken: nginxBroken,
 	},
 	{
-		kind: v1alpha1.TypeOCF, server: true,
+		kind: v1alpha1.TypeOCF, editable: true, server: true,
 		install: "wrap /usr/lib/ocf/resource.d/heartbeat/nginx",
 		prepare: "nginx_config; intercept nginx start*$NAME* start; intercept nginx stop*$NAME* stop",
 		support: []support{address},
@@ -220,7 +222,7 @@ END`,
 		broken:     nginxBroken,
 	},
 	{
-		kind: v1alpha1.TypeCustom, server: true,
+		kind: v1alpha1.TypeCustom, editable: true, server: true,
 		install:    "install -D -m 755 $STATE/driver /usr/lib/quorate/drivers/httpd",
 		support:    []support{address},
 		spec:       onAddress + webProbe + `custom: {driver: httpd, parameters: [{name: name, value: $NAME}, {name: port, value: "$PORT"}]}`,
@@ -293,7 +295,7 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 		exempt:       map[string]string{anyOf: reserved},
 	},
 	{
-		kind: v1alpha1.TypeIPAddress, subnet: "10.77.4.",
+		kind: v1alpha1.TypeIPAddress, editable: true, subnet: "10.77.4.",
 		spec:    "ipAddress: {network: addresses, address: $ADDRESS/24}",
 		use:     "ping -c 1 -W 2 $ADDRESS",
 		outages: []string{dropAddress},
@@ -307,7 +309,7 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 		},
 	},
 	{
-		kind: v1alpha1.TypeNetworkLoadBalancer, balanced: true, subnet: "10.77.5.",
+		kind: v1alpha1.TypeNetworkLoadBalancer, editable: true, balanced: true, subnet: "10.77.5.",
 		support: []support{{"-echo", `{type: GenericApplication, genericApplication: {command: [/bin/busybox, nc, -ll, -p, "$PORT", -e, /bin/cat]}}`}},
 		spec: `dependsOn: [{name: $NAME-echo}]
 networkLoadBalancer:

@@ -2,6 +2,7 @@ package contract
 
 import (
 	"cmp"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"slices"
@@ -39,9 +40,11 @@ var rules = []rule{
 	}},
 	// An agent restart interrupts no start, stop, fsck or copy.
 	{name: restart, phases: []phase{eachOperation(checkAgentRestart)}},
-	// A stray copy is prevented or stopped, except in maintenance, and status reports it.
+	// A stray copy is prevented or stopped, except in maintenance, and status reports it. An edit gives no right to
+	// stop what the hosts run for themselves.
 	{name: strays, unaudited: "the rule runs second copies on purpose", phases: []phase{
 		func(f *fixture) []check { return only(f.stray.cause != "", "standby", checkStray) },
+		func(f *fixture) []check { return only(f.editable, "edit", checkEdit) },
 	}},
 	// A node that has reported that it cannot run a resource is not chosen, and previews say why.
 	{name: placement, phases: []phase{
@@ -277,6 +280,31 @@ func checkStray(c *cell) {
 	s := c.status()
 	c.Must(unless(s.Restarts == 0, s))
 	c.await("the group has stayed", c.groupOnline(home))
+}
+
+// checkEdit points an offline resource at a unit, address or service that Quorate has never run.
+func checkEdit(c *cell) {
+	c.startSubject()
+	c.setGroup(v1alpha1.DesiredOffline)
+	c.await("the stop", c.groupOffline)
+
+	own := c.bed.newCell(c.Test, c.fixture) // only for its name, address and port
+	own.inject(c.stray, nodes...)
+	parameters, err := json.Marshal(decode[v1alpha1.ResourceSpec](own, c.spec).ResourceParameters)
+	c.Must(err)
+	c.Patch(&v1alpha1.Resource{ObjectMeta: c.meta("")}, `{"spec": `+string(parameters)+`}`)
+	for _, node := range nodes {
+		c.await("status reports the copy", c.prints([]string{"status"}, c.name, node, "left running"))
+	}
+	time.Sleep(c.bed.settle)
+	own.onAll(nodes, c.stray.symptom)
+
+	// The hosts can also start it again.
+	own.onAll(nodes, c.stray.repair)
+	time.Sleep(c.bed.settle)
+	own.onAll(nodes, c.stray.cause)
+	time.Sleep(c.bed.settle)
+	own.onAll(nodes, c.stray.symptom)
 }
 
 func checkPlacement(c *cell) {

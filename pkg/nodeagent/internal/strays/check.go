@@ -1,6 +1,7 @@
 package strays
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -39,6 +40,7 @@ func (w *Watcher) check(ctx context.Context, t *target) (rest time.Duration) {
 		stop.Overlaps = overlapping(&t.resource.Spec)
 		err = w.cfg.Monitor.Exclusive(ctx, &stop, func(ctx context.Context, inst *resourcetype.Instance) error { return w.handle(ctx, t, inst) })
 	} else if err == nil {
+		t.history.Checked(t.resource, false)
 		w.setRunning(t, "")
 	}
 	if errors.Is(err, monitor.ErrInUse) {
@@ -74,7 +76,14 @@ func (w *Watcher) handle(ctx context.Context, t *target, inst *resourcetype.Inst
 	if err != nil || current == nil {
 		return err
 	}
-	if why := current.reasonToLeave(w.cfg.OtherManager); why != "" {
+	t.history.Checked(t.resource, true)
+	why := current.reasonToLeave(w.cfg.OtherManager)
+	if sparer, ok := t.finder.(resourcetype.StraySparer); ok && why == "" {
+		if why, err = sparer.SpareStray(ctx, inst); err != nil {
+			return err
+		}
+	}
+	if why != "" {
 		w.setRunning(t, found+" outside Quorate's control; it is left running because "+why)
 		return nil
 	}
@@ -95,11 +104,15 @@ func (w *Watcher) handle(ctx context.Context, t *target, inst *resourcetype.Inst
 	return nil
 }
 
+// stopAndVerify gives the copy the time of an ordinary stop: each report of progress renews the pending timeout.
 func stopAndVerify(ctx context.Context, t *target, inst *resourcetype.Instance) error {
-	limited, cancel := context.WithTimeout(ctx, inst.PendingTimeout)
-	defer cancel()
+	limited, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	timeout := time.AfterFunc(inst.PendingTimeout, func() { cancel(errors.New("the stop has exceeded pendingTimeout")) })
+	defer timeout.Stop()
+	inst.Progress = func(string) { timeout.Reset(inst.PendingTimeout) }
 	if err := t.finder.StopStray(limited, inst); err != nil {
-		return err
+		return cmp.Or(context.Cause(limited), err)
 	}
 	left, err := t.find(ctx, inst)
 	if err == nil && left != "" {

@@ -7,6 +7,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/history"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -19,6 +20,7 @@ type target struct {
 	cluster  *v1alpha1.Cluster
 	node     *v1alpha1.Node
 	finder   resourcetype.StrayFinder
+	history  *history.History
 }
 
 // exemption says why a copy may start and keep running, or is "" if it must not. otherManager names another cluster manager on
@@ -34,6 +36,13 @@ func (t *target) exemption(otherManager func() string) string {
 	case !t.resource.Status.Provisioned:
 		// The copy may be the only one that serves: it was imported, or installed before the Resource was created.
 		return "the resource has not been online under Quorate yet"
+	}
+	switch t.history.Control(t.resource) {
+	case history.NeverRun:
+		return "this node has not seen the resource online with its current parameters"
+	case history.Unchecked, history.HostOwned:
+		return "it may be the host's own: Quorate has not started it on this node"
+	case history.Managed:
 	}
 	offline := t.group.Spec.DesiredState == v1alpha1.DesiredOffline || t.resource.Spec.DesiredState == v1alpha1.DesiredOffline
 	if !offline {
@@ -88,7 +97,10 @@ func (w *Watcher) listTargets(objects *apicache.Reader) ([]*target, error) {
 		}
 		for _, r := range siblings {
 			if finder := w.finderOf(r); finder != nil {
-				targets = append(targets, &target{resource: r, siblings: siblings, group: g, cluster: cluster, node: node, finder: finder})
+				targets = append(targets, &target{
+					resource: r, siblings: siblings, group: g, cluster: cluster, node: node, finder: finder,
+					history: w.cfg.History,
+				})
 			}
 		}
 	}
@@ -96,6 +108,26 @@ func (w *Watcher) listTargets(objects *apicache.Reader) ([]*target, error) {
 		return cmp.Or(cmp.Compare(stopRank(a), stopRank(b)), cmp.Compare(a.resource.UID, b.resource.UID))
 	})
 	return targets, nil
+}
+
+// updateHistory catches up with changes that were not reported, and releases the resources that cannot run here.
+func (w *Watcher) updateHistory(objects *apicache.Reader, targets []*target) error {
+	resources, err := objects.AllResources()
+	if err != nil {
+		return err
+	}
+	isTarget := make(map[string]bool, len(targets))
+	for _, t := range targets {
+		isTarget[t.resource.Identity()] = true
+	}
+	for _, r := range resources {
+		w.cfg.History.Observe(snapshot.InEffect(r))
+		if !isTarget[r.Identity()] {
+			w.cfg.History.Release(r)
+		}
+	}
+	w.cfg.History.Retain(resources)
+	return nil
 }
 
 // finderOf returns nil for a resource that is not checked. The instances of a promotable resource belong on every possible owner.

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/history"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -41,6 +42,7 @@ type Config struct {
 	Types             *resourcetype.Registry
 	Monitor           Monitor
 	Problems          *state.Problems
+	History           *history.History
 	// Objects returns the cluster's objects, or nil if none are known yet.
 	Objects  func() *apicache.Reader
 	Settings func() *state.Settings
@@ -87,6 +89,7 @@ func (w *Watcher) ObjectChanged(obj kube.Object) {
 	case *v1alpha1.ResourceGroup:
 		urgent = o.Spec.Maintenance || o.Spec.DesiredState == v1alpha1.DesiredOffline
 	case *v1alpha1.Resource:
+		w.cfg.History.Observe(snapshot.InEffect(o))
 		urgent = o.DeletionTimestamp != nil
 	}
 	if !urgent {
@@ -127,6 +130,9 @@ func (w *Watcher) refresh(ctx context.Context) bool {
 	// Only the API cache reports its changes.
 	if stale := w.stale.Swap(false); stale || objects.FromJournal || !w.listedFromAPI {
 		targets, err := w.listTargets(objects)
+		if err == nil && !objects.FromJournal {
+			err = w.updateHistory(objects, targets)
+		}
 		if err != nil {
 			w.cfg.Log.Error(err, "Failed to list the resources; stray copies are not checked")
 			w.stale.Store(true)
@@ -135,8 +141,20 @@ func (w *Watcher) refresh(ctx context.Context) bool {
 		w.listedFromAPI, w.targets = !objects.FromJournal, targets
 		w.forgetOthers(targets)
 	}
+	w.checkBeforePrevention(ctx)
 	w.prevent(ctx)
 	return true
+}
+
+// checkBeforePrevention checks out of turn the targets whose prevention depends on a first check. After an upgrade
+// from a release without a history, the guards of their units therefore stay in place.
+func (w *Watcher) checkBeforePrevention(ctx context.Context) {
+	for _, t := range w.targets {
+		_, preventable := t.finder.(resourcetype.StrayPreventer)
+		if preventable && t.history.Control(t.resource) == history.Unchecked {
+			w.launch(ctx, t)
+		}
+	}
 }
 
 // prevent tells each type which of its resources must not be started by hand.

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-logr/logr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/history"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -45,6 +47,11 @@ type world struct {
 	onFind  func()
 	finds   int
 	guarded int
+	// joined is set if the node has not seen the creation of the resources.
+	joined bool
+	spared string
+	// stopTime is how long a stop takes while it reports progress.
+	stopTime time.Duration
 }
 
 func service(name string) *v1alpha1.Resource {
@@ -71,8 +78,13 @@ func run(t *testing.T, prepare func(*world)) *world {
 		NodeName: "node-a", Cluster: "prod", Types: registry, Monitor: w, Problems: w.problems,
 		Objects:  func() *apicache.Reader { return &apicache.Reader{Cache: w} },
 		Settings: func() *state.Settings { return &state.Settings{} }, Adopted: func() bool { return w.adopted },
-		OtherManager: func() string { return w.manager },
+		OtherManager: func() string { return w.manager }, History: history.Load(logr.Discard(), t.TempDir(), "node-a"),
 	})
+	if !w.joined {
+		for _, r := range w.resources {
+			w.watcher.cfg.History.Observe(&v1alpha1.Resource{ObjectMeta: r.ObjectMeta, Spec: r.Spec})
+		}
+	}
 	go w.watcher.Run(t.Context())
 	return w
 }
@@ -117,7 +129,18 @@ func (w *world) FindStray(_ context.Context, inst *resourcetype.Instance) (strin
 	return "", nil
 }
 
-func (w *world) StopStray(_ context.Context, inst *resourcetype.Instance) error {
+func (w *world) SpareStray(context.Context, *resourcetype.Instance) (string, error) {
+	return w.spared, nil
+}
+
+func (w *world) StopStray(ctx context.Context, inst *resourcetype.Instance) error {
+	for range w.stopTime / time.Second {
+		time.Sleep(time.Second)
+		inst.Report("stopping")
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.running[inst.Resource.Name] = w.stopErr != nil
@@ -159,6 +182,8 @@ func TestStrayCopies(t *testing.T) {
 		"node in maintenance":        {func(w *world) { w.node.Spec.Maintenance = true }, left + "the node", 0},
 		"group in maintenance":       {func(w *world) { w.group.Spec.Maintenance = true }, left + "the group", 0},
 		"maintenance during a check": {func(w *world) { w.onFind = w.beginMaintenance }, left + "the group", 1},
+		"newly joined host":          {func(w *world) { w.joined = true }, left + "it may be the host's own", 0},
+		"harmless copy":              {func(w *world) { w.spared = "it is read-only" }, left + "it is read-only", 1},
 		"stop fails":                 {func(w *world) { w.stopErr = errors.New("busy") }, "because the agent failed to: busy", 1},
 		"not a possible owner":       {func(w *world) { w.resources[0].Spec.PossibleOwners = []string{"node-b"} }, "", 0},
 		"type not allowed":           {func(w *world) { w.cluster.Spec.AllowedResourceTypes[0].Types[0] = "OCF" }, "", 0},
@@ -290,6 +315,66 @@ func TestCopyFromBeforeTheResourceLeavesNoWarning(t *testing.T) {
 		w.mu.Unlock()
 		if got := w.after(2 * interval); !strings.Contains(got, "StrayCopyStopped") {
 			t.Errorf("a later copy is reported as %q", got)
+		}
+	})
+}
+
+// edit replaces the first resource with its next generation, and sets whether the host runs what that names.
+func (w *world) edit(running bool, change func(*v1alpha1.Resource)) {
+	w.mu.Lock()
+	r := w.resources[0].DeepCopy()
+	r.Generation++
+	r.Status.Conditions[0].ObservedGeneration++
+	change(r)
+	w.resources[0], w.running["web"] = r, running
+	w.mu.Unlock()
+	w.watcher.ObjectChanged(r)
+}
+
+func (w *world) wantOnlyReported(t *testing.T) {
+	t.Helper()
+	if got := w.after(3 * interval); !strings.Contains(got, "left running") || !w.running["web"] || w.guarded != 0 {
+		t.Errorf("running %v, guarded %d, problems %q", w.running["web"], w.guarded, got)
+	}
+}
+
+func TestEditDoesNotStopTheHostsOwnUnit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := run(t, func(*world) {})
+		w.after(2 * interval)
+		w.edit(true, func(r *v1alpha1.Resource) { r.Spec.GenericService.Unit = "cron.service" })
+		w.wantOnlyReported(t)
+	})
+}
+
+func TestAddedPossibleOwnerKeepsItsOwnUnit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := run(t, func(w *world) { w.resources[0].Spec.PossibleOwners = []string{"node-b"} })
+		w.after(2 * interval)
+		w.edit(true, func(r *v1alpha1.Resource) { r.Spec.PossibleOwners = nil })
+		w.wantOnlyReported(t)
+	})
+}
+
+func TestUpgradeKeepsAllGuards(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := run(t, func(w *world) {
+			w.joined, w.running["web"] = true, false
+			for i := range 2 * checksPerInterval {
+				w.resources = append(w.resources, service(fmt.Sprint("other", i)))
+			}
+		})
+		if w.after(interval); w.guarded != len(w.resources) {
+			t.Errorf("%d of %d units are guarded", w.guarded, len(w.resources))
+		}
+	})
+}
+
+func TestSlowStopIsNotCutShort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := run(t, func(w *world) { w.stopTime = time.Hour })
+		if got := w.after(time.Hour + 2*interval); !strings.Contains(got, "StrayCopyStopped") {
+			t.Errorf("problems %q", got)
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -58,6 +59,21 @@ func DescribeMounts(name string, paths []string) string {
 		return ""
 	}
 	return fmt.Sprintf("disk %s is mounted on %s", name, strings.Join(paths, " and "))
+}
+
+// SpareRescueMount says why the device's mounts are left alone, or returns "". A read-only mount on another path than
+// mountPath neither writes to the disk nor blocks its mount point.
+func SpareRescueMount(place filesystem.Place, mountPath string) (string, error) {
+	mounts, err := mountinfo.GetMounts(func(m *mountinfo.Info) (skip, stop bool) {
+		return !filesystem.Mounted{Info: m}.Is(place.Major, place.Minor), false
+	})
+	harmful := func(m *mountinfo.Info) bool {
+		return m.Mountpoint == mountPath || !slices.Contains(strings.Split(m.VFSOptions, ","), "ro")
+	}
+	if len(mounts) == 0 || slices.ContainsFunc(mounts, harmful) {
+		return "", err
+	}
+	return "the mount is read-only; unmount it before the group starts on this node", nil
 }
 
 // UnmountStray unmounts a stray copy as Offline does: it writes what is cached, and deals with holders as the spec says.
