@@ -79,10 +79,14 @@ func storageProblems(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 	if err := probe(ctx, p); err != nil {
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonDeviceMissing, Object: p.File, Message: "cannot access the backing file: " + err.Error()}}
 	}
-	if _, mounted, err := filesystem.FindMount(p.MountPath); err != nil || mounted {
+	mount, mounted, err := filesystem.FindMount(p.MountPath)
+	if err != nil {
 		return nil
 	}
 	disk := faults(inst)
+	if mounted {
+		return disk.HiddenBy(mount)
+	}
 	if !locked(p.File) {
 		disk.Locate = diskfault.Unknown().Locate // spares the search through all loop devices
 	}

@@ -33,7 +33,7 @@ func (d Disk) occupied() []resourcetype.Problem {
 		return nil
 	}
 	if mounted {
-		return d.hiddenBy(mount)
+		return d.HiddenBy(mount)
 	}
 	hideNothing.Delete(d.MountPath)
 	names, _ := filesystem.FilesIn(d.MountPath) // a start reports the error
@@ -50,7 +50,8 @@ func (d Disk) occupied() []resourcetype.Problem {
 	}}
 }
 
-func (d Disk) hiddenBy(mount filesystem.Mounted) []resourcetype.Problem {
+// HiddenBy reports the files beneath the mount on the mount point.
+func (d Disk) HiddenBy(mount filesystem.Mounted) []resourcetype.Problem {
 	if id, _ := hideNothing.Load(d.MountPath); id == mount.ID {
 		return nil
 	}
