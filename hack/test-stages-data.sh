@@ -17,3 +17,5 @@ stage_postgres_servers() { server_tests; }
 
 # Without synchronous replication, or without the comparison before a promotion, a failover must lose a commit.
 stage_postgres_mutants() { required=TestMutation server_tests -tags "$MUTANT_TAGS" -run '^TestMutation$'; }
+
+stage_generated_faults() { required=TestGeneratedFaults server_tests -run '^TestGeneratedFaults$'; }

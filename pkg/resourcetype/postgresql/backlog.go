@@ -111,7 +111,7 @@ func (j *backlogJob) attempt(ctx context.Context) error {
 // findArchived returns how far this history is archived, according to the instance that knows best, or 0 if none has archived.
 func (j *backlogJob) findArchived(ctx context.Context, history timeline.History) timeline.LSN {
 	inherited := history.Position(history.Start())
-	answers := append(j.askAll(ctx, &j.goal, outOfSyncWait), walAnswer{Archived: j.book.read(&j.server).Archived})
+	answers := append(j.askAll(ctx, &j.goal, outOfSyncWait, walTail{}), walAnswer{Archived: j.book.read(&j.server).Archived})
 	var furthest uint64
 	for _, answer := range answers {
 		point := answer.Archived

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -31,12 +32,14 @@ type proof struct {
 	// End is the WAL that the server must replay. If it does, Verified goes into the mark of its timeline.
 	End      timeline.LSN `json:"end,omitempty"`
 	Verified bool         `json:"verified,omitempty"`
+	// Altered is true if the WAL was reset, or written by a server that Quorate has not started.
+	Altered bool `json:"altered,omitempty"`
 }
 
 // compareCopies gives this instance the most advanced WAL of the in-sync instances that answer, or refuses the promotion (O45).
 func (i *instance) compareCopies(ctx context.Context) (proof, error) {
 	if i.goal.Forced || i.goal.Create || !enforced(ruleCompare) {
-		return proof{Verified: !i.goal.Forced}, nil
+		return proof{Verified: !i.goal.Forced, Altered: i.goal.Forced && i.altered()}, nil
 	}
 	w, err := i.openWAL()
 	if err != nil {
@@ -46,9 +49,9 @@ func (i *instance) compareCopies(ctx context.Context) (proof, error) {
 	own := i.ownCopy(ctx, w)
 	wait := compareWait
 	if own.Intact {
-		wait = intactWait
+		wait, w.unusedFrom = intactWait, timeline.LSN(own.End)
 	}
-	peers := i.askPositions(ctx, &i.goal, wait)
+	peers := i.askPositions(ctx, w, own, wait)
 	fetching, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	own.Position = i.catchUp(fetching, w, own, peers)
@@ -58,10 +61,13 @@ func (i *instance) compareCopies(ctx context.Context) (proof, error) {
 	verdict := lineage.Judge(own, peers)
 	end := timeline.LSN(own.End)
 	switch {
+	case own.Broken:
+		return proof{}, i.refusePromotion(verdict.Better, "this copy's WAL was reset, or restored from kept data")
 	case len(verdict.Better) > 0:
 		return proof{}, i.refusePromotion(verdict.Better, fmt.Sprintf("this copy's WAL ends at %s, and lacks writes that are on %s", end, strings.Join(verdict.Better, ", ")))
 	case verdict.Refused:
-		return proof{}, i.refusePromotion(nil, fmt.Sprintf("this copy's WAL ends at %s, but it had acknowledged writes up to %s", end, timeline.LSN(own.Acknowledged.Offset)))
+		had := timeline.LSN(max(own.Acknowledged.Offset, own.Stored.Offset))
+		return proof{}, i.refusePromotion(nil, fmt.Sprintf("this copy's WAL ends at %s, but it had writes up to %s", end, had))
 	case !verdict.Verified:
 		i.inst.Log.Info("No other in-sync instance confirms this copy; instances that return with more WAL will keep it", "end", end.String())
 	}
@@ -69,25 +75,38 @@ func (i *instance) compareCopies(ctx context.Context) (proof, error) {
 	if err := i.repairWAL(fetching, &i.goal, w, w.segmentStart(end), end); err != nil {
 		i.inst.Log.Error(err, "Failed to repair WAL that the server has already replayed; take a new base backup")
 	}
-	return proof{End: end, Verified: verdict.Verified}, nil
+	return proof{End: end, Verified: verdict.Verified, Altered: own.Unmanaged}, nil
+}
+
+func (i *instance) altered() bool {
+	w := i.openUsableWAL()
+	if w == nil {
+		return false
+	}
+	defer w.close()
+	own := i.describeCopy(i.server, w, timeline.Forever)
+	return own.Unmanaged || own.Broken
 }
 
 func (i *instance) ownCopy(ctx context.Context, w *walFiles) lineage.Copy {
 	status := i.queryStandby(ctx)
 	extent := w.end(status.replayed)
-	own := lineage.Copy{Position: w.history.Position(extent.End), Acknowledged: i.notes.read(i.server).Acknowledged}
+	own := i.describeCopy(i.server, w, extent.End)
 	caughtUp := i.state.CaughtUpAt != lineage.Point{} && own.Has(i.state.CaughtUpAt)
 	own.Intact = status.consistent && caughtUp && status.received <= extent.Partial
 	return own
 }
 
 // askPositions returns the positions of the copies of this database whose nodes answer in time.
-func (s *server) askPositions(ctx context.Context, goal *resourcetype.Goal, wait time.Duration) []lineage.Peer {
+func (i *instance) askPositions(ctx context.Context, w *walFiles, own lineage.Copy, wait time.Duration) []lineage.Peer {
 	var peers []lineage.Peer
-	id, _ := systemID(s.spec.DataDirectory)
-	for n, answer := range s.askAll(ctx, goal, wait) {
-		if peer := goal.Peers[n]; answer.SystemID == id {
-			peers = append(peers, lineage.Peer{Node: peer.Name, InSync: peer.Required, Position: answer.Position})
+	id, _ := systemID(i.spec.DataDirectory)
+	for n, answer := range i.askAll(ctx, &i.goal, wait, w.tail(own.Position)) {
+		if peer := i.goal.Peers[n]; answer.SystemID == id {
+			peers = append(peers, lineage.Peer{
+				Node: peer.Name, InSync: peer.Required, Position: answer.Position, Condition: answer.Condition,
+				Conflict: answer.Conflict || w.contradicts(own, answer.Tail),
+			})
 		}
 	}
 	return peers
@@ -95,7 +114,7 @@ func (s *server) askPositions(ctx context.Context, goal *resourcetype.Goal, wait
 
 // askAll returns an answer for each of the goal's peers, which is empty if there was none. It keeps asking the required ones, whose
 // agents may be starting.
-func (s *server) askAll(ctx context.Context, goal *resourcetype.Goal, wait time.Duration) []walAnswer {
+func (s *server) askAll(ctx context.Context, goal *resourcetype.Goal, wait time.Duration, tail walTail) []walAnswer {
 	answers := make([]walAnswer, len(goal.Peers))
 	var asking sync.WaitGroup
 	for n, peer := range goal.Peers {
@@ -111,7 +130,7 @@ func (s *server) askAll(ctx context.Context, goal *resourcetype.Goal, wait time.
 			defer cancel()
 			_ = await(ctx, func() (bool, error) {
 				var err error
-				answers[n], err = askWAL(ctx, goal, peer.Name, walRequest{Operation: walPosition})
+				answers[n], err = askWAL(ctx, goal, peer.Name, walRequest{Operation: walPosition, Tail: tail})
 				return !peer.Required || !worthRepeating(err), nil
 			})
 		})
@@ -120,9 +139,9 @@ func (s *server) askAll(ctx context.Context, goal *resourcetype.Goal, wait time.
 	return answers
 }
 
-// worthRepeating is false for an answer, and for the refusal of an older agent, which arrives as text.
+// worthRepeating is false for an answer, and for the refusal of an older agent.
 func worthRepeating(err error) bool {
-	return err != nil && !errors.Is(err, resourcetype.ErrNotInView) && !strings.Contains(err.Error(), "unknown request")
+	return err != nil && !errors.Is(err, resourcetype.ErrNotInView) && !isUnknownRequest(err)
 }
 
 // catchUp copies the WAL by which a peer is ahead on this copy's timeline, and returns the new position. Standbys often differ by the
@@ -171,6 +190,8 @@ func (i *instance) markTimeline() error {
 	suffix := ""
 	if i.state.Proof.Verified {
 		suffix = timeline.VerifiedSuffix
+	} else if i.state.Proof.Altered {
+		suffix = timeline.AlteredSuffix
 	}
 	start, err := markPromotion(i.spec.DataDirectory, suffix)
 	if err != nil {
@@ -181,11 +202,12 @@ func (i *instance) markTimeline() error {
 	}
 	i.missingWrites = ""
 	i.notes.update(i.server, func(n *notes) {
-		n.Unmanaged = false
-		if !history.Position(history.Start()).Has(n.Acknowledged) { // an operator has given those writes up
+		n.Unmanaged, n.Damage = false, ""
+		if i.goal.Forced || !history.Position(history.Start()).Has(n.Acknowledged) { // an operator has given those writes up
 			forgetWrites(n)
 		}
 	})
 	i.notes.reached.Store(start.Offset)
-	return nil
+	i.noteStored(history.Start())
+	return removeIfPresent(filepath.Join(i.spec.DataDirectory, keptMark))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 )
@@ -23,6 +23,8 @@ import (
 const (
 	shortestCopyPause = time.Second
 	longestCopyPause  = 2 * time.Minute
+	// blockedCopyPause applies instead while the repair waits for an operator.
+	blockedCopyPause = 5 * time.Second
 )
 
 // copyFailure is the last failed attempt to copy from one promotion.
@@ -43,8 +45,17 @@ type copyJob struct {
 	goal resourcetype.Goal
 	src  *source
 	repair
-	percent atomic.Int32
-	cancel  context.CancelFunc
+	ledger *ledger
+	book   *notebook
+	// layout and targets are the results of preflight.
+	layout  layout
+	targets []volume
+	// dataKept is true once the store has a copy of the data.
+	dataKept bool
+	percent  atomic.Int32
+	// unblocked is set once the job needs no operator.
+	unblocked atomic.Bool
+	cancel    context.CancelFunc
 	// err is set before done is closed.
 	err  error
 	done chan struct{}
@@ -56,11 +67,13 @@ func (i *instance) beginCopyJob(state resourcetype.InstanceState, src *source, r
 		i.failedCopy = copyFailure{}
 	}
 	if time.Since(i.failedCopy.at) < i.failedCopy.pause {
-		state.DataID = i.dataID() // discarding the old copy helps if the disk has no room for two
+		state.DataID = i.dataID()
 		return state, i.failedCopy.err
 	}
 	i.inst.Log.Info("Synchronizing the data directory with the primary", "resource", i.inst.Resource.String(), "primary", src.upstream.Node, "reason", r.why)
 	i.session.Close()
+	i.verification.stop()
+	i.verification.found = nil
 	i.starts = startHistory{recloned: i.starts.recloned}
 	i.written = configFiles{} // the job replaces the password file
 	return i.runCopy(src, r, (*copyJob).run).progress(i.failedCopy.err), nil
@@ -87,6 +100,7 @@ func (i *instance) resumeCopy() {
 func (i *instance) runCopy(src *source, r repair, work func(*copyJob, context.Context) error) *copyJob {
 	ctx, cancel := context.WithCancel(context.Background())
 	job := &copyJob{server: *i.server, goal: i.goal, src: src, repair: r, cancel: cancel, done: make(chan struct{})}
+	job.ledger, job.book = &i.ledger, &i.notes
 	job.inst = new(*i.inst)
 	job.inst.Progress = nil // it belongs to the call, which ends first
 	i.copying = job
@@ -96,7 +110,9 @@ func (i *instance) runCopy(src *source, r repair, work func(*copyJob, context.Co
 		job.err = errors.Join(work(job, ctx), job.job().Forget())
 		if job.err == nil {
 			i.notes.update(&job.server, forgetWrites)
+			i.ledger.update(&job.server, forgetStored)
 		}
+		job.err = errors.Join(job.err, job.unparkForeignFiles(ctx, job.keptStore(&job.goal)))
 	}()
 	return job
 }
@@ -110,7 +126,7 @@ func (j *copyJob) progress(lastError error) resourcetype.InstanceState {
 		Role: v1alpha1.RoleSyncing, SyncPercent: j.percent.Load(), Again: standbyPoll,
 		Reason: v1alpha1.InstanceReasonNotReady, Message: fmt.Sprintf("copying from %s: %s", j.src.upstream.Node, j.why),
 	}
-	if lastError != nil {
+	if lastError != nil && !blocksRepair(lastError) {
 		state.Message += "; the last attempt failed: " + lastError.Error()
 	}
 	return state
@@ -133,6 +149,9 @@ func (i *instance) copyState() (resourcetype.InstanceState, bool) {
 	}
 	job.cancel()
 	pause := min(max(2*i.failedCopy.pause, shortestCopyPause), longestCopyPause)
+	if blocksRepair(job.err) {
+		pause = min(pause, blockedCopyPause)
+	}
 	i.copying, i.failedCopy = nil, copyFailure{}
 	if job.err != nil && !errors.Is(job.err, context.Canceled) {
 		i.starts.recloned = false
@@ -140,6 +159,17 @@ func (i *instance) copyState() (resourcetype.InstanceState, bool) {
 		i.inst.Log.Error(job.err, "Failed to copy the primary's data; retrying", "resource", i.inst.Resource.String())
 	}
 	return resourcetype.InstanceState{}, false
+}
+
+// reportBlockedRepair keeps the reason steady while the attempts go on.
+func (i *instance) reportBlockedRepair(state *resourcetype.InstanceState) {
+	underWay := i.copying != nil && i.copying.unblocked.Load()
+	if blocksRepair(i.failedCopy.err) && i.failedCopy.from.Node == i.goal.Primary && !underWay {
+		state.Reason, state.Message = reasonRepairBlocked, "the repair waits: "+i.failedCopy.err.Error()
+		if state.Role == v1alpha1.RoleSyncing {
+			state.Role = v1alpha1.RoleStopped
+		}
+	}
 }
 
 func (i *instance) cancelCopy(ctx context.Context) error {
@@ -164,18 +194,19 @@ func (j *copyJob) run(ctx context.Context) error {
 	if err := errors.Join(j.job().Kill(ctx), j.makeRunDir()); err != nil {
 		return err
 	}
-	if j.tryRewind {
-		if _, err := askPrimary(ctx, &j.server, j.goal, requestCheckpoint); err != nil {
-			return err
-		}
-		j.replayPast(ctx, j.fork)
-	}
-	if err := j.shutDown(ctx); err != nil {
+	if err := j.preflight(ctx); err != nil {
 		return err
 	}
-	if err := j.keepDiscarded(j.fork); err != nil {
-		return fmt.Errorf("keeping the WAL that the primary lacks: %w", err)
+	j.tryRewind = j.tryRewind && !j.sharesVolumes() && j.book.read(&j.server).Damage == ""
+	if j.tryRewind {
+		err = j.prepareRewind(ctx)
+	} else if err = j.checkRoom(); err == nil {
+		err = j.shutDown(ctx)
 	}
+	if err != nil {
+		return err
+	}
+	j.unblocked.Store(true)
 	// Only now, because the server must not use this password with the data that it has.
 	if err := j.writeRunFile(passwordFile, passwordLine(j.src.upstream), who.uid); err != nil {
 		return err
@@ -186,13 +217,48 @@ func (j *copyJob) run(ctx context.Context) error {
 	return j.clone(ctx)
 }
 
+// prepareRewind stops the server and sets a copy of its data aside.
+func (j *copyJob) prepareRewind(ctx context.Context) error {
+	j.replayPast(ctx, j.fork)
+	if err := j.shutDown(ctx); err != nil {
+		return err
+	}
+	request := kept.Request{Reason: "before a rewind: " + j.why, Key: j.dataID() + "/" + j.fork.String()}
+	if err := j.keepCopy(ctx, j.keptStore(&j.goal), request); err != nil {
+		return err
+	}
+	j.dataKept = true
+	_, err := askPrimary(ctx, &j.server, j.goal, requestCheckpoint)
+	return err
+}
+
 func (j *copyJob) rewindOrClone(ctx context.Context) error {
 	err := j.rewind(ctx)
 	if err == nil || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
 	j.inst.Log.Error(err, "Failed to rewind the data directory; copying all data instead", "resource", j.inst.Resource.String())
+	if err := j.preflight(ctx); err != nil {
+		return err
+	}
+	if err := errors.Join(j.removeRewound(), j.checkRoom()); err != nil {
+		return err
+	}
 	return j.clone(ctx)
+}
+
+// removeRewound deletes the tables and the WAL that a failed rewind has left, if the store has their earlier state.
+// The disk would otherwise need room for three copies.
+func (j *copyJob) removeRewound() error {
+	dir := j.spec.DataDirectory
+	unchanged := !exists(j.workPath(rewindingMark))
+	if !j.dataKept || unchanged && j.checkRoom() == nil {
+		return nil
+	}
+	if err := j.setMark(rewindingMark); err != nil {
+		return err
+	}
+	return errors.Join(kept.RemoveTree(filepath.Join(dir, "base")), kept.RemoveTree(filepath.Join(dir, walDir)))
 }
 
 // replayPast lets the server replay its WAL beyond the fork, or all of it, because pg_rewind looks only at what has been replayed.
@@ -252,11 +318,14 @@ func (j *copyJob) rewind(ctx context.Context) error {
 	return j.clearMarks(rewindingMark)
 }
 
-// clone keeps the old data until the new copy is complete.
+// clone leaves the old data in place until the new copy is complete.
 func (j *copyJob) clone(ctx context.Context) error {
 	j.percent.Store(0)
 	j.askForNewSlot(ctx)
-	if err := j.beginCopy(); err != nil {
+	if err := j.keepLeftovers(j.keptStore(&j.goal)); err != nil {
+		return err
+	}
+	if err := j.beginStage(newCopy, j.targets...); err != nil {
 		return err
 	}
 	return j.finishClone(ctx)
@@ -265,18 +334,27 @@ func (j *copyJob) clone(ctx context.Context) error {
 // finishClone takes the base backup, or waits for the one that runs, and installs it.
 func (j *copyJob) finishClone(ctx context.Context) error {
 	dir := j.workPath(newCopy)
-	_, err := j.runStep(ctx, j.step(stepClone), j.noteProgress, "pg_basebackup", "--pgdata", dir, "--dbname", j.connInfo(j.src.upstream), "--no-password",
+	args := append(j.volumeArguments(), "--pgdata", dir, "--dbname", j.connInfo(j.src.upstream), "--no-password",
 		"--wal-method=stream", "--slot", slotName(j.inst.NodeName), "--checkpoint=fast", "--no-manifest", "--progress")
+	_, err := j.runStep(ctx, j.step(stepClone), j.noteProgress, "pg_basebackup", args...)
 	if err == nil {
 		err = errors.Join(j.checkCopy(dir), restoreAncestors(dir))
 	}
 	if err != nil {
-		return errors.Join(err, j.job().Kill(context.WithoutCancel(ctx)), os.RemoveAll(dir))
+		return errors.Join(err, j.job().Kill(context.WithoutCancel(ctx)), j.removeStage(newCopy, j.targets...))
 	}
-	if err := j.job().Forget(); err != nil { // inspect finishes an interrupted installation
+	if err := j.job().Forget(); err != nil {
 		return err
 	}
-	return j.installCopy()
+	request := kept.Request{Reason: "before a new copy: " + j.why}
+	if j.dataKept || exists(j.workPath(rewindingMark)) {
+		request.Reason = "left by a failed rewind; the entry before this one has the data"
+	}
+	if err := j.installStage(ctx, newCopy, j.keptStore(&j.goal), request); err != nil {
+		return err
+	}
+	j.book.update(&j.server, func(n *notes) { n.Damage = "" })
+	return nil
 }
 
 // checkCopy verifies that dir has the history of the promotion that was to be copied.

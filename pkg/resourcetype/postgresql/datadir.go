@@ -29,7 +29,7 @@ const (
 
 // Names in the work directory, which is beside the data directory and belongs to root.
 const (
-	// newCopy is being built. oldCopy is being replaced by it. trash is being deleted.
+	// newCopy is being built. Older agents have left oldCopy and trash if they were interrupted.
 	newCopy = "new"
 	oldCopy = "old"
 	trash   = "trash"
@@ -78,12 +78,12 @@ func (s *server) inRecovery() bool { return exists(filepath.Join(s.spec.DataDire
 
 // readFileIn reads a file without leaving the directory, whose content the user postgres controls.
 func readFileIn(dir, name string) ([]byte, error) {
-	root, err := os.OpenRoot(dir)
+	root, inRoot, err := rootFor(dir, name)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = root.Close() }()
-	f, err := root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	f, err := root.OpenFile(inRoot, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -106,12 +106,12 @@ func writeFileIn(dir, name, content string, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(dir)
+	root, inRoot, err := rootFor(dir, name)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = root.Close() }()
-	temporary := filepath.Join(filepath.Dir(name), "pgsql_tmp.quorate") // backups skip this prefix
+	temporary := filepath.Join(filepath.Dir(inRoot), "pgsql_tmp.quorate") // backups skip this prefix
 	_ = root.Remove(temporary)
 	f, err := root.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
@@ -121,7 +121,7 @@ func writeFileIn(dir, name, content string, mode fs.FileMode) error {
 	if err := errors.Join(err, f.Chown(who.uid, who.gid), f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	if err := root.Rename(temporary, name); err != nil {
+	if err := root.Rename(temporary, inRoot); err != nil {
 		return err
 	}
 	return durable.SyncDir(filepath.Join(dir, filepath.Dir(name)))
@@ -157,14 +157,14 @@ func (s *server) checkPath() error {
 	return nil
 }
 
-// inspect says what the data directory holds. It finishes a replacement that was interrupted between its two renames.
+// inspect says what the data directory holds. It finishes an older agent's interrupted replacement.
 func (s *server) inspect() (dataKind, error) {
 	dir := s.spec.DataDirectory
 	if err := s.checkPath(); err != nil {
 		return dataOther, err
 	}
 	if !exists(dir) && exists(s.workPath(oldCopy)) && exists(s.workPath(newCopy)) {
-		if err := s.installCopy(); err != nil {
+		if err := s.finishOlderInstall(); err != nil {
 			return dataOther, err
 		}
 	}
@@ -174,6 +174,9 @@ func (s *server) inspect() (dataKind, error) {
 		return dataOther, err
 	case len(entries) == 0:
 		return dataNone, nil
+	case s.wasPutBack():
+		_ = os.Remove(s.workPath(rewindingMark)) // these describe the data that it has replaced
+		_ = os.Remove(s.workPath(rewoundMark))
 	case exists(s.workPath(rewindingMark)):
 		return dataDamaged, nil
 	}
@@ -257,69 +260,14 @@ func (s *server) claim(dir string) error {
 	return s.setMark(claimPrefix + id)
 }
 
-// beginCopy creates the empty directory in which to build a database.
-func (s *server) beginCopy() error {
-	who, err := serverAccount()
-	if err != nil {
+func (s *server) finishOlderInstall() error {
+	if err := errors.Join(s.claim(s.workPath(newCopy)), s.clearMarks(rewindingMark, rewoundMark)); err != nil {
 		return err
 	}
-	if err := s.makeWorkDir(); err != nil {
+	if err := os.Rename(s.workPath(newCopy), s.spec.DataDirectory); err != nil {
 		return err
 	}
-	// The old copy goes first and for good: together with a new one, it means that the new one is complete.
-	if err := errors.Join(os.RemoveAll(s.workPath(oldCopy)), os.RemoveAll(s.workPath(trash)), durable.SyncDir(s.workPath(""))); err != nil {
-		return err
-	}
-	dir := s.workPath(newCopy)
-	if err := os.RemoveAll(dir); err != nil {
-		return err
-	}
-	return makeDir(dir, 0o700, who.uid, who.gid)
-}
-
-// installCopy replaces the data directory with the new copy, which must be complete and durable.
-func (s *server) installCopy() error {
-	dir := s.spec.DataDirectory
-	if err := s.claim(s.workPath(newCopy)); err != nil {
-		return err
-	}
-	if err := s.moveData(oldCopy); err != nil {
-		return err
-	}
-	if err := os.Rename(s.workPath(newCopy), dir); err != nil {
-		return err
-	}
-	if err := durable.SyncDir(filepath.Dir(dir)); err != nil {
-		return err
-	}
-	return os.RemoveAll(s.workPath(oldCopy))
-}
-
-// moveData moves the data directory, if there is one, into the work directory, and clears the marks that describe it.
-func (s *server) moveData(name string) error {
-	if err := errors.Join(s.checkUnused(), s.makeWorkDir()); err != nil {
-		return err
-	}
-	if err := os.Rename(s.spec.DataDirectory, s.workPath(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := durable.SyncDir(filepath.Dir(s.spec.DataDirectory)); err != nil {
-		return err
-	}
-	return s.clearMarks(rewindingMark, rewoundMark)
-}
-
-// discardData deletes the data directory. An interruption never leaves a part of it in place.
-func (s *server) discardData() error {
-	for _, name := range []string{oldCopy, newCopy, trash} {
-		if err := os.RemoveAll(s.workPath(name)); err != nil {
-			return err
-		}
-	}
-	if err := s.moveData(trash); err != nil {
-		return err
-	}
-	return os.RemoveAll(s.workPath(trash))
+	return durable.SyncDir(filepath.Dir(s.spec.DataDirectory))
 }
 
 // prepareStart makes the next start that of a standby, with no settings of its own.

@@ -8,6 +8,7 @@
 //     primary's. It therefore never confirms WAL of another history.
 //   - Each standby streams through its own replication slot. A slot admits one connection, so a standby that reconnects cannot count twice.
 //   - Promote compares the WAL of the in-sync instances (compare.go). A rewind or a new copy needs proof from that comparison (rejoin.go).
+//   - Whatever a repair replaces is set aside first (keep.go), and stays until the result is verified (verify.go).
 //   - A copy is built beside the data directory and renamed. A rewind is bracketed by durable marks.
 //
 // The packages below internal hold the pure decisions, and the client for the server's socket.

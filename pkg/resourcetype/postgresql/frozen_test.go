@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/internal/testsupport/frozen"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/replicas"
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 )
 
 func TestFrozenFormats(t *testing.T) {
@@ -13,6 +14,7 @@ func TestFrozenFormats(t *testing.T) {
 	frozen.JSON[walRequest](t, "wire/postgresql-wal-request.json")
 	frozen.JSON[walAnswer](t, "wire/postgresql-wal-answer.json")
 	frozen.Versioned[notes](t, "state/postgresql-notes.json", notesFormat)
+	frozen.Versioned[hostRecord](t, "state/postgresql-copy.json", hostRecordFormat)
 	frozen.Versioned[access](t, "state/postgresql-access.json", savedAccessFormat)
 	frozen.Versioned[cleanShutdown](t, "state/postgresql-unlogged.json", unloggedFormat)
 	frozen.Versioned[replicas.Turn](t, "run/postgresql-turn.json", turnFormat)
@@ -28,6 +30,10 @@ func TestFrozenNames(t *testing.T) {
 	frozen.Unchanged(t, "wire/postgresql-requests.json", []string{requestDescribe, requestCheckpoint, requestRestart})
 	operations := []walOperation{walPosition, walVerify, walRead, walArchive}
 	frozen.Unchanged(t, "wire/postgresql-wal-operations.json", operations)
+	frozen.Unchanged(t, "wire/postgresql-repair-operations.json", []walOperation{walCompare, walLayout, walPages})
+	frozen.Unchanged(t, "state/postgresql-repair-files.json", []string{
+		hostRecordFile, keptDir, keptMark, parkedDir, movedMark, verifyMark, stagedName(newCopy), timeline.AlteredSuffix,
+	})
 }
 
 // A standby compares its digest with the primary's.

@@ -78,6 +78,8 @@ type server struct {
 	inst  *resourcetype.Instance
 	spec  *v1alpha1.PostgreSQL
 	state runState
+	// covered are the volumes that the programs of a staged server must not see.
+	covered []volume
 }
 
 // instance is a server in one of the calls that the agent makes one at a time.
@@ -109,8 +111,12 @@ type memory struct {
 	// copying is a running clone or rewind.
 	copying    *copyJob
 	failedCopy copyFailure
-	// notes is the only field that Serve uses.
-	notes notebook
+	// notes and ledger are the only fields that Serve uses.
+	notes  notebook
+	ledger ledger
+	// usedVolumes are those of the running server.
+	usedVolumes  []volume
+	verification verifyMemory
 	// missingWrites explains a refused promotion.
 	missingWrites string
 	archive       archiveMemory
@@ -151,7 +157,9 @@ func (t *Type) newInstance(inst *resourcetype.Instance, goal resourcetype.Goal) 
 	if err != nil {
 		return nil, err
 	}
-	return &instance{server: s, memory: t.memoryOf(inst), goal: goal}, nil
+	m := t.memoryOf(inst)
+	m.ledger.load(s, goal.StateDir)
+	return &instance{server: s, memory: m, goal: goal}, nil
 }
 
 func (t *Type) memoryOf(inst *resourcetype.Instance) *memory {

@@ -28,7 +28,7 @@ func (i *instance) skipUsedTimelines(ctx context.Context) string {
 	}
 	history, _ := readHistory(i.spec.DataDirectory)
 	used := history.Timeline
-	for _, answer := range i.askAll(ctx, &i.goal, outOfSyncWait) {
+	for _, answer := range i.askAll(ctx, &i.goal, outOfSyncWait, walTail{}) {
 		used = max(used, answer.Timeline)
 	}
 	archived := "false"

@@ -26,6 +26,8 @@ type notes struct {
 	Archived lineage.Point `json:"archived,omitzero"`
 	// Restore is the id of the last restore that this node has applied.
 	Restore string `json:"restore,omitempty"`
+	// Damage says which rows the last verification has found to be lost.
+	Damage string `json:"damage,omitempty"`
 }
 
 // forgetWrites is for data that has been replaced, or is known to be part of the primary's history.
@@ -56,6 +58,15 @@ func (b *notebook) read(s *server) notes {
 	}
 	b.current, b.loaded = b.stored, true
 	return b.current
+}
+
+// reload is for a work directory that may have been replaced with its volume.
+func (b *notebook) reload() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.saving {
+		b.loaded, b.stored = false, notes{}
+	}
 }
 
 func (b *notebook) update(s *server, change func(*notes)) {

@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/pages"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 )
 
@@ -30,6 +33,11 @@ const (
 	walRead   walOperation = "read"
 	// walArchive asks a primary to archive all commits so far.
 	walArchive walOperation = "archive"
+	// walCompare asks a primary whether its WAL contradicts Tail.
+	walCompare walOperation = "compare"
+	// walLayout and walPages ask about the files that are not WAL.
+	walLayout walOperation = "layout"
+	walPages  walOperation = "pages"
 )
 
 // walRequest is a question about the WAL of another instance, in any role. Older agents refuse it as an unknown request.
@@ -37,6 +45,9 @@ type walRequest struct {
 	Operation walOperation  `json:"operation"`
 	From      timeline.LSN  `json:"from,omitempty"`
 	To        lineage.Point `json:"to,omitzero"`
+	// Tail is the end of the caller's WAL. With it, walPosition also answers Tail, Conflict and Condition.
+	Tail    walTail        `json:"tail,omitzero"`
+	Extents []pages.Extent `json:"extents,omitempty"`
 }
 
 // walAnswer is the answer to a walRequest. That of an instance without usable data is empty.
@@ -48,6 +59,17 @@ type walAnswer struct {
 	Archived lineage.Point    `json:"archived,omitzero"`
 	Verified timeline.LSN     `json:"verified,omitempty"`
 	Data     []byte           `json:"data,omitempty"`
+
+	Tail      walTail           `json:"tail,omitzero"`
+	Conflict  bool              `json:"conflict,omitempty"`
+	Condition lineage.Condition `json:"condition,omitzero"`
+	Layout    layout            `json:"layout,omitzero"`
+	Pages     []pages.Map       `json:"pages,omitempty"`
+}
+
+// isUnknownRequest recognizes the refusal of an older agent, which arrives as text.
+func isUnknownRequest(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "unknown request")
 }
 
 func askWAL(ctx context.Context, goal *resourcetype.Goal, node string, request walRequest) (answer walAnswer, err error) {
@@ -61,7 +83,7 @@ func askWAL(ctx context.Context, goal *resourcetype.Goal, node string, request w
 	return answer, json.Unmarshal(raw, &answer)
 }
 
-func (t *Type) serveWAL(ctx context.Context, inst *resourcetype.Instance, raw []byte) ([]byte, error) {
+func (t *Type) serveWAL(ctx context.Context, inst *resourcetype.Instance, stateDir string, raw []byte) ([]byte, error) {
 	var request walRequest
 	if err := json.Unmarshal(raw, &request); err != nil {
 		return nil, fmt.Errorf("unknown request %.32q", raw)
@@ -73,7 +95,9 @@ func (t *Type) serveWAL(ctx context.Context, inst *resourcetype.Instance, raw []
 	var answer walAnswer
 	if w := s.openUsableWAL(); w != nil {
 		defer w.close()
-		if answer, err = s.answerWAL(ctx, w, &t.memoryOf(inst).notes, request); err != nil {
+		m := t.memoryOf(inst)
+		m.ledger.load(s, stateDir)
+		if answer, err = s.answerWAL(ctx, w, m, request); err != nil {
 			return nil, err
 		}
 	}
@@ -83,15 +107,15 @@ func (t *Type) serveWAL(ctx context.Context, inst *resourcetype.Instance, raw []
 // openUsableWAL returns nil unless the data belongs to the resource and has readable WAL.
 func (s *server) openUsableWAL() *walFiles {
 	kind, _ := s.identify()
-	if kind != dataUsable && kind != dataRewound || exists(s.workPath(rewindingMark)) {
+	if kind != dataUsable && kind != dataRewound || exists(s.workPath(rewindingMark)) || s.displaced() {
 		return nil
 	}
 	w, _ := s.openWAL()
 	return w
 }
 
-func (s *server) answerWAL(ctx context.Context, w *walFiles, book *notebook, request walRequest) (answer walAnswer, err error) {
-	to := timeline.LSN(request.To.Offset)
+func (s *server) answerWAL(ctx context.Context, w *walFiles, m *memory, request walRequest) (answer walAnswer, err error) {
+	to, book := timeline.LSN(request.To.Offset), &m.notes
 	switch request.Operation {
 	case walPosition:
 		answer.SystemID, err = systemID(s.spec.DataDirectory)
@@ -99,6 +123,17 @@ func (s *server) answerWAL(ctx context.Context, w *walFiles, book *notebook, req
 		answer.Timeline = w.history.Timeline
 		answer.Primary = s.state.Password != "" && s.checkPrimary() == nil
 		answer.Archived = book.read(s).Archived
+		if request.Tail != (walTail{}) {
+			own := m.describeCopy(s, w, timeline.LSN(answer.Position.End))
+			answer.Tail, answer.Condition = w.tail(own.Position), own.Condition()
+			answer.Conflict = w.contradicts(own, request.Tail)
+		}
+	case walCompare:
+		answer.Conflict = w.contradicts(lineage.Copy{Position: w.history.Position(timeline.Forever)}, request.Tail)
+	case walLayout:
+		answer.Layout = s.describeLayout(ctx)
+	case walPages:
+		answer.Pages, err = s.readPages(request.Extents)
 	case walVerify, walRead:
 		if request.From >= to || !w.history.Position(timeline.Forever).Has(request.To) {
 			break
@@ -136,6 +171,7 @@ func (s *server) fetchWAL(ctx context.Context, goal *resourcetype.Goal, w *walFi
 		return errNoWAL
 	}
 	end := w.history.Position(checked.Verified).Tip()
+	keptSegment := ""
 	for at := from; at < checked.Verified; {
 		chunk, err := askWAL(ctx, goal, node, walRequest{Operation: walRead, From: at, To: end})
 		if err != nil {
@@ -143,6 +179,14 @@ func (s *server) fetchWAL(ctx context.Context, goal *resourcetype.Goal, w *walFi
 		}
 		if len(chunk.Data) == 0 {
 			return errNoWAL
+		}
+		if name := w.history.SegmentAt(at, w.segmentSize); name != keptSegment && w.wouldErase(chunk.Data, at) {
+			path := filepath.Join(resolved(filepath.Join(s.spec.DataDirectory, walDir)), name)
+			request := kept.Request{Paths: []string{path}, Reason: "before WAL was copied from " + node}
+			if _, err := s.keptStore(goal).Copy(ctx, request); err != nil {
+				return err
+			}
+			keptSegment = name
 		}
 		if err := w.write(chunk.Data, at); err != nil {
 			return err

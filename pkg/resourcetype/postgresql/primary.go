@@ -113,6 +113,7 @@ func (i *instance) reconcilePrimary(ctx context.Context) (resourcetype.InstanceS
 	}
 	i.keepArchive(ctx, &state)
 	i.guardData()
+	i.keepVerifying()
 	return state, nil
 }
 

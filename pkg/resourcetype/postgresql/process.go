@@ -45,11 +45,15 @@ func (s *server) stopping() bool {
 // postmaster returns the server's main process, or nil if it does not run. The caller closes it. The process is found without the data
 // directory, which may be gone or unreadable.
 func (s *server) postmaster() *pidfd.Process {
+	process, _ := s.openIn(serverCgroup, s.socketOwner())
+	return process
+}
+
+func (s *server) socketOwner() int {
 	raw, _ := os.ReadFile(s.socket() + ".lock")
 	first, _, _ := strings.Cut(string(raw), "\n")
 	pid, _ := strconv.Atoi(first)
-	process, _ := s.openIn(serverCgroup, pid)
-	return process
+	return pid
 }
 
 // openIn returns a process if it runs in one of the resource's control groups, or nil. The caller closes it. The group is checked
@@ -144,11 +148,12 @@ func (i *instance) start(ctx context.Context, hotStandby bool) error {
 	}
 	i.state.SkipTimelines = i.skipTimelines
 	i.notes.reached.Store(0)
-	i.guarded = false
+	i.guarded, i.usedVolumes = false, nil
+	i.verification.stop()
 	i.noteUnmanagedRun()
 	i.handOverArchive()
 	i.padSegments()
-	if err := i.prepareStart(); err != nil {
+	if err := errors.Join(i.prepareStart(), i.unparkForeignFiles(ctx, i.keptStore(&i.goal))); err != nil {
 		return fmt.Errorf("preparing %s: %w", i.spec.DataDirectory, err)
 	}
 	if err := errors.Join(i.prepareUnlogged(ctx, !hotStandby), i.markSlotsSynced(), i.configure()); err != nil {
@@ -226,10 +231,14 @@ func (i *instance) stop(ctx context.Context) error {
 	i.session.Close()
 	i.starts.noteStop()
 	i.archive.backlog.stop()
+	i.verification.stop()
 	return errors.Join(i.shutDown(ctx), i.revealUnlogged())
 }
 
 func (s *server) shutDown(ctx context.Context) error {
+	if s.displaced() { // its last checkpoint would overwrite the control file of the data that is now at its path
+		return cgroupOf(s.inst, serverCgroup).Kill(ctx)
+	}
 	if process := s.postmaster(); process != nil {
 		defer process.Close()
 		_ = process.Signal(unix.SIGINT) // fails only if it has exited

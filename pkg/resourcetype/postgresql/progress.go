@@ -3,7 +3,6 @@ package postgresql
 import (
 	"context"
 	"math/bits"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/lineage"
@@ -25,7 +24,7 @@ func roughly(n uint64) uint64 { return 1 << bits.Len64(n) >> 1 }
 
 // noteAcknowledged notes how far the primary and all required standbys have stored the WAL. Every successor must have that much.
 func (i *instance) noteAcknowledged(sample replicas.Sample) {
-	if time.Since(i.primary.notedAt) < noteInterval {
+	if time.Since(i.primary.notedAt) < noteInterval || i.displaced() {
 		return
 	}
 	history, err := readHistory(i.spec.DataDirectory)
@@ -55,14 +54,25 @@ func (i *instance) noteAcknowledged(sample replicas.Sample) {
 	}
 	i.primary.notedAt = time.Now()
 	i.notes.reached.Store(uint64(stored))
+	i.noteStored(stored)
 	i.notes.update(i.server, func(n *notes) { n.Acknowledged = history.Position(stored).Tip() })
 }
 
-// noteUnmanagedRun looks, before a start, at who started the server last. PostgreSQL keeps its command line in the data directory.
+// noteStored records WAL that the running server has flushed.
+func (i *instance) noteStored(end timeline.LSN) {
+	id, errID := systemID(i.spec.DataDirectory)
+	history, errHistory := readHistory(i.spec.DataDirectory)
+	if errID != nil || errHistory != nil {
+		return
+	}
+	i.ledger.update(i.server, func(r *hostRecord) {
+		r.SystemID, r.Stored, r.Standby = id, history.Position(end).Tip(), !i.state.Promoted
+	})
+}
+
+// noteUnmanagedRun precedes a start, which removes the evidence.
 func (i *instance) noteUnmanagedRun() {
-	options, err := i.readData("postmaster.opts")
-	foreign := err == nil && len(options) > 0 && !strings.Contains(string(options), `"cluster_name=`+i.inst.Resource.String()+`"`)
-	if foreign && !i.inRecovery() {
+	if i.ranUnmanaged(i.server) {
 		i.notes.update(i.server, func(n *notes) { n.Unmanaged = true })
 	}
 }
@@ -73,6 +83,10 @@ func (i *instance) trackPrimary(ctx context.Context, status standbyStatus) {
 	if caughtUp && status.streaming && i.standby.tracked == i.state.Upstream {
 		i.missingWrites = ""
 		i.notes.update(i.server, forgetWrites)
+		if status.replayed != i.standby.noted && time.Since(i.standby.notedAt) >= noteInterval {
+			i.standby.noted, i.standby.notedAt = status.replayed, time.Now()
+			i.noteStored(status.replayed)
+		}
 	}
 	following := i.goal.Primary != "" && i.goal.Primary == i.state.Upstream.Node
 	changed := i.standby.tracked != i.state.Upstream

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/model"
@@ -71,6 +72,11 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 
 // prepareData creates or adopts the database if the goal allows that, and refuses data that must not be promoted.
 func (i *instance) prepareData(ctx context.Context) error {
+	i.verification.stop()
+	i.verification.found = nil
+	if err := i.checkVolumes(ctx); err != nil {
+		return resourcetype.Unmet(model.PreconditionPromotable, err)
+	}
 	if i.goal.ApplyRestore {
 		return i.applyRestore(ctx)
 	}
@@ -90,14 +96,9 @@ func (i *instance) prepareData(ctx context.Context) error {
 	return resourcetype.Unmet(model.PreconditionPromotable, errors.New(i.describeData(kind)))
 }
 
-// checkAdoptable refuses layouts that a standby could not copy.
 func (s *server) checkAdoptable() error {
-	dir := s.spec.DataDirectory
-	if info, err := os.Lstat(filepath.Join(dir, walDir)); err != nil || !info.IsDir() {
-		return fmt.Errorf("%s/%s is missing or a symbolic link: move the WAL into the data directory", dir, walDir)
-	}
-	if spaces, _ := os.ReadDir(filepath.Join(dir, "pg_tblspc")); len(spaces) > 0 {
-		return fmt.Errorf("the database in %s has tablespaces, which are not supported: move their objects and drop them", dir)
+	if err := checkVolume(filepath.Join(s.spec.DataDirectory, walDir)); err != nil {
+		return fmt.Errorf("the WAL directory is unusable: %w", err)
 	}
 	return s.checkUnused()
 }
@@ -108,7 +109,10 @@ func (i *instance) createDatabase(ctx context.Context) error {
 		if err := errors.Join(i.stop(ctx), i.job().Kill(ctx), i.makeRunDir(), i.acceptPrograms(ctx)); err != nil {
 			return err
 		}
-		if err := i.beginCopy(); err != nil {
+		if err := i.keepLeftovers(i.keptStore(&i.goal)); err != nil {
+			return err
+		}
+		if err := i.beginStage(newCopy); err != nil {
 			return err
 		}
 	}
@@ -120,7 +124,7 @@ func (i *instance) createDatabase(ctx context.Context) error {
 	if err := errors.Join(err, i.job().Forget()); err != nil {
 		return err
 	}
-	return i.installCopy()
+	return i.installStage(ctx, newCopy, i.keptStore(&i.goal), kept.Request{Reason: "before initdb"})
 }
 
 // prepareServer leaves a standby running with the port and the limits of the spec. A hot standby cannot have lower limits than its last

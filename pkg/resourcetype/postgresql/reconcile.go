@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -28,6 +29,8 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 		i.finishShutdown(ctx)
 		state, err = i.reconcile(ctx)
 		i.watchStandby(ctx, &state)
+		i.reportBlockedRepair(&state)
+		i.reportDamage(&state)
 		i.explain(&state)
 		i.reportMissingWrites(&state)
 		state.Restore = i.keepRestore()
@@ -37,6 +40,15 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 }
 
 func (i *instance) reconcile(ctx context.Context) (resourcetype.InstanceState, error) {
+	if i.copying == nil {
+		if missing := i.checkVolumes(ctx); missing != nil {
+			return i.awaitVolume(ctx, missing)
+		}
+	}
+	return i.reconcileRole(ctx)
+}
+
+func (i *instance) reconcileRole(ctx context.Context) (resourcetype.InstanceState, error) {
 	observeOnly := i.goal.Promoted || i.goal.Frozen
 	if i.running() && i.promoted() {
 		if i.goal.Promoted && i.state.Promoted {
@@ -89,11 +101,24 @@ func (i *instance) reconcileData(ctx context.Context, kind dataKind) (resourcety
 
 func (i *instance) discard(ctx context.Context) error {
 	i.inst.Log.Info("Discarding the data directory at an operator's request", "resource", i.inst.Resource.String(), "directory", i.spec.DataDirectory)
+	return i.vacate(ctx, kept.Request{Reason: "replaced by kubectl quorate reinitialize"})
+}
+
+// vacate stops the server and sets its data aside. The next copy uses the same volumes.
+func (i *instance) vacate(ctx context.Context, r kept.Request) error {
+	if err := i.checkNoMounts(); err != nil {
+		return err
+	}
 	if err := i.stop(ctx); err != nil {
 		return err
 	}
+	volumes := i.usableVolumes(i.ledger.read(i.server).Volumes...)
+	if err := i.setAside(ctx, i.keptStore(&i.goal), r); err != nil {
+		return err
+	}
 	i.starts, i.failedCopy = startHistory{}, copyFailure{}
-	return i.discardData()
+	i.recordVolumes(&i.ledger, append(i.volumes(), volumes...))
+	return nil
 }
 
 // reconcileUnusable copies the primary's data if there is nothing to lose, and otherwise leaves the directory untouched.
@@ -175,6 +200,6 @@ func (s *server) describeData(kind dataKind) string {
 func (i *instance) refuse(state resourcetype.InstanceState, what string) resourcetype.InstanceState {
 	state.Reason, state.DataID, state.Again = v1alpha1.InstanceReasonForeignData, i.dataID(), 0
 	state.Message = what + ". The data is kept. Save what you need, then move the directory away, or run kubectl quorate reinitialize, " +
-		"which deletes it and copies the primary's data"
+		"which sets it aside and copies the primary's data"
 	return state
 }

@@ -55,6 +55,11 @@ func (j *restoreJob) prepare(ctx context.Context) error {
 	if j.live.spec.Restore == nil {
 		return errors.New("the resource has no postgreSQL.restore: add the commands that read your backups")
 	}
+	if j.missingVolume != nil {
+		return fmt.Errorf("%w: mount the volume, or reinitialize this instance first", j.missingVolume)
+	}
+	// After the fetch, pg_wal leads to its staging directory, which a cover would hide.
+	j.staged.covered = slices.DeleteFunc(slices.Clone(j.volumes), func(v volume) bool { return v.Link == walDir })
 	defer context.AfterFunc(ctx, func() { _ = j.staged.killTools() })()
 	plan := j.staged.startedStep()
 	if plan.Name != stepReplay {
@@ -77,6 +82,9 @@ func (j *restoreJob) prepare(ctx context.Context) error {
 	if err := j.checkComplete(ctx, plan.Restore.Target, plan.Restore.Archived, log.damaged); err != nil {
 		return err
 	}
+	if err := j.checkRestoredVolumes(); err != nil { // recovery creates the links of a backup in tar format
+		return err
+	}
 	j.report(v1alpha1.RestorePrepared, "the last restored commit is from "+cmp.Or(log.lastCommit, "before the base backup"))
 	return j.staged.killTools()
 }
@@ -87,7 +95,7 @@ func (j *restoreJob) planReplay(ctx context.Context) (step, error) {
 	if err := j.fetchBackup(ctx); err != nil {
 		return step{}, err
 	}
-	if err := j.checkBackup(); err != nil {
+	if err := j.checkBackup(ctx); err != nil {
 		return step{}, err
 	}
 	backup, err := readControlHead(j.staged.spec.DataDirectory)
@@ -125,19 +133,17 @@ func (j *restoreJob) shellArguments(command string) []string {
 }
 
 func (j *restoreJob) fetchBackup(ctx context.Context) error {
-	who, err := serverAccount()
-	if err != nil {
-		return err
-	}
 	dir := j.staged.spec.DataDirectory
 	if j.staged.startedStep().Name != stepFetch {
 		j.flushArchive(ctx)
-		if err := errors.Join(j.live.makeWorkDir(), makeDir(dir, 0o700, who.uid, who.gid), j.staged.makeRunDir()); err != nil {
+		if err := errors.Join(j.live.beginStage(restoredCopy, j.volumes...), j.staged.makeRunDir()); err != nil {
 			return err
 		}
 	}
 	fetch := step{Name: stepFetch, Restore: restorePlan{Request: j.goal.PrepareRestore}}
-	if _, err := j.staged.runStep(ctx, fetch, nil, "/usr/bin/env", j.shellArguments(j.live.spec.Restore.BaseBackupCommand)...); err != nil {
+	fetcher := j.staged
+	fetcher.covered = j.volumes
+	if _, err := fetcher.runStep(ctx, fetch, nil, "/usr/bin/env", j.shellArguments(j.live.spec.Restore.BaseBackupCommand)...); err != nil {
 		if failure, ok := errors.AsType[*toolError](err); ok {
 			failure.name = "postgreSQL.restore.baseBackupCommand"
 		}
@@ -147,7 +153,7 @@ func (j *restoreJob) fetchBackup(ctx context.Context) error {
 }
 
 // checkBackup refuses a backup that is not of this database.
-func (j *restoreJob) checkBackup() error {
+func (j *restoreJob) checkBackup(ctx context.Context) error {
 	dir := j.staged.spec.DataDirectory
 	for _, name := range []string{standbySignal, recoverySignal, promoteSignal, pidFile, autoConf} {
 		if err := removeIfPresent(filepath.Join(dir, name)); err != nil {
@@ -167,7 +173,7 @@ func (j *restoreJob) checkBackup() error {
 	if id == present {
 		j.history, _ = readHistory(j.live.spec.DataDirectory)
 	}
-	if err := j.staged.checkAdoptable(); err != nil {
+	if err := cmp.Or(j.stageWAL(ctx), j.checkRestoredVolumes(), j.staged.checkAdoptable()); err != nil {
 		return err
 	}
 	// With these files, the new timeline gets a number that the live database has not used, even if the archive lacks some.

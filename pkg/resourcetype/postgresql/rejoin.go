@@ -20,6 +20,8 @@ type repair struct {
 	fork timeline.LSN
 	// tryRewind is true if pg_rewind may be tried before a full copy.
 	tryRewind bool
+	// conflict is true if the copy has other WAL than the primary at one position of one timeline.
+	conflict bool
 }
 
 // join makes a standby that does not stream from src do so: directly, after a rewind or from a new copy.
@@ -32,6 +34,15 @@ func (i *instance) join(ctx context.Context, state resourcetype.InstanceState, s
 	}
 	if i.standby.diverged != src.upstream {
 		needed := i.diagnose(status, src)
+		if needed == nil || needed.fork == 0 {
+			if conflict, err := i.conflictsWith(ctx, status, src); err != nil {
+				// That is no failure of this instance, which may have to succeed the primary.
+				i.note(reasonNotStreaming, "comparing the WAL with the primary's: "+err.Error())
+				return state, nil
+			} else if conflict {
+				needed = &repair{conflict: true}
+			}
+		}
 		if needed == nil {
 			state.Again = joiningPoll
 			return state, i.follow(src.upstream)
@@ -94,7 +105,7 @@ func (i *instance) overwrite(ctx context.Context, state resourcetype.InstanceSta
 		state.Ready = false
 		return i.refuse(state, i.spec.DataDirectory+" holds another database than the primary's"), nil
 	}
-	if err := i.checkDisposable(src, r.fork); err != nil {
+	if err := i.checkDisposable(src, r); err != nil {
 		state.Reason, state.DataID, state.Again = v1alpha1.InstanceReasonDiverged, i.dataID(), 0
 		state.Message = fmt.Sprintf("this copy keeps writes that the primary %s lacks and clients may have seen (%v). "+
 			"kubectl quorate reinitialize loses them; kubectl quorate promote loses the primary's newer writes", src.upstream.Node, err)
@@ -103,8 +114,12 @@ func (i *instance) overwrite(ctx context.Context, state resourcetype.InstanceSta
 	return i.beginCopyJob(state, src, r)
 }
 
-// checkDisposable says why the WAL after fork must be kept, or returns nil.
-func (i *instance) checkDisposable(src *source, fork timeline.LSN) error {
+// checkDisposable says why the WAL that the primary lacks must stay, or returns nil.
+func (i *instance) checkDisposable(src *source, r repair) error {
+	if r.conflict {
+		return errors.New("one of the two has had its WAL reset or rewritten")
+	}
+	fork := r.fork
 	noted := i.notes.read(i.server)
 	primary := src.history.Position(timeline.Forever)
 	if !primary.Has(noted.Acknowledged) {
@@ -129,11 +144,15 @@ func (i *instance) checkDisposable(src *source, fork timeline.LSN) error {
 	case !lineage.MayDiscard(own, primary):
 		return fmt.Errorf("no second in-sync copy confirmed the promotion at %s", fork)
 	}
-	return i.checkKeepable(fork)
+	return nil
 }
 
 // awaitStream handles a standby that has the right primary, but no connection. Its WAL is part of the primary's history.
 func (i *instance) awaitStream(ctx context.Context, state resourcetype.InstanceState, status standbyStatus, src *source) (resourcetype.InstanceState, error) {
+	if status.paused && i.needsOtherLimits(ctx, status) { // a paused recovery never asks for the next timeline
+		state.Again = joiningPoll
+		return state, i.stop(ctx)
+	}
 	overdue := time.Since(i.standby.connectedAt) > connectTime
 	stuck := overdue && !i.unblock(ctx, status, src)
 	switch {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/restore"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
@@ -20,8 +20,6 @@ import (
 const (
 	// restoredCopy, in the work directory, is a restore that has not been applied.
 	restoredCopy = "restore"
-	// replacedPrefix begins the name of data that a restore has replaced. Only an operator deletes that.
-	replacedPrefix = "before-restore-"
 	// identityFile, in the state directory, has the system identifier of the database. It outlasts the loss of the data's disk.
 	identityFile = "system-id"
 )
@@ -32,6 +30,9 @@ type restoreJob struct {
 	live, staged server
 	goal         resourcetype.Goal
 	request      restore.Request
+	// volumes are those of the live data. missingVolume is set if one is not in its place.
+	volumes       []volume
+	missingVolume error
 	// history is that of the live data. It is empty if the backup is of another database.
 	history timeline.History
 	book    *notebook
@@ -68,6 +69,7 @@ func (i *instance) keepRestore() *v1alpha1.RestoreStatus {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	job := &restoreJob{live: *i.server, staged: i.stagedServer(), goal: i.goal, book: &i.notes, cancel: cancel, done: make(chan struct{})}
+	job.volumes, job.missingVolume = i.usableVolumes(i.ledger.read(i.server).Volumes...), i.missingVolume()
 	i.restoring = job
 	go job.run(ctx)
 	return nil
@@ -119,7 +121,7 @@ func (j *restoreJob) clean() error {
 	if err := errors.Join(j.live.checkPath(), j.staged.killTools()); err != nil {
 		return err
 	}
-	return os.RemoveAll(j.staged.spec.DataDirectory)
+	return j.live.removeStage(restoredCopy, j.volumes...)
 }
 
 // killTools ends a staged server, and removes its run directory.
@@ -157,34 +159,21 @@ func (i *instance) applyRestore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := i.claim(job.staged.spec.DataDirectory); err != nil {
+	if err := i.installStage(ctx, restoredCopy, i.keptStore(&i.goal), beforeRestore); err != nil {
 		return err
 	}
-	if err := i.setAside(); err != nil {
-		return err
-	}
-	if err := os.Rename(job.staged.spec.DataDirectory, i.spec.DataDirectory); err != nil {
-		return err
-	}
+	i.starts, i.failedCopy = startHistory{}, copyFailure{}
 	i.notes.update(i.server, func(n *notes) { *n = notes{Archived: start, Restore: status.ID} })
 	job.report(v1alpha1.RestoreApplied, status.Message)
-	return durable.SyncDir(filepath.Dir(i.spec.DataDirectory))
+	return nil
 }
 
-// setAside keeps the data of a stopped server in the work directory.
-func (i *instance) setAside() error {
-	name := replacedPrefix + time.Now().UTC().Format(stampLayout)
-	i.inst.Log.Info("Setting the data aside for a restore", "directory", i.workPath(name))
-	i.starts, i.failedCopy = startHistory{}, copyFailure{}
-	return i.moveData(name)
-}
+// beforeRestore never expires: no verification can show that the writes after the target time are unwanted.
+var beforeRestore = kept.Request{Reason: "before a restore from a backup", Hold: true}
 
 // followRestore replaces a standby's data with that of a restored primary.
 func (i *instance) followRestore(ctx context.Context, state resourcetype.InstanceState, src *source) (resourcetype.InstanceState, error) {
-	if err := i.stop(ctx); err != nil {
-		return state, err
-	}
-	if err := i.setAside(); err != nil {
+	if err := i.vacate(ctx, beforeRestore); err != nil {
 		return state, err
 	}
 	return i.beginCopyJob(state, src, repair{why: "the primary was restored from a backup"})

@@ -69,7 +69,7 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 		return nil, t.grantRestart(ctx, inst, goal, from)
 	}
 	if string(request) != requestDescribe && string(request) != requestCheckpoint {
-		return t.serveWAL(ctx, inst, request)
+		return t.serveWAL(ctx, inst, goal.StateDir, request)
 	}
 	s, err := newServer(inst)
 	if err != nil {
@@ -98,6 +98,9 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 
 func (s *server) describe() (description, error) {
 	dir := s.spec.DataDirectory
+	if s.displaced() {
+		return description{}, fmt.Errorf("%s is not the directory that its server uses", dir)
+	}
 	id, errID := systemID(dir)
 	history, errHistory := readHistory(dir)
 	entries, errWAL := os.ReadDir(filepath.Join(dir, walDir))
@@ -154,8 +157,10 @@ func askPrimary(ctx context.Context, s *server, goal resourcetype.Goal, request 
 }
 
 // readHistory returns the newest timeline of a data directory, which is the one that its server follows.
-func readHistory(dir string) (timeline.History, error) {
-	entries, err := os.ReadDir(filepath.Join(dir, walDir))
+func readHistory(dir string) (timeline.History, error) { return historyIn(dir, walDir) }
+
+func historyIn(dir, below string) (timeline.History, error) {
+	entries, err := os.ReadDir(filepath.Join(dir, below))
 	if err != nil {
 		return timeline.History{}, err
 	}
@@ -167,7 +172,7 @@ func readHistory(dir string) (timeline.History, error) {
 	}
 	var raw []byte
 	if newest > 1 {
-		if raw, err = readFileIn(dir, filepath.Join(walDir, timeline.FileName(newest))); err != nil {
+		if raw, err = readFileIn(dir, filepath.Join(below, timeline.FileName(newest))); err != nil {
 			return timeline.History{}, err
 		}
 	}

@@ -45,6 +45,9 @@ type standbyMemory struct {
 	limitsAt                   time.Time
 	replay                     replayWatch
 	accessAt                   time.Time
+	// noted is the position that noteStored last got.
+	noted   timeline.LSN
+	notedAt time.Time
 	// probe and refusing belong to watchStandby.
 	probe    periodic
 	refusing replayWatch
@@ -125,11 +128,17 @@ func (i *instance) reconcileStandby(ctx context.Context, kind dataKind) (resourc
 	if rejected != nil {
 		state.Reason, state.Message = reasonNotApplied, rejected.Error()
 	}
+	if i.wasPutBack() {
+		return i.reportPutBack(state), nil
+	}
 	i.trackPrimary(ctx, status)
 	// A standby keeps streaming while its node has no view: the primary may be waiting for it.
 	if status.streaming && i.state.Upstream.Node != "" && (i.goal.Primary == "" || i.goal.Primary == i.state.Upstream.Node) {
 		i.standby.connectedAt = time.Now()
+		i.failedCopy = copyFailure{}
 		i.guardData()
+		i.keepVerifying()
+		state.DataID = i.dataID() // an operator may know of damage that no check finds
 		return state, i.maintainStandby(ctx, status)
 	}
 	src, err := i.findSource(ctx, &state)
@@ -192,7 +201,7 @@ func (i *instance) noteExit(err error) (reverted bool) {
 func (i *instance) startFailed(ctx context.Context, err error) (resourcetype.InstanceState, error) {
 	state := resourcetype.InstanceState{Role: v1alpha1.RoleStopped, DataID: i.dataID()}
 	damaged := i.starts.failures >= failuresBeforeClone && !i.starts.recloned && strings.Contains(outlog.Last(i.inst), "startup process")
-	if !damaged {
+	if !damaged || i.wasPutBack() {
 		return state, err
 	}
 	src, _ := i.findSource(ctx, &state)
@@ -213,11 +222,7 @@ func (i *instance) maintainStandby(ctx context.Context, status standbyStatus) er
 	}
 	i.keepFailoverSlots(query)
 	restart := i.goal.Primary != "" && i.pendingRestart(query) != ""
-	if (status.paused || len(i.state.Raised) > 0) && time.Since(i.standby.limitsAt) > 30*time.Second {
-		i.standby.limitsAt = time.Now()
-		control, err := i.controlData(ctx)
-		restart = restart || err == nil && !maps.Equal(raisedLimits(i.state.Parameters, control), i.state.Raised)
-	}
+	restart = i.needsOtherLimits(ctx, status) || restart
 	if !restart || !i.mayRestart(ctx) {
 		return errors.Join(i.releaseUnlogged(), i.followAccess(query))
 	}
@@ -226,10 +231,21 @@ func (i *instance) maintainStandby(ctx context.Context, status standbyStatus) er
 	return errors.Join(i.stop(ctx), i.keepRunning(ctx))
 }
 
+// needsOtherLimits reports whether the WAL has changed the limits that the standby must be started with.
+func (i *instance) needsOtherLimits(ctx context.Context, status standbyStatus) bool {
+	if !status.paused && len(i.state.Raised) == 0 || time.Since(i.standby.limitsAt) <= 30*time.Second {
+		return false
+	}
+	i.standby.limitsAt = time.Now()
+	control, err := i.controlData(ctx)
+	return err == nil && !maps.Equal(raisedLimits(i.state.Parameters, control), i.state.Raised)
+}
+
 // follow points the standby at a primary, or at none.
 func (i *instance) follow(u upstream) error {
 	if u != i.state.Upstream {
 		i.state.Upstream, i.standby.connectedAt = u, time.Now()
+		i.verification.stop()
 	}
 	return i.configure()
 }

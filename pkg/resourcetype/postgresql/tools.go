@@ -64,7 +64,8 @@ func (s *server) command(cg *cgroup.Cgroup, name string, args ...string) (proc.C
 		path = s.programPath(name)
 	}
 	env := append(s.inst.Environment(), "PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", "HOME="+who.user.HomeDir)
-	return proc.Command{Path: path, Args: args, Env: env, CleanEnv: true, Cgroup: cg, Credential: credential}, cg.Create()
+	command := proc.Command{Path: path, Args: args, Env: env, CleanEnv: true, Cgroup: cg, Credential: credential}
+	return s.coverVolumes(command), cg.Create()
 }
 
 // toolError says that a program has run and failed.

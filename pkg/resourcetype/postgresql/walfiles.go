@@ -24,6 +24,8 @@ type controlHead struct {
 	updated          time.Time
 	checkpoint, redo timeline.LSN
 	timeline         uint32
+	// writable is true if the last server had left recovery.
+	writable bool
 }
 
 func readControlHead(dir string) (controlHead, error) {
@@ -35,7 +37,10 @@ func readControlHead(dir string) (controlHead, error) {
 		return controlHead{}, fmt.Errorf("%s/global/pg_control is truncated", dir)
 	}
 	order := binary.NativeEndian
+	const shutDown, inProduction = 1, 6
+	state := order.Uint32(raw[16:])
 	return controlHead{
+		writable:   state == shutDown || state == inProduction,
 		updated:    time.Unix(int64(order.Uint64(raw[24:])), 0),
 		checkpoint: timeline.LSN(order.Uint64(raw[32:])),
 		redo:       timeline.LSN(order.Uint64(raw[40:])),
@@ -50,6 +55,8 @@ type walFiles struct {
 	history     timeline.History
 	control     controlHead
 	segmentSize timeline.LSN
+	// unusedFrom, if not 0, is a position from which the server is known to have stored nothing.
+	unusedFrom timeline.LSN
 }
 
 // openWAL fails if no segment is readable. The caller closes the result.
@@ -60,13 +67,13 @@ func (s *server) openWAL() (*walFiles, error) {
 	if err := errors.Join(errHistory, errControl, s.checkPath()); err != nil {
 		return nil, err
 	}
-	data, err := os.OpenRoot(dir)
+	data, inRoot, err := rootFor(dir, walDir)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = data.Close() }()
 	w := &walFiles{history: history, control: control}
-	if w.root, err = data.OpenRoot(walDir); err != nil {
+	if w.root, err = data.OpenRoot(inRoot); err != nil {
 		return nil, err
 	}
 	header := make([]byte, 64)
@@ -171,6 +178,21 @@ func (w *walFiles) continuesAfter(fork, replayed timeline.LSN) bool {
 		return true
 	}
 	return w.scan(fork, fork+1).End > fork
+}
+
+// wouldErase reports whether writing data would change any byte that is not zero and may be WAL.
+func (w *walFiles) wouldErase(data []byte, at timeline.LSN) bool {
+	if w.unusedFrom != 0 && at >= w.unusedFrom {
+		return false
+	}
+	present := make([]byte, len(data))
+	length, _ := w.readFile(w.history.SegmentAt(at, w.segmentSize), present, at%w.segmentSize)
+	for n, b := range present[:length] {
+		if b != 0 && b != data[n] {
+			return true
+		}
+	}
+	return false
 }
 
 // write stores WAL within one segment, and creates or extends its file as needed.

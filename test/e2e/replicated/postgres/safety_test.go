@@ -184,6 +184,10 @@ func TestDivergedCopyIsPromoted(t *testing.T) {
 		s.awaitShell(host, "! pgrep -x postgres")
 		s.withData(host, pg.RevertToSnapshot)
 	}
+	// Only a snapshot of the whole host also takes back its record of the copy.
+	for _, host := range s.standbys {
+		s.withData(host, "rm /var/lib/quorate/instances/*/type/copy.json*")
+	}
 	s.PowerCut(good)
 	s.quorate("online", pg.Group)
 	s.PowerOn(good)

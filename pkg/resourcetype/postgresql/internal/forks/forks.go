@@ -84,11 +84,25 @@ func Databases(data string) (oids []string, err error) {
 		}
 		return nil
 	})
-	return oids, err
+	return append(oids, inTablespaces(data)...), err
+}
+
+// inTablespaces is Databases for the relations in tablespaces. It only reads names, so it may follow links.
+func inTablespaces(data string) (oids []string) {
+	dirs, _ := filepath.Glob(filepath.Join(data, "pg_tblspc/*/PG_*/*"))
+	for _, dir := range dirs {
+		if found, _ := filepath.Glob(filepath.Join(dir, "*_init")); len(found) > 0 && isNumber(filepath.Base(dir)) {
+			oids = append(oids, filepath.Base(dir))
+		}
+	}
+	return oids
 }
 
 // Save creates a hard link in store for each file that recovery would delete, and returns the names of the links.
 func Save(data, store string) (links []string, err error) {
+	if len(inTablespaces(data)) > 0 { // saving only the others could separate a table from its index
+		return nil, errors.New("some are in a tablespace")
+	}
 	err = eachDatabase(data, func(d database) error {
 		unlogged := d.unlogged()
 		for _, name := range d.names {

@@ -16,7 +16,9 @@ const Forever = LSN(math.MaxUint64)
 const (
 	// VerifiedSuffix says that the promoted server was shown to have every acknowledged write.
 	VerifiedSuffix = " verified"
-	restoredInfix  = " restored "
+	// AlteredSuffix says that the WAL before the promotion may not be what the standbys have received.
+	AlteredSuffix = " altered"
+	restoredInfix = " restored "
 )
 
 // RestoredSuffix says that the timeline began with a restore from a backup at this time.
@@ -37,6 +39,13 @@ func (h History) LastRestore() string {
 		}
 	}
 	return ""
+}
+
+// AlteredSince reports whether a promotion at or after a position has the AlteredSuffix.
+func (h History) AlteredSince(at LSN) bool {
+	return slices.ContainsFunc(h.Promotions, func(p Promotion) bool {
+		return p.At >= at && strings.HasSuffix(p.Mark, AlteredSuffix)
+	})
 }
 
 // Start returns where the history's own timeline begins.

@@ -84,9 +84,22 @@ func align(at LSN) LSN { return (at + 7) &^ 7 }
 
 // Scan reads records until one is invalid or ends at limit or later. from is the end of a record or the start of a page.
 func (l Log) Scan(from, limit LSN) Extent {
+	extent, _ := l.Sum(from, limit)
+	return extent
+}
+
+// Begins reports whether a segment is the first of its log, as after initdb or pg_resetwal.
+func (l Log) Begins(segment LSN) bool {
+	r := l.read(segment)
+	return r.valid && r.previous == 0
+}
+
+// Sum is Scan, and also combines the checksums of the records.
+func (l Log) Sum(from, limit LSN) (_ Extent, sum uint64) {
+	const prime = 1099511628211 // as in FNV-1a
 	at, ok := l.skipContinuation(from)
 	if !ok {
-		return Extent{End: from, Partial: from}
+		return Extent{End: from, Partial: from}, sum
 	}
 	var previous LSN
 	for at < limit {
@@ -94,15 +107,16 @@ func (l Log) Scan(from, limit LSN) Extent {
 		switch {
 		case r.abandoned:
 		case !r.valid:
-			return Extent{End: at, Partial: r.end}
+			return Extent{End: at, Partial: r.end}, sum
 		case !l.follows(r, at, previous):
-			return Extent{End: at, Partial: at}
+			return Extent{End: at, Partial: at}, sum
 		default:
 			previous = r.start
+			sum = (sum ^ uint64(r.crc)) * prime
 		}
 		at = r.end
 	}
-	return Extent{End: at, Partial: at}
+	return Extent{End: at, Partial: at}, sum
 }
 
 // skipContinuation passes the rest of a record that began before a page.
@@ -124,6 +138,7 @@ func (l Log) skipContinuation(at LSN) (LSN, bool) {
 // record is the place of a record. For an invalid one, end is Extent.Partial.
 type record struct {
 	start, end, previous LSN
+	crc                  uint32
 	valid, abandoned     bool
 }
 
@@ -178,7 +193,8 @@ func (l Log) read(at LSN) record {
 	if info, manager := sum.header[16], sum.header[17]; manager == 0 && info&0xf0 == switchRecord {
 		next = (next + l.SegmentSize - 1) &^ (l.SegmentSize - 1)
 	}
-	return record{start: start, end: align(next), previous: LSN(order.Uint64(sum.header[8:])), valid: true}
+	previous := LSN(order.Uint64(sum.header[8:]))
+	return record{start: start, end: align(next), previous: previous, crc: order.Uint32(sum.header[20:]), valid: true}
 }
 
 // checksum collects a record that may span pages. Its CRC covers the body first, and then the header up to the CRC itself.

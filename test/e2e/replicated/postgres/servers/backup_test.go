@@ -164,7 +164,7 @@ func TestRestoreSeveralTimes(t *testing.T) {
 	second := time.Now()
 	a.insert("3")
 	b.restoreTo(first, "1", a, c)
-	each(func(n *node) { n.sh(`test -f "$data.quorate"/before-restore-*/PG_VERSION`) }, a, b, c)
+	each(func(n *node) { n.wantKept(rowsQuery, "1 2 3") }, a, b, c)
 	b.insert("x")
 	b.restartAgent()
 	b.await("no second restore", func(s resourcetype.InstanceState) bool {

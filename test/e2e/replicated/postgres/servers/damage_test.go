@@ -105,7 +105,7 @@ func promoteRevertedCopy(t *testing.T, forced bool) {
 	a.admit(b, c)
 	a.commitRows()
 	each((*node).crash, a, b, c)
-	b.sh(pg.RevertToSnapshot)
+	b.sh(pg.RevertToSnapshot + "; rm -f " + b.stateDir() + "/copy.json*") // as in a snapshot of the whole host
 	b.boot()
 	b.set(func() { b.goal.Forced = forced })
 	b.promote(a, c)

@@ -24,7 +24,6 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/pkg/cgroup"
-	"github.com/quorate/quorate/pkg/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql"
@@ -34,6 +33,7 @@ import (
 func TestMain(m *testing.M) {
 	need.Package(need.Cgroups, need.Binaries, need.Installed("postgresql", "/usr/lib/postgresql/*/bin/postgres"))
 	m.Run()
+	os.RemoveAll(template.dir)
 }
 
 const (
@@ -41,7 +41,7 @@ const (
 	password = `it's "quoted" \ too`
 )
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +52,7 @@ func must(t *testing.T, err error) {
 var binDirectory = os.Getenv("QUORATE_POSTGRESQL_BIN")
 
 // version is that of the programs in binDirectory, or else the newest of Debian's.
-func version(t *testing.T) (v int32) {
+func version(t testing.TB) (v int32) {
 	t.Helper()
 	found, _ := filepath.Glob(cmp.Or(binDirectory, "/usr/lib/postgresql/1[3-8]/bin") + "/postgres")
 	if len(found) == 0 {
@@ -67,7 +67,7 @@ func version(t *testing.T) (v int32) {
 
 // node is one host with its agent.
 type node struct {
-	t       *testing.T
+	t       testing.TB
 	cluster *cluster
 	name    string
 	dir     string
@@ -96,18 +96,24 @@ type cluster struct{ nodes []*node }
 func newCluster(t *testing.T) (a, b, c *node) {
 	t.Helper()
 	t.Parallel()
-	root := cgrouptest.Root(t)
+	nodes := newNodes(t, 3)
+	return nodes[0], nodes[1], nodes[2]
+}
+
+func newNodes(t testing.TB, count int) []*node {
+	t.Helper()
+	root := cgroupRoot(t)
 	top, err := os.MkdirTemp("", "pg") //nolint:usetesting // the path of a socket must be short, and open to the user postgres
 	must(t, err)
 	t.Cleanup(func() { os.RemoveAll(top) })
 	must(t, os.Chmod(top, 0o755))
 	all := &cluster{}
-	for _, name := range []string{"node-a", "node-b", "node-c"} {
+	for _, name := range []string{"node-a", "node-b", "node-c"}[:count] {
 		n := &node{
 			t: t, cluster: all, name: name, dir: filepath.Join(top, name), cgroups: filepath.Join(root, name), wake: make(chan struct{}, 1),
 			kind: postgresql.New(), password: password, goal: resourcetype.Goal{MayRewind: true},
 		}
-		must(t, os.Mkdir(n.dir, 0o755))
+		must(t, os.MkdirAll(n.stateDir(), 0o755))
 		n.spec = v1alpha1.PostgreSQL{
 			Version: version(t), BinDirectory: binDirectory,
 			DataDirectory: filepath.Join(n.dir, "srv", "data"), Port: freePort(t), Clients: []string{"127.0.0.1/32"},
@@ -129,8 +135,10 @@ func newCluster(t *testing.T) (a, b, c *node) {
 			n.finish()
 		}
 	})
-	return all.nodes[0], all.nodes[1], all.nodes[2]
+	return all.nodes
 }
+
+func (n *node) stateDir() string { return filepath.Join(n.dir, "state/instances/1/type") }
 
 // newReplicated returns a primary with the table t, and two standbys that are in sync.
 func newReplicated(t *testing.T) (a, b, c *node) {
@@ -145,7 +153,7 @@ func newReplicated(t *testing.T) (a, b, c *node) {
 
 // freePort reserves a port until the test ends, so that no other test or connection gets it while its server is down.
 // The socket never listens, and so lets a server with SO_REUSEADDR bind the same port.
-func freePort(t *testing.T) int32 {
+func freePort(t testing.TB) int32 {
 	t.Helper()
 	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	must(t, err)
@@ -184,7 +192,7 @@ func (n *node) call() (*postgresql.Type, *resourcetype.Instance, resourcetype.Go
 		Log: funcr.New(func(_, line string) { n.set(func() { n.log = append(n.log, line) }) }, funcr.Options{}),
 	}
 	goal := n.goal
-	goal.StateDir = n.dir
+	goal.StateDir = n.stateDir()
 	for _, p := range n.cluster.nodes {
 		goal.Peers = append(goal.Peers, resourcetype.Peer{
 			Name: p.name, Address: netip.MustParseAddr("127.0.0.1"), Up: true, Required: slices.Contains(n.required, p.name),
@@ -257,12 +265,14 @@ func names(nodes []*node) (all []string) {
 	return all
 }
 
-func (n *node) tryPromote(required ...*node) (err error) {
+func (n *node) tryPromote(required ...*node) error { return n.promoteWithin(patience, required...) }
+
+func (n *node) promoteWithin(limit time.Duration, required ...*node) (err error) {
 	n.down.Store(false)
 	n.exclusively(func() {
 		n.set(func() { n.goal.Promoted, n.goal.Primary, n.required = true, n.name, names(required) })
 		kind, inst, goal := n.call()
-		ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+		ctx, cancel := context.WithTimeout(n.t.Context(), limit)
 		defer cancel()
 		began := time.Now()
 		if err = kind.Promote(ctx, inst, goal); err == nil {
@@ -340,6 +350,8 @@ func (n *node) crash() {
 	n.exclusively(func() {
 		n.down.Store(true)
 		must(n.t, cgroup.At(n.cgroups).Kill(n.t.Context()))
+		kind, inst, goal := n.call()
+		must(n.t, kind.StopInstance(n.t.Context(), inst, goal)) // the agent's background jobs die with the host
 		must(n.t, os.RemoveAll(filepath.Join(n.dir, "run-postgresql")))
 		n.set(func() {
 			n.off, n.kind, n.required, n.goal.Promoted, n.goal.Primary = true, postgresql.New(), nil, false, ""

@@ -134,7 +134,7 @@ func TestDivergedCopiesAreRewoundOnlyWithPermission(t *testing.T) {
 	for i, n := range []*node{a, c} {
 		n.awaitRows("acknowledged new")
 		n.await("ready", isReadyReplica)
-		n.sh(`grep -q doomed "$data.quorate"/discarded/*/*`)
+		n.wantKept(rowsQuery, "acknowledged doomed")
 		if n.inode() != inodes[i] {
 			t.Errorf("%s was cloned instead of rewound", n.name)
 		}
