@@ -163,7 +163,7 @@ func instanceFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked
 	case i.Reason == v1alpha1.InstanceReasonRecordNotStored:
 		f.Next = "check TCP between all nodes on heartbeat.port, and that their state directories are writable; repair the faulty host, or power it off"
 	case i.Reason == v1alpha1.InstanceReasonUnreplicatedData:
-		f.Severity, f.Next = Notice, "save that data before a move, if you need it"
+		f.Severity, f.Next = Notice, "if you need that data after a move or failover, make the change that the message names"
 	case replication.LacksWrites(i):
 		f.Next = "keep the other copies, and check the disk of " + i.Node + "; " + f.Next
 	case i.Role == v1alpha1.RoleSyncing && !writesAtRisk(i):

@@ -161,6 +161,9 @@ func (i *instance) leaveRecovery(ctx context.Context) error {
 		if time.Since(triggered) < 50*time.Millisecond {
 			return false, nil
 		}
+		if !triggered.IsZero() {
+			i.unblockReplay(ctx)
+		}
 		triggered = time.Now()
 		return false, i.trigger() // repeated, because a server that is still starting ignores it
 	})

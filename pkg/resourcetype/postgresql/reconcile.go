@@ -31,6 +31,7 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 		i.watchStandby(ctx, &state)
 		i.reportBlockedRepair(&state)
 		i.reportDamage(&state)
+		i.reportReadiness(&state)
 		i.explain(&state)
 		i.reportMissingWrites(&state)
 		state.Restore = i.keepRestore()

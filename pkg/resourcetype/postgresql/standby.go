@@ -51,6 +51,8 @@ type standbyMemory struct {
 	// probe and refusing belong to watchStandby.
 	probe    periodic
 	refusing replayWatch
+
+	readiness readinessMemory
 }
 
 // standbyStatus is what a standby says about itself. The zero value is one that does not accept connections.
@@ -82,6 +84,7 @@ func (i *instance) observe(ctx context.Context, kind dataKind) (resourcetype.Ins
 	}
 	state.Role = v1alpha1.RoleReplica
 	status := i.queryStandby(ctx)
+	i.standby.readiness.status = status
 	if !status.consistent {
 		if kind == dataRewound {
 			state.Role = v1alpha1.RoleSyncing

@@ -31,8 +31,6 @@ const (
 	unloggedIndex  = "unlogged/index.json"
 	unloggedFormat = 1
 	unloggedPoll   = 15 * time.Second
-	// unloggedShown is the number of tables that the status names.
-	unloggedShown = 5
 )
 
 // cleanShutdown describes the saved files, and the state of the data that they belong to.
@@ -169,10 +167,10 @@ func (s *server) releaseUnlogged() error {
 	return errors.Join(removeIfPresent(s.workPath(unloggedIndex)), os.RemoveAll(s.workPath(unloggedStore)))
 }
 
-// watchUnlogged keeps the names of a primary's unlogged tables up to date for explain.
+// watchUnlogged keeps the names of a primary's unreplicated data up to date for explain.
 func (i *instance) watchUnlogged() {
 	s := *i.server
-	_ = i.primary.unlogged.keepAfter(provisionPause, unloggedPoll, s.reportUnlogged)
+	_ = i.primary.unlogged.keepAfter(provisionPause, unloggedPoll, s.reportUnreplicated)
 }
 
 // eachUnloggedDatabase connects only to the databases that have unlogged relations.
@@ -199,15 +197,12 @@ func (s *server) reportUnlogged() error {
 	var tables []string
 	_ = s.eachUnloggedDatabase(ctx, func(session *wire.Session) error { // the next poll tries again
 		rows, err := session.Rows(ctx, 1, fmt.Sprintf(`SELECT format('%%I.%%s', current_database(), oid::regclass) FROM pg_class
-WHERE relpersistence = 'u' AND relkind = 'r' ORDER BY 1 LIMIT %d`, unloggedShown+1))
+WHERE relpersistence = 'u' AND relkind = 'r' ORDER BY 1 LIMIT %d`, namesShown+1))
 		tables = append(tables, slices.Concat(rows...)...)
 		return err
 	})
-	if len(tables) > unloggedShown {
-		tables = append(tables[:unloggedShown], "and others")
-	}
 	if len(tables) == 0 {
 		return nil
 	}
-	return fmt.Errorf("a move, failover or crash empties the unlogged tables %s; ALTER TABLE ... SET LOGGED replicates a table", strings.Join(tables, ", "))
+	return fmt.Errorf("a move, failover or crash empties the unlogged tables %s; ALTER TABLE ... SET LOGGED replicates a table", listSome(tables))
 }

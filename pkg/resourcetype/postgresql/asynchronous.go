@@ -1,0 +1,32 @@
+package postgresql
+
+import "fmt"
+
+// asynchronousQuery names the settings under which a commit does not wait until the standbys have stored it. That is
+// the default for subscriptions, whose publisher then forgets rows that a failover can lose.
+const asynchronousQuery = `SELECT name FROM (
+	SELECT format('the subscription %I in %I', subname, datname), subsynccommit
+	FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
+	UNION ALL
+	SELECT CASE WHEN setrole = 0 AND setdatabase = 0 THEN 'all roles'
+		ELSE concat_ws(' in ', 'the role ' || quote_ident(rolname), 'the database ' || quote_ident(datname)) END,
+		split_part(setting, '=', 2)
+	FROM pg_db_role_setting LEFT JOIN pg_roles r ON r.oid = setrole LEFT JOIN pg_database d ON d.oid = setdatabase,
+		unnest(setconfig) setting
+	WHERE starts_with(setting, 'synchronous_commit=')
+) found (name, level) WHERE lower(level) NOT IN ('on', 'true', 'yes', '1', 'remote_apply') ORDER BY 1`
+
+// reportUnreplicated returns an error that names the data of a primary that a failover can lose, if there is any.
+func (s *server) reportUnreplicated() error {
+	unlogged := s.reportUnlogged()
+	names := s.queryNames(asynchronousQuery)
+	if len(names) == 0 {
+		return unlogged
+	}
+	err := fmt.Errorf("a failover can lose commits of %s; set synchronous_commit to on with "+
+		"ALTER SUBSCRIPTION, ALTER ROLE or ALTER DATABASE", listSome(names))
+	if unlogged != nil {
+		return fmt.Errorf("%w. Also, %w", err, unlogged)
+	}
+	return err
+}
