@@ -46,8 +46,15 @@ func TestReader(t *testing.T) {
 		&v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: v1alpha1.NodeSpec{ClusterName: "demo"}},
 		&v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{Name: "x"}, Spec: v1alpha1.NodeSpec{ClusterName: "other"}},
 		&v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "g"}, Spec: v1alpha1.ResourceGroupSpec{ClusterName: "demo"}},
-		&v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "r"}, Spec: v1alpha1.ResourceSpec{GroupName: "g"}},
-		&v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "orphan"}, Spec: v1alpha1.ResourceSpec{GroupName: "none"}},
+		&v1alpha1.Resource{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "r"}, Spec: v1alpha1.ResourceSpec{GroupName: "g"},
+			Status: v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline},
+		},
+		&v1alpha1.Resource{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "unseen"}, Spec: v1alpha1.ResourceSpec{GroupName: "g"},
+		},
+		&v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "orphan"}, Spec: v1alpha1.ResourceSpec{GroupName: "none"},
+			Status: v1alpha1.ResourceStatus{State: v1alpha1.ResourceOffline}},
 		lease,
 	).WithInterceptorFuncs(interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 		if _, is := o.(*coordinationv1.Lease); is && forbidden {
