@@ -13,7 +13,21 @@ server_tests() {
     ./test/e2e/replicated/postgres/servers
 }
 
-stage_postgres_servers() { server_tests; }
+# next_postgresql installs a newer major version for the upgrade tests, which skip without it. Debian has only one.
+# It is outside the tool cache, because the user postgres has to read it.
+next_postgresql() {
+  local prefix=/var/cache/quorate-postgresql-18
+  [ -z "${QUORATE_POSTGRESQL_NEXT_BIN:-}" ] && command -v micromamba >/dev/null || return 0
+  [ -x "$prefix/bin/pg_upgrade" ] ||
+    "${as_root[@]}" "$(command -v micromamba)" create --yes --quiet --prefix "$prefix" \
+      --override-channels --channel conda-forge postgresql=18
+  export QUORATE_POSTGRESQL_NEXT_BIN=$prefix/bin
+}
+
+stage_postgres_servers() {
+  next_postgresql
+  server_tests
+}
 
 # Without synchronous replication, or without the comparison before a promotion, a failover must lose a commit.
 stage_postgres_mutants() { required=TestMutation server_tests -tags "$MUTANT_TAGS" -run '^TestMutation$'; }

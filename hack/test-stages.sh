@@ -190,7 +190,7 @@ stage_workloads() { each_below ./test/e2e/workloads; }
 # replicated:PART runs the packages below test/e2e/replicated/PART.
 stage_replicated() { each_below "./test/e2e/replicated/$1"; }
 
-stage_postgres_lab() { go_test ./test/e2e/replicated/postgres -skip '^TestDataSafety$'; }
+stage_postgres_lab() { next_postgresql && go_test ./test/e2e/replicated/postgres -skip '^TestDataSafety$'; }
 
 stage_data_safety_directed() { go_test ./test/e2e/replicated/postgres/servers -run '^Test(Damage|Archive|Restore|Diverged|PromotionUses)'; }
 

@@ -166,7 +166,7 @@ func makeItemDir(item Item) error {
 func (s Store) complete(entry Entry) (Entry, error) {
 	entry.State = Complete
 	for _, item := range entry.Items {
-		entry.Bytes += changedBytes(item.Location, "")
+		entry.Bytes += Size(item.Location)
 	}
 	return entry, s.write(entry)
 }

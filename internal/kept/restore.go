@@ -44,7 +44,7 @@ func (s Store) replace(ctx context.Context, id string, items []Item) (Entry, err
 			return Entry{}, err
 		}
 		defer func() { _ = RemoveTree(staged) }()
-		if err := (&treeCopy{from: item.Location, to: staged}).run(ctx); err != nil {
+		if err := item.CopyTo(ctx, staged); err != nil {
 			return Entry{}, err
 		}
 	}
@@ -61,6 +61,11 @@ func (s Store) replace(ctx context.Context, id string, items []Item) (Entry, err
 		}
 	}
 	return replaced, nil
+}
+
+// CopyTo copies the item to a new path.
+func (i Item) CopyTo(ctx context.Context, path string) error {
+	return (&treeCopy{from: i.Location, to: path}).run(ctx)
 }
 
 // RestoreTo copies an entry to a new path, and returns where each item is. A single item becomes that path. Several

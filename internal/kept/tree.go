@@ -243,6 +243,9 @@ func looksEqual(info fs.FileInfo, path string) bool {
 	return sameAccess && info.Size() == other.Size() && info.ModTime().Equal(other.ModTime())
 }
 
+// Size returns the size of the files at a path.
+func Size(path string) int64 { return changedBytes(path, "") }
+
 // changedBytes returns the size of the files at root that look different in earlier, which may be "".
 func changedBytes(root, earlier string) (total int64) {
 	_ = filepath.Walk(root, func(path string, info fs.FileInfo, _ error) error {

@@ -2,6 +2,7 @@
 package restore
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"time"
@@ -14,6 +15,15 @@ const otherDatabase = "/other-database"
 
 var format = regexp.MustCompile(`^([A-Za-z0-9]{1,32})/([^/]+)(` + otherDatabase + `)?$`)
 
+// Change is a change of the major version, which takes the place of a request's target.
+type Change string
+
+// Changes. Older agents refuse them as invalid times.
+const (
+	Upgrade  Change = "upgrade"
+	Rollback Change = "rollback"
+)
+
 // Request is the value of v1alpha1.PrepareRestoreAnnotation after the node's name.
 type Request struct {
 	ID string
@@ -21,6 +31,8 @@ type Request struct {
 	Time time.Time
 	// OtherDatabase accepts a backup that is not of the resource's present database.
 	OtherDatabase bool
+	// Change is empty for a restore from a backup.
+	Change Change
 }
 
 // Parse reads a request.
@@ -28,6 +40,9 @@ func Parse(text string) (Request, error) {
 	match := format.FindStringSubmatch(text)
 	if match == nil {
 		return Request{}, fmt.Errorf("%.100q is not a request to restore: use kubectl quorate restore-database", text)
+	}
+	if change := Change(match[2]); change == Upgrade || change == Rollback {
+		return Request{ID: match[1], Change: change}, nil
 	}
 	at, err := ParseTarget(match[2])
 	return Request{ID: match[1], Time: at, OtherDatabase: match[3] != ""}, err
@@ -57,7 +72,7 @@ func (r Request) Target() string {
 }
 
 func (r Request) String() string {
-	text := r.ID + "/" + r.Target()
+	text := r.ID + "/" + cmp.Or(string(r.Change), r.Target())
 	if r.OtherDatabase {
 		text += otherDatabase
 	}

@@ -21,6 +21,7 @@ func TestTargets(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add("AB12/latest")
+	f.Add("AB12/upgrade")
 	f.Add("AB12/2026-05-01T12:00:00.25+02:00/other-database")
 	f.Fuzz(func(t *testing.T, text string) {
 		request, err := Parse(text)

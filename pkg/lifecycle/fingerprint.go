@@ -29,7 +29,7 @@ var tunable = map[string][]string{
 	"genericApplication": {"stop", "health"},
 	"container":          {"stop", "looksAlive", "isAlive", "pullPolicy"},
 	"fileShare":          {"clients", "subdirectories", "dfsRoot", "dfsLinks", "smb", "nfs"},
-	"postgreSQL":         {"network", "clients", "users", "databases", "parameters", "binDirectory", "accessRules", "tls", "minSynchronousStandbys", "restore"},
+	"postgreSQL":         {"version", "network", "clients", "users", "databases", "parameters", "binDirectory", "accessRules", "tls", "minSynchronousStandbys", "restore"},
 	"networkName":        {"service"},
 	"networkName.dns":    {"ttl", "required", "tsigSecretRef", "kerberos"},
 	// The members of a balancer agree on these among themselves.

@@ -101,6 +101,7 @@ func (i *instance) runCopy(src *source, r repair, work func(*copyJob, context.Co
 	ctx, cancel := context.WithCancel(context.Background())
 	job := &copyJob{server: *i.server, goal: i.goal, src: src, repair: r, cancel: cancel, done: make(chan struct{})}
 	job.ledger, job.book = &i.ledger, &i.notes
+	job.useVersion(src.Version)
 	job.inst = new(*i.inst)
 	job.inst.Progress = nil // it belongs to the call, which ends first
 	i.copying = job

@@ -28,6 +28,7 @@ func TestFrozenNames(t *testing.T) {
 		rewindingMark, rewoundMark, claimPrefix, identityFile, savedAccessFile, stateFile, turnFile,
 	})
 	frozen.Unchanged(t, "wire/postgresql-requests.json", []string{requestDescribe, requestCheckpoint, requestRestart})
+	frozen.Unchanged(t, "state/postgresql-upgrade-names.json", []string{programsPrefix, upgradeKey, requestVersion})
 	operations := []walOperation{walPosition, walVerify, walRead, walArchive}
 	frozen.Unchanged(t, "wire/postgresql-wal-operations.json", operations)
 	frozen.Unchanged(t, "wire/postgresql-repair-operations.json", []walOperation{walCompare, walLayout, walPages})

@@ -78,6 +78,8 @@ type server struct {
 	inst  *resourcetype.Instance
 	spec  *v1alpha1.PostgreSQL
 	state runState
+	// wanted is the operator's spec if useVersion has changed spec.
+	wanted *v1alpha1.PostgreSQL
 	// covered are the volumes that the programs of a staged server must not see.
 	covered []volume
 }
@@ -117,6 +119,8 @@ type memory struct {
 	// usedVolumes are those of the running server.
 	usedVolumes  []volume
 	verification verifyMemory
+	// replacedTimeline is that of the data before a change of version.
+	replacedTimeline uint32
 	// missingWrites explains a refused promotion.
 	missingWrites string
 	archive       archiveMemory
@@ -149,7 +153,9 @@ func newServer(inst *resourcetype.Instance) (*server, error) {
 		return nil, err
 	}
 	s := &server{inst: inst, spec: spec}
-	return s, s.loadState()
+	err = s.loadState()
+	s.useDataVersion()
+	return s, err
 }
 
 func (t *Type) newInstance(inst *resourcetype.Instance, goal resourcetype.Goal) (*instance, error) {

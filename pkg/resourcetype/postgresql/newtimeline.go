@@ -27,7 +27,7 @@ func (i *instance) skipUsedTimelines(ctx context.Context) string {
 		return ""
 	}
 	history, _ := readHistory(i.spec.DataDirectory)
-	used := history.Timeline
+	used := max(history.Timeline, i.replacedTimeline)
 	for _, answer := range i.askAll(ctx, &i.goal, outOfSyncWait, walTail{}) {
 		used = max(used, answer.Timeline)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/internal/restore"
 	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -38,6 +39,9 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 	}
 	if err := i.cancelCopy(ctx); err != nil {
 		return err
+	}
+	if request, _ := restore.Parse(goal.PrepareRestore); goal.ApplyRestore && request.Change != "" {
+		return t.changeVersion(ctx, i)
 	}
 	if !i.running() || !i.state.Promoted {
 		if err := i.prepareData(ctx); err != nil {

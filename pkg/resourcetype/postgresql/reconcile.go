@@ -32,6 +32,7 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 		i.reportBlockedRepair(&state)
 		i.reportDamage(&state)
 		i.reportReadiness(&state)
+		i.reportVersion()
 		i.explain(&state)
 		i.reportMissingWrites(&state)
 		state.Restore = i.keepRestore()

@@ -79,7 +79,7 @@ func (i *instance) keepRestore() *v1alpha1.RestoreStatus {
 func (j *restoreJob) currentStatus() *v1alpha1.RestoreStatus {
 	if status := j.status.Load(); status != nil && status.Phase == v1alpha1.RestorePrepared && j.history.Timeline != 0 {
 		if now, _ := readHistory(j.live.spec.DataDirectory); now.Timeline > j.history.Timeline {
-			j.report(v1alpha1.RestoreFailed, "the database has had a new primary since the restore began: run the restore again")
+			j.report(v1alpha1.RestoreFailed, "the database has had a new primary since the command began: run it again")
 		}
 	}
 	return j.status.Load()
@@ -107,13 +107,23 @@ func (j *restoreJob) run(ctx context.Context) {
 		j.report(v1alpha1.RestoreApplied, "")
 		return
 	}
-	if err == nil {
+	switch {
+	case err != nil:
+	case j.request.Change == restore.Upgrade:
+		err = j.prepareUpgrade(ctx)
+	case j.request.Change == restore.Rollback:
+		err = j.prepareRollback(ctx)
+	default:
 		err = j.prepare(ctx)
 	}
 	if err != nil {
-		j.live.inst.Log.Error(err, "Failed to prepare a restore; the data is unchanged")
-		j.report(v1alpha1.RestoreFailed, errors.Join(err, j.clean()).Error())
+		j.fail(err)
 	}
+}
+
+func (j *restoreJob) fail(err error) {
+	j.live.inst.Log.Error(err, "Failed to prepare a restore or upgrade; the data is unchanged")
+	j.report(v1alpha1.RestoreFailed, errors.Join(err, j.clean()).Error())
 }
 
 // clean removes the processes and files of an earlier attempt.
@@ -159,24 +169,31 @@ func (i *instance) applyRestore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := i.installStage(ctx, restoredCopy, i.keptStore(&i.goal), beforeRestore); err != nil {
+	if err := i.installRestore(ctx, beforeRestore, notes{Archived: start, Restore: status.ID}); err != nil {
 		return err
 	}
-	i.starts, i.failedCopy = startHistory{}, copyFailure{}
-	i.notes.update(i.server, func(n *notes) { *n = notes{Archived: start, Restore: status.ID} })
 	job.report(v1alpha1.RestoreApplied, status.Message)
 	return nil
 }
 
+func (i *instance) installRestore(ctx context.Context, replaced kept.Request, fresh notes) error {
+	if err := i.installStage(ctx, restoredCopy, i.keptStore(&i.goal), replaced); err != nil {
+		return err
+	}
+	i.starts, i.failedCopy = startHistory{}, copyFailure{}
+	i.notes.update(i.server, func(n *notes) { *n = fresh })
+	return nil
+}
+
 // beforeRestore never expires: no verification can show that the writes after the target time are unwanted.
-var beforeRestore = kept.Request{Reason: "before a restore from a backup", Hold: true}
+var beforeRestore = kept.Request{Reason: "before a restore or a change of version", Hold: true}
 
 // followRestore replaces a standby's data with that of a restored primary.
 func (i *instance) followRestore(ctx context.Context, state resourcetype.InstanceState, src *source) (resourcetype.InstanceState, error) {
 	if err := i.vacate(ctx, beforeRestore); err != nil {
 		return state, err
 	}
-	return i.beginCopyJob(state, src, repair{why: "the primary was restored from a backup"})
+	return i.beginCopyJob(state, src, repair{why: "the primary was restored or upgraded"})
 }
 
 // guardData prepares a running server for backups and restores, once. It saves the identifier by which a restore recognises this
@@ -186,7 +203,7 @@ func (i *instance) guardData() {
 		return
 	}
 	id, err := systemID(i.spec.DataDirectory)
-	if err != nil || i.lockAutoConf() != nil {
+	if err != nil || i.lockAutoConf() != nil || i.rememberPrograms() != nil {
 		return
 	}
 	i.guarded = true
@@ -201,8 +218,9 @@ func (i *instance) guardData() {
 	}()
 }
 
-// predates reports whether the data does not come from the primary's last restore.
+// predates reports whether the data does not come from the primary's last restore or upgrade.
 func (s *server) predates(src *source) bool {
 	own, _ := readHistory(s.spec.DataDirectory)
-	return own.LastRestore() != src.history.LastRestore()
+	id, _ := systemID(s.spec.DataDirectory)
+	return id != src.SystemID || own.LastRestore() != src.history.LastRestore()
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/lineage"
@@ -45,6 +46,8 @@ type description struct {
 	History  string `json:"history"`
 	// Access is missing from older agents.
 	Access accessDescription `json:"access,omitzero"`
+	// Version is the major version of the data. Older agents leave it out.
+	Version int32 `json:"version,omitempty"`
 	// OldestTimeline and OldestWAL are the earliest from which a standby can catch up.
 	OldestTimeline uint32       `json:"oldestTimeline"`
 	OldestWAL      timeline.LSN `json:"oldestWAL"`
@@ -64,6 +67,9 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 	}
 	if string(request) == requestNewSlot {
 		return nil, replaceSlot(ctx, inst, from)
+	}
+	if version, asked := strings.CutPrefix(string(request), requestVersion); asked {
+		return nil, checkVersion(inst, version)
 	}
 	if string(request) == requestRestart {
 		return nil, t.grantRestart(ctx, inst, goal, from)
@@ -108,7 +114,7 @@ func (s *server) describe() (description, error) {
 		return description{}, err
 	}
 	d := description{SystemID: id, Port: s.state.Port, Password: s.state.Password, Timeline: history.Timeline, History: history.Text}
-	d.Access = s.describeAccess()
+	d.Access, d.Version = s.describeAccess(), s.spec.Version
 	// A standby fetches the history file of every later timeline, whether that is an ancestor or not.
 	for d.OldestTimeline = d.Timeline; exists(filepath.Join(dir, walDir, timeline.FileName(d.OldestTimeline))); {
 		d.OldestTimeline--

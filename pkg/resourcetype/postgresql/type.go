@@ -161,7 +161,9 @@ func (t *Type) Check(_ context.Context, raw json.RawMessage) []resourcetype.Prob
 	if err != nil {
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonInvalidSpec, Message: err.Error()}}
 	}
-	if err := checkInstalled(spec); err != nil {
+	s := &server{spec: spec}
+	s.useDataVersion()
+	if err := checkInstalled(s.spec); err != nil {
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonToolMissing, Object: pgconf.BinDir(spec), Message: err.Error()}}
 	}
 	return nil

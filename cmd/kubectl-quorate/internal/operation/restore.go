@@ -42,26 +42,32 @@ func RestoreDatabase(o *snapshot.Objects, res *v1alpha1.Resource, node, user str
 	}
 	p.Loses = []string{fmt.Sprintf("restoring %s on %s undoes %s; each host keeps its present data in %s.quorate",
 		t.name(), node, lost, snapshot.InEffect(res).Spec.PostgreSQL.DataDirectory)}
-	r := &restoration{promotion: promotion{target: t}, id: wanted.ID, user: user}
+	p.Note = "the database runs as it is until the backup is restored; its group then starts on " + node
+	t.requestRestore(p, wanted, user, "Take a new base backup.", now)
+	return p, nil
+}
+
+// requestRestore makes the plan prepare and confirm a copy that replaces the data. done is the advice after a success.
+func (t *target) requestRestore(p *Plan, wanted restore.Request, user, done string, now time.Time) {
+	res, node := t.res, t.instance.Node
+	r := &restoration{promotion: promotion{target: t}, id: wanted.ID, user: user, change: wanted.Change}
 	p.request([]request{{res, v1alpha1.PrepareRestoreAnnotation, node + "/" + wanted.String()}}, r.progress)
 	follow := p.follow
 	p.follow = func(ctx context.Context, api client.Client, a await.Waiter) error {
 		err := follow(ctx, api, a)
 		switch {
 		case err == nil:
-			_, err = io.WriteString(a.Out, "Take a new base backup. Once you have checked the data, delete the directories before-restore-* on the hosts.\n")
+			_, err = io.WriteString(a.Out, done+" Each host keeps its former data: see quorate-agent kept list.\n")
 		case len(r.consents) == 0:
-			err = fmt.Errorf("%w\nThe restored copy was never confirmed, so it cannot replace the data", err)
+			err = fmt.Errorf("%w\nThe new copy was never confirmed, so it cannot replace the data", err)
 		}
 		return errors.Join(err, withdraw(ctx, api, r.consents))
 	}
-	p.Note = "the database runs as it is until the backup is restored; its group then starts on " + node
 	if t.instance.Fit {
 		p.events[0].Objects.Groups = collect(Move(t.group, node, now).after).Groups
 	}
 	p.expected = func(a whatif.Action) bool { return a.Group == snapshot.Key(t.group).String() }
 	p.needs = append(p.needs, AccessTo("patch", t.group))
-	return p, nil
 }
 
 // restoreNode prefers a fit replica, which spares the primary the load, and then any node that could take the group.
@@ -98,7 +104,7 @@ func (t *target) checkRestore(wanted restore.Request, now time.Time) error {
 	switch spec := snapshot.InEffect(t.res).Spec.PostgreSQL; {
 	case spec == nil:
 		return fmt.Errorf("%s is not of the type PostgreSQL", t.name())
-	case spec.Restore == nil:
+	case spec.Restore == nil && wanted.Change == "":
 		return fmt.Errorf("%s has no accepted spec.postgreSQL.restore: add the commands that read your backups", t.name())
 	case wanted.Time.After(now):
 		return fmt.Errorf("%s is in the future: check the time zone, or use --to %s", wanted.Target(), restore.Latest)
@@ -107,7 +113,7 @@ func (t *target) checkRestore(wanted restore.Request, now time.Time) error {
 	case t.unavailable():
 		return fmt.Errorf("%s is down, paused, drained or in maintenance: resume it, or choose another --node", t.instance.Node)
 	case t.res.Annotations[v1alpha1.PrepareRestoreAnnotation] != "":
-		return fmt.Errorf("another restore of %s has been requested: wait for it, or cancel it with kubectl annotate resources.quorate.io/%s -n %s %s-",
+		return fmt.Errorf("another restore or upgrade of %s has been requested: wait for it, or cancel it with kubectl annotate resources.quorate.io/%s -n %s %s-",
 			t.name(), t.res.Name, t.res.Namespace, v1alpha1.PrepareRestoreAnnotation)
 	}
 	return nil
@@ -117,6 +123,7 @@ func (t *target) checkRestore(wanted restore.Request, now time.Time) error {
 type restoration struct {
 	promotion
 	id, user string
+	change   restore.Change
 	// consents are the forced promotions that have been requested. Each names one version of the record.
 	consents []request
 }
@@ -150,6 +157,11 @@ func (r *restoration) advance(ctx context.Context, api client.Client, now *targe
 	case v1alpha1.RestoreFailed:
 		st.Text, st.Final = st.Text+". No data was changed", true
 	case v1alpha1.RestorePrepared:
+		// A consent overrides the record, so an upgrade gets it only for a record that names this node as the primary.
+		if r.change == restore.Upgrade && now.instance.Primary != node {
+			st.Text, st.Final = "the group has moved: run the upgrade again", true
+			return nil
+		}
 		consent := request{now.res, v1alpha1.ForcePromotionAnnotation, node + "/" + restore.Version(now.instance.RecordVersion, r.id) + "/" + r.user}
 		if now.res.Annotations[consent.annotation] != consent.value {
 			r.consents = append(r.consents, consent)
