@@ -294,7 +294,7 @@ func checkEdit(c *cell) {
 	c.Must(err)
 	c.Patch(&v1alpha1.Resource{ObjectMeta: c.meta("")}, `{"spec": `+string(parameters)+`}`)
 	for _, node := range nodes {
-		c.await("status reports the copy", c.prints([]string{"status"}, c.name, node, "left running"))
+		c.await("status reports the copy", c.prints([]string{"status", "-o", "wide"}, c.name, node, "left running"))
 	}
 	time.Sleep(c.bed.settle)
 	own.onAll(nodes, c.stray.symptom)
