@@ -157,7 +157,7 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 	case lifecycle.OpReserve:
 		return g.reserve(ctx, t, inst, result)
 	case lifecycle.OpOnline:
-		return g.online(ctx, t, inst, found)
+		return g.cameOnline(a.UID, g.online(ctx, t, inst, found))
 	case lifecycle.OpOffline:
 		if err := g.awaitApplications(ctx, inst); err != nil {
 			return err

@@ -35,6 +35,31 @@ type Checkpointer interface {
 	Stopped(ctx context.Context, uid string, wait bool)
 }
 
+// CheckpointAdviser is a Checkpointer that remembers with which files a resource has worked. Its methods do not block.
+type CheckpointAdviser interface {
+	// Started is called when a resource has come online.
+	Started(uid string)
+	// Advice says how to undo the changes that may have made the resource fail, or returns "".
+	Advice(uid string) string
+}
+
+// cameOnline completes an Online that has ended with err.
+func (g *group) cameOnline(uid string, err error) error {
+	if adviser, ok := g.checkpointer().(CheckpointAdviser); ok && err == nil {
+		adviser.Started(uid)
+	}
+	return err
+}
+
+func (g *group) withCheckpointAdvice(uid, message string) string {
+	if adviser, ok := g.checkpointer().(CheckpointAdviser); ok {
+		if advice := adviser.Advice(uid); advice != "" {
+			return message + "; " + advice
+		}
+	}
+	return message
+}
+
 // noCheckpoints is the Checkpointer of a monitor that has none.
 type noCheckpoints struct{}
 

@@ -83,7 +83,7 @@ func (g *group) withOutput(inst *resourcetype.Instance, failure error) error {
 		return failure
 	}
 	attempt, shown := g.attemptOf(inst.Resource.UID)
-	message := failure.Error()
+	message := g.withCheckpointAdvice(inst.Resource.UID, failure.Error())
 	// A promotable type quotes its log for the status of its standbys, and that can include earlier attempts.
 	cause, _, _ := strings.Cut(message, outputIntro)
 	excerpt := g.excerpt(inst, attempt, min(outputBytes, messageBytes-len(cause)-len(outputIntro)))

@@ -36,6 +36,10 @@ func TestFrozenCheckpoints(t *testing.T) {
 	})
 }
 
+func TestFrozenWorkingVersion(t *testing.T) {
+	frozenHeader(t, "wire/checkpoint-working.json", func(h *workingHeader) { h.Kind = workingKind })
+}
+
 func FuzzUnpack(f *testing.F) {
 	f.Add([]byte(`{"format":1,"kind":"push"}` + "\ncontent"))
 	f.Fuzz(func(t *testing.T, raw []byte) {

@@ -42,7 +42,7 @@ func (w *worker) checkNothingLost(files *archive.Archive) error {
 			vacant[0], w.acceptCommand(last.String()))
 	}
 	if data, err := w.file.Data(); err == nil {
-		if _, err := backUp(w.service.dir, w.want.id, backupSaved, data); err != nil {
+		if err := w.setSaveAside(data); err != nil {
 			return err
 		}
 	}

@@ -49,7 +49,7 @@ func TestOperatorAcceptsAnEmptiedPath(t *testing.T) {
 	a.Configure(app, &monitor.Checkpoints{Paths: []string{p.dir}, Accept: "1.1"})
 	p.skipped.Add(int64(retryInterval))
 	p.awaitState(a, v1alpha1.CheckpointSaved, "")
-	if kept := p.backups(a, backupSaved); kept != "first" {
+	if kept := p.backups(a, keptSave); kept != "first" {
 		t.Errorf("the backup has %q", kept)
 	}
 }

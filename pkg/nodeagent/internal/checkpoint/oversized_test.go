@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 )
 
-func TestOversizedFileIsNeitherCutNorOverwritten(t *testing.T) {
+func TestOversizedFileIsNeitherCutNorLost(t *testing.T) {
 	p, a, b := newPair(t)
 	must(t, p.start(a))
 	p.awaitState(a, v1alpha1.CheckpointSaved, "")
@@ -28,11 +28,10 @@ func TestOversizedFileIsNeitherCutNorOverwritten(t *testing.T) {
 	p.write("changed on b")
 	p.stop(b, "changed on b")
 	grow() // as a has left it
-	if err := p.start(a); !errors.Is(err, archive.ErrTooLarge) {
-		t.Errorf("the start without a backup returned %v", err)
-	}
-	if got, err := os.ReadFile(p.dir + "/conf"); string(got) != large {
-		t.Errorf("the old owner's file has %d bytes (%v)", len(got), err)
+	must(t, p.start(a))
+	p.want("changed on b")
+	if got := p.backups(a, keptLocal); got != large {
+		t.Errorf("%d bytes of the old owner's file are kept", len(got))
 	}
 }
 

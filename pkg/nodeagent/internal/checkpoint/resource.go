@@ -36,6 +36,8 @@ type resource struct {
 	start      *startRequest
 	stop       *stopRequest
 	report     report
+	// onlineAt is when the resource came online or was adopted, and 0 while it is not online.
+	onlineAt time.Duration
 }
 
 type startRequest struct {
@@ -46,6 +48,8 @@ type startRequest struct {
 type stopRequest struct {
 	view model.ViewID
 	done chan struct{}
+	// orderly is set for the graceful stop of a resource that was online.
+	orderly bool
 }
 
 // resource returns the entry of a resource, and creates it if necessary. The caller holds s.mu.
@@ -107,6 +111,7 @@ func (s *Service) Adopted(inst *resourcetype.Instance, unfinished bool) error {
 		return errors.New("the agent restarted during the start, so the checkpoint may not be restored yet")
 	}
 	r.running = true
+	r.onlineAt = s.cfg.Now()
 	if w := s.workers[inst.Resource.UID]; w != nil {
 		w.wakeUp()
 	}
@@ -160,6 +165,8 @@ func (s *Service) Stopped(ctx context.Context, uid string, wait bool) {
 	saves := r != nil && r.running && len(r.roots) > 0
 	if r != nil {
 		r.running = false
+		request.orderly = wait && r.onlineAt != 0
+		r.onlineAt = 0
 		if r.inactive == "" && s.workers[uid] == nil {
 			delete(s.resources, uid)
 		}

@@ -5,8 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-
-	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 )
 
 // start advances the start that the monitor waits for, if there is one.
@@ -41,7 +39,12 @@ func (w *worker) start() {
 	}
 	restored, err := w.restore(decision.Restore)
 	if err == nil {
-		w.beginSaving(!restored || !decision.Restore)
+		restoredFrom := ""
+		if restored && decision.Restore {
+			restoredFrom = w.machine.Replica().Head.Digest
+		}
+		w.beginSaving(restoredFrom == "")
+		w.beginTrial(restoredFrom)
 		w.finishStart(nil)
 		return
 	}
@@ -79,8 +82,8 @@ func (w *worker) restore(all bool) (restored bool, err error) {
 		return false, nil
 	}
 	if all {
-		if err := w.backUpLocalFiles(); err != nil {
-			return false, fmt.Errorf("backing up this host's own files first: %w", err)
+		if err := w.setLocalFilesAside(); err != nil {
+			return false, fmt.Errorf("setting this host's own files aside: %w", err)
 		}
 	}
 	if err := w.machine.BeginRestore(); err != nil {
@@ -97,23 +100,6 @@ func (w *worker) restore(all bool) (restored bool, err error) {
 func errorIf(matters bool, err error) error {
 	if !matters {
 		return nil
-	}
-	return err
-}
-
-// backUpLocalFiles keeps the host's files, unless they are what the cluster has or has started from.
-func (w *worker) backUpLocalFiles() error {
-	local, data, err := w.read()
-	if err != nil {
-		return err
-	}
-	replica := w.machine.Replica()
-	if digest := archive.Digest(data); len(local.Entries) == 0 || digest == replica.Head.Digest || digest == replica.HandedOver {
-		return nil
-	}
-	file, err := backUp(w.service.dir, w.want.id, backupLocal, data)
-	if err == nil {
-		w.log().Info("The host's files differ from the checkpoint; keeping a backup of them", "backup", file)
 	}
 	return err
 }

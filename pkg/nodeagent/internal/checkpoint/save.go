@@ -71,7 +71,7 @@ func (w *worker) beginSaving(keepPrevious bool) {
 	if !keepPrevious || err != nil || head.Digest == w.machine.Replica().Head.Digest {
 		return
 	}
-	if _, err := backUp(w.service.dir, w.want.id, backupSaved, previous); err != nil {
+	if err := w.setSaveAside(previous); err != nil {
 		w.log().Error(err, "Failed to back up the save that the host's newer files replace")
 	}
 }
@@ -82,6 +82,10 @@ func (w *worker) poll() {
 	if !w.machine.Owner() {
 		if w.machine.Adopt(w.want.epoch); w.machine.Owner() {
 			w.beginSaving(true)
+			// The files may have changed since the start, so they must not displace a version that is known to work.
+			if w.lastWorking.Load() == nil {
+				w.beginTrial("")
+			}
 		}
 		return
 	}

@@ -152,6 +152,10 @@ func (s *Service) Receive(from model.NodeID, key string, raw []byte) {
 		s.cfg.Log.V(1).Info("Ignoring an invalid checkpoint message", "node", from, "error", err)
 		return
 	}
+	if msg.Kind == workingKind {
+		s.receiveWorking(uid, raw)
+		return
+	}
 	msg.Data = data
 	s.mu.Lock()
 	w := s.worker(uid)

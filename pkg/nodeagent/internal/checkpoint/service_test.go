@@ -20,7 +20,6 @@ import (
 	"github.com/quorate/quorate/pkg/metrics/metricstest"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/quorum"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -148,15 +147,15 @@ func (p *pair) awaitState(s *Service, want v1alpha1.CheckpointState, message str
 	})
 }
 
-func (p *pair) backups(s *Service, kind backupKind) (contents string) {
-	files, _ := filepath.Glob(filepath.Join(s.dir, backupDir, "demo_app", string(kind)+"-*.tar"))
-	for _, file := range files {
-		raw, err := os.ReadFile(file)
-		must(p.t, err)
-		a, err := archive.Decode(raw)
-		must(p.t, err)
-		for _, e := range a.Entries {
-			contents += string(e.Data)
+// backups returns the contents of the kept entries that have the reason.
+func (p *pair) backups(s *Service, reason string) (contents string) {
+	entries, err := s.store(app.UID, "").List()
+	must(p.t, err)
+	for _, e := range entries {
+		if e.Reason == reason {
+			raw, err := os.ReadFile(e.Items[0].Location + "/conf")
+			must(p.t, err)
+			contents += string(raw)
 		}
 	}
 	return contents
@@ -175,8 +174,11 @@ func TestMoveKeepsABackup(t *testing.T) {
 	p.write("final") // as a has left them
 	must(t, p.start(a))
 	p.want("changed on b")
-	if onA, onB := p.backups(a, backupLocal), p.backups(b, backupLocal); onA != "" || onB != "files of b" {
+	if onA, onB := p.backups(a, keptLocal), p.backups(b, keptLocal); onA != "" || onB != "files of b" {
 		t.Errorf("backups %q on a and %q on b", onA, onB)
+	}
+	if kept := p.backups(a, keptHandedOver); kept != "final" {
+		t.Errorf("the earlier version on a is %q", kept)
 	}
 }
 
@@ -189,7 +191,7 @@ func TestRestartKeepsLocalChanges(t *testing.T) {
 	must(t, p.start(a))
 	p.want("edited offline")
 	p.awaitStored(b, "edited offline")
-	if kept := p.backups(a, backupSaved); !strings.Contains(kept, "final") {
+	if kept := p.backups(a, keptSave); !strings.Contains(kept, "final") {
 		t.Errorf("the replaced save is not kept: %q", kept)
 	}
 	p.write("last")

@@ -7,17 +7,15 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
-	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
-// DirName is the directory, in the state directory, that holds the replicas and the backups.
+// DirName is the directory, in the state directory, that holds the replicas and what was set aside.
 const DirName = "checkpoints"
 
 const (
@@ -25,7 +23,6 @@ const (
 	format       = 1
 	saveSuffix   = ".save"
 	acceptSuffix = ".accept"
-	backupDir    = "backups"
 )
 
 // pack encodes a replica or a message: a line of JSON, followed by the content.
@@ -91,34 +88,4 @@ func writePrivate(file string, raw []byte) error {
 		return err
 	}
 	return state.WriteFileSync(file, raw)
-}
-
-// backupKind says what a backup holds.
-type backupKind string
-
-const (
-	// backupLocal holds files of the host that a restore has replaced. They may exist nowhere else, so the agent never deletes it.
-	backupLocal backupKind = "local"
-	// backupSaved holds a save that the host's newer files have replaced. The agent keeps the last maxSavedBackups.
-	backupSaved backupKind = "saved"
-)
-
-const maxSavedBackups = 5
-
-// backUp keeps an encoded archive, unless an equal backup exists, and returns its path.
-func backUp(dir string, id resourcetype.Identity, kind backupKind, data []byte) (string, error) {
-	dir = filepath.Join(dir, backupDir, id.Namespace+"_"+id.Name)
-	ending := "-" + archive.Digest(data)[:16] + ".tar"
-	pattern := filepath.Join(dir, string(kind)+"-*")
-	if equal, _ := filepath.Glob(pattern + ending); len(equal) > 0 {
-		return equal[0], nil
-	}
-	file := filepath.Join(dir, string(kind)+time.Now().UTC().Format("-20060102T150405.000Z")+ending)
-	if err := writePrivate(file, data); err != nil {
-		return "", err
-	}
-	if all, _ := filepath.Glob(pattern); kind == backupSaved && len(all) > maxSavedBackups {
-		_ = os.Remove(all[0]) // one more backup does no harm
-	}
-	return file, nil
 }

@@ -6,11 +6,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/go-logr/logr"
 
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
@@ -36,6 +39,13 @@ type worker struct {
 	// busy is set during a step, which began at busySince.
 	busy      bool
 	busySince time.Duration
+	// untested has the digests of the files of the last start, until the resource has proved to run with them.
+	untested []string
+
+	// keeping is held while a working version is written.
+	keeping     sync.Mutex
+	nextWorking atomic.Pointer[workingVersion]
+	lastWorking atomic.Pointer[kept.Entry]
 
 	// Only the worker's goroutine uses the rest. want is the resource as of the current step.
 	machine *protocol.Machine
@@ -47,6 +57,7 @@ type worker struct {
 	reader            archive.Reader
 	watch             watch
 	progress          progress
+	trial             trial
 	lastError         string
 }
 
@@ -88,6 +99,9 @@ func (w *worker) load() {
 
 func (w *worker) run(ctx context.Context) {
 	w.load()
+	w.keeping.Lock()
+	w.findLastWorking()
+	w.keeping.Unlock()
 	for ctx.Err() == nil && w.step() {
 		var timeout <-chan time.Time
 		if w.watch.changing() {
@@ -130,6 +144,7 @@ func (w *worker) step() bool {
 	if w.want.stop != nil {
 		w.stop(w.want.stop)
 	}
+	w.followTrial(&cluster)
 	for from, msg := range inbox {
 		w.receive(from.from, msg)
 	}
@@ -168,6 +183,10 @@ func (w *worker) saving() bool { return w.want.running && len(w.want.roots) > 0 
 
 func (w *worker) retire() {
 	w.machine.DropDeposit()
+	// The last one stays for an operator to discard: the hosts' own files may be the ones that do not work.
+	if err := trimWorking(w.store(), 1); err != nil {
+		w.log().Error(err, "Failed to discard the working versions of a checkpoint that no longer exists")
+	}
 	if err := os.Remove(string(w.file)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		w.log().Error(err, "Failed to delete the checkpoint of a resource that no longer has one")
 	}

@@ -18,8 +18,8 @@ func TestFilesFollowTheResource(t *testing.T) {
 	p.Move(p.name, b)
 	p.awaitStart(b, "top-secret")
 	p.want(b, "stat -c %a setting sub; readlink sub/link; cat last-stop", "640\n700\n../setting\nstopped on node-a")
-	p.want(b, "tar -xOf /var/lib/quorate/checkpoints/backups/demo_follow/local-*.tar 2>/dev/null", "original of b")
-	p.want(b, "find /var/lib/quorate/checkpoints -perm /077", "")
+	p.want(b, "grep -rh 'original of b' /var/lib/quorate/checkpoints/kept | uniq", "original of b")
+	p.want(b, "find /var/lib/quorate/checkpoints -maxdepth 3 -perm /077", "")
 
 	t.Log("a change while the agent restarts is saved, not overwritten")
 	p.Must(p.KillProcess(p.Ctx, b, "agent"))

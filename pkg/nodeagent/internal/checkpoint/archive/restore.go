@@ -2,6 +2,7 @@ package archive
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -43,6 +44,34 @@ func (a *Archive) Restore(roots []string) error {
 	return nil
 }
 
+// Extract restores one root under another name.
+func (a *Archive) Extract(root, to string) error {
+	moved := Archive{HasACLs: a.HasACLs}
+	for _, e := range a.Entries {
+		if Within(e.Path, root) {
+			e.Path = to + e.Path[len(root):]
+			moved.Entries = append(moved.Entries, e)
+		}
+	}
+	return moved.Restore([]string{to})
+}
+
+var errMounted = errors.New("another file system is mounted there")
+
+// removeUnlessMounted leaves a nested mount in place, with the directories that lead to it.
+func removeUnlessMounted(parent dir, name string) error {
+	if err := remove(parent, name); !errors.Is(err, errMounted) {
+		return err
+	}
+	return nil
+}
+
+func isMountPoint(parent dir, name string) bool {
+	var st unix.Statx_t
+	err := unix.Statx(parent.fd(), name, unix.AT_SYMLINK_NOFOLLOW, 0, &st)
+	return err == nil && st.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+}
+
 func (r *restorer) restore(parent dir, name string) error {
 	e := r.entries[parent.path(name)]
 	st, err := parent.stat(name)
@@ -53,7 +82,7 @@ func (r *restorer) restore(parent dir, name string) error {
 	case e == nil && (!exists || !supported(mode)):
 		return nil
 	case e == nil:
-		return remove(parent, name)
+		return removeUnlessMounted(parent, name)
 	case exists && mode.IsDir() != e.Mode.IsDir():
 		if err := remove(parent, name); err != nil {
 			return err
@@ -168,6 +197,9 @@ func chownLink(parent dir, name string, o Owner) error {
 
 // remove deletes an entry with everything below it.
 func remove(parent dir, name string) error {
+	if isMountPoint(parent, name) {
+		return parent.failed("deleting", name, errMounted)
+	}
 	err := unix.Unlinkat(parent.fd(), name, 0)
 	if !errors.Is(err, unix.EISDIR) {
 		return parent.failed("deleting", name, err)
@@ -178,8 +210,8 @@ func remove(parent dir, name string) error {
 	}
 	defer d.Close()
 	names, err := d.names()
-	for i := 0; err == nil && i < len(names); i++ {
-		err = remove(d, names[i])
+	for i := 0; (err == nil || errors.Is(err, errMounted)) && i < len(names); i++ {
+		err = cmp.Or(remove(d, names[i]), err)
 	}
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ spec:
     namespaces: [demo]
     types: [LoopbackDisk, IPAddress, GenericService, GenericApplication, PostgreSQL, OCF]
     mountRoots: [/srv/quorate]
+    checkpointRoots: [/etc/store]
     devices: ["/array/disk-*.img"]
 ---
 apiVersion: quorate.io/v1alpha1
