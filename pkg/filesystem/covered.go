@@ -32,7 +32,7 @@ func FilesBeneath(path string) (string, error) {
 		return "", &os.PathError{Op: "open_tree", Path: parent.Name(), Err: err}
 	}
 	defer func() { _ = unix.Close(tree) }()
-	dir, err := os.OpenFile(fdPath(tree)+"/"+filepath.Base(path), os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
+	dir, err := openChildDir(fdPath(tree) + "/" + filepath.Base(path))
 	if err != nil {
 		return "", err
 	}
@@ -71,7 +71,7 @@ func wrapInDirectory(file string) error {
 	if err != nil {
 		return err
 	}
-	dir, err := os.OpenFile(temporary, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
+	dir, err := openChildDir(temporary)
 	if err != nil {
 		return err
 	}
@@ -80,4 +80,9 @@ func wrapInDirectory(file string) error {
 		return errors.Join(err, os.Remove(temporary))
 	}
 	return os.Rename(temporary, file)
+}
+
+// openChildDir opens a directory whose parent is an fdPath, which openDir would refuse as a symbolic link.
+func openChildDir(path string) (*os.File, error) {
+	return os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 }
