@@ -8,7 +8,7 @@ import (
 )
 
 func TestMutation(t *testing.T) {
-	for name, r := range map[string]rule{"O50": "", "O51": rulePreemptFirst, "O52": ruleSettled} {
+	for name, r := range map[string]rule{"O50": "", "O51": rulePreemptFirst, "O52": ruleSettled, "O52-reset": ruleReset} {
 		t.Run(name, func(t *testing.T) {
 			defer func() { disabled = "" }()
 			disabled = r

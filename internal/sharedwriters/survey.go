@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
@@ -50,17 +49,23 @@ type Member struct {
 	MayAct func() error
 	// Preempted is called for each key that this node has removed.
 	Preempted func(reservation.Key)
-
-	// preempting is set from before a preempt until the next read succeeds.
-	preempting atomic.Bool
+	// Unfinished records each preempt before it is sent.
+	Unfinished Unfinished
 }
 
 // Answer is the answer about the member's own key.
 func (m *Member) Answer() Answer {
-	if m.preempting.Load() && enforced(ruleSettled) {
+	victims, err := m.unfinished()
+	if (err != nil || len(victims) > 0) && enforced(ruleSettled) {
 		return Preempting
 	}
 	return InUse
+}
+
+// unfinished returns the victims on this member's disk.
+func (m *Member) unfinished() ([]reservation.Key, error) {
+	victims, err := m.Unfinished.List()
+	return slices.DeleteFunc(victims, func(k reservation.Key) bool { return k.Cluster() != m.Key.Cluster() }), err
 }
 
 // Survey preempts lost writers and returns the others. A writer that had joined before the call and is not returned can no longer
@@ -106,7 +111,7 @@ func (m *Member) Survey(ctx context.Context) ([]Writer, error) {
 
 // preemptAndRead removes the victim, unless it is 0, and returns the remaining keys.
 func (m *Member) preemptAndRead(ctx context.Context, victim reservation.Key) (keys []reservation.Key, err error) {
-	// A command that was abandoned could still be running when the next read ends the flag preempting.
+	// An abandoned preempt would cost a reset of the disk.
 	uninterrupted := context.WithoutCancel(ctx)
 	err = m.WithDevice(func(dev reservation.Device) (err error) {
 		if ctx.Err() != nil {
@@ -117,28 +122,75 @@ func (m *Member) preemptAndRead(ctx context.Context, victim reservation.Key) (ke
 				return err
 			}
 		}
-		if keys, err = reservation.Writers(uninterrupted, dev, m.Key); err == nil {
-			m.preempting.Store(false)
-		}
+		keys, err = m.finishAndRead(uninterrupted, dev)
 		return err
 	})
 	return keys, err
 }
 
+// finishAndRead returns the keys once all preempts of this host have ended (O52).
+func (m *Member) finishAndRead(ctx context.Context, dev reservation.Device) ([]reservation.Key, error) {
+	for range maxPreempts {
+		keys, err := reservation.Writers(ctx, dev, m.Key)
+		if err != nil {
+			return nil, err
+		}
+		victims, err := m.unfinished()
+		if err != nil || len(victims) == 0 {
+			return keys, err
+		}
+		if slices.Contains(keys, victims[0]) {
+			// The command may still be on its way, and a reset would not stop it. Without the key it has no effect.
+			err = m.preempt(ctx, dev, victims[0])
+		} else {
+			err = m.abortWrites(ctx, dev, victims[0], keys)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, reservation.ErrContended
+}
+
+// preempt leaves the victim in Unfinished unless the disk's answer shows that no preempt of this host still runs.
 func (m *Member) preempt(ctx context.Context, dev reservation.Device, victim reservation.Key) error {
-	if err := m.MayAct(); err != nil {
+	earlier, err := m.unfinished()
+	if err := errors.Join(err, m.MayAct()); err != nil {
 		return err
 	}
-	m.preempting.Store(true)
+	if err := m.Unfinished.Add(victim); err != nil {
+		return fmt.Errorf("recording the preempt of the writer %s: %w", victim, err)
+	}
 	switch err := dev.PreemptAbort(ctx, m.Key, victim); {
 	case err == nil:
 		m.Preempted(victim)
+		return m.Unfinished.Remove(victim)
+	case reservation.Refused(err) && !slices.Contains(earlier, victim): // another member was faster
+		return m.Unfinished.Remove(victim)
 	case errors.Is(err, reservation.ErrConflict), errors.Is(err, reservation.ErrAttention):
-		// Another member was faster. The next read shows the outcome.
+		return nil
 	default:
 		return fmt.Errorf("preempting the writer %s: %w", victim, err)
 	}
-	return nil
+}
+
+// abortWrites ends the writes of a victim whose key is gone. No preempt can name them any more, so it takes a reset.
+func (m *Member) abortWrites(ctx context.Context, dev reservation.Device, victim reservation.Key, keys []reservation.Key) error {
+	// A node registers again only after its former writer's processes have exited, and so after their I/O (O50).
+	replaced := slices.ContainsFunc(keys, func(k reservation.Key) bool { return k.Node() == victim.Node() })
+	if err := m.MayAct(); err != nil {
+		return err
+	}
+	var err error
+	if enforced(ruleReset) {
+		err = dev.LUNReset(ctx)
+	}
+	if err == nil || errors.Is(err, reservation.ErrUnsupported) && replaced {
+		return m.Unfinished.Remove(victim)
+	}
+	return fmt.Errorf("the preempt of the writer %s may not have ended, and the disk was not reset: %w; "+
+		"start the member on node %d again, or remove %s once the array has no commands of that host",
+		victim, err, victim.Node(), m.Unfinished.Path(victim))
 }
 
 // first returns the first key that matches, or 0.

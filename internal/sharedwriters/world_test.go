@@ -50,6 +50,9 @@ type host struct {
 	// queued are the writes that the target has accepted. aborting are the writers whose writes this host's preempt waits for.
 	queued   []reservation.Key
 	aborting []reservation.Key
+	// delayed are the key and the victim of each preempt that is still on its way.
+	delayed    [][2]reservation.Key
+	unfinished victimSet
 
 	locked, stalled, mustStop, withdrawn bool
 	list                                 []Writer
@@ -107,19 +110,68 @@ func (h *host) ReadStatus(ctx context.Context) (reservation.Status, error) {
 	return st, err
 }
 
-// PreemptAbort removes the key at once, and completes when the victim's accepted commands have.
+// PreemptAbort removes the key at once, and completes when the victim's accepted commands have. The host may get an
+// error at any point before that, and the target carries on.
 func (h *host) PreemptAbort(ctx context.Context, key, victim reservation.Key) error {
+	if h.w.chance(15) {
+		h.delayed = append(h.delayed, [2]reservation.Key{key, victim})
+		return reservation.ErrPath
+	}
+	if err := h.beginPreempt(ctx, key, victim); err != nil {
+		return err
+	}
+	if h.w.chance(5) {
+		return []error{reservation.ErrAttention, reservation.ErrPath}[h.w.rng.IntN(2)]
+	}
+	awaited := append([]reservation.Key{victim}, h.w.hosts[victim.Node()-1].aborting...)
+	for slices.ContainsFunc(awaited, h.w.isQueued) {
+		h.w.yield()
+	}
+	return nil
+}
+
+func (h *host) beginPreempt(ctx context.Context, key, victim reservation.Key) error {
 	if err := h.Device.PreemptAbort(ctx, key, victim); err != nil {
 		return err
 	}
-	h.aborting = append([]reservation.Key{victim}, h.w.hosts[victim.Node()-1].aborting...)
-	for slices.ContainsFunc(h.aborting, h.w.isQueued) {
-		h.w.yield()
+	all := slices.Concat(h.aborting, h.w.hosts[victim.Node()-1].aborting, []reservation.Key{victim})
+	h.aborting = slices.DeleteFunc(all, func(k reservation.Key) bool { return !h.w.isQueued(k) })
+	return nil
+}
+
+// deliver lets a preempt arrive that its sender has given up.
+func (h *host) deliver() {
+	if len(h.delayed) > 0 && h.w.rng.IntN(5) == 0 {
+		command := h.delayed[0]
+		h.delayed = h.delayed[1:]
+		_ = h.beginPreempt(context.Background(), command[0], command[1])
 	}
-	h.aborting = nil
-	if h.w.chance(10) {
-		return reservation.ErrPath // the reply is lost
+}
+
+// LUNReset aborts the accepted writes of all hosts.
+func (h *host) LUNReset(ctx context.Context) error {
+	if err := h.Device.LUNReset(ctx); err != nil {
+		return err
 	}
+	for _, other := range h.w.hosts {
+		other.queued = nil
+	}
+	return nil
+}
+
+// victimSet is Unfinished in memory.
+type victimSet map[reservation.Key]bool
+
+func (s victimSet) List() ([]reservation.Key, error) { return slices.Sorted(maps.Keys(s)), nil }
+func (victimSet) Path(k reservation.Key) string      { return k.String() }
+
+func (s victimSet) Add(k reservation.Key) error {
+	s[k] = true
+	return nil
+}
+
+func (s victimSet) Remove(k reservation.Key) error {
+	delete(s, k)
 	return nil
 }
 
@@ -155,6 +207,7 @@ func (h *host) lifecycle() {
 		w.serial++
 		key, _ := reservation.NewKey(1, h.id, w.serial)
 		h.member = &Member{Key: key, Cluster: h, WithDevice: h.withDevice, MayAct: leased, Preempted: func(reservation.Key) {}}
+		h.member.Unfinished = h.unfinished
 		if h.withDevice(func(dev reservation.Device) error { return reservation.Join(ctx, dev, key, leased) }) != nil {
 			h.member = nil
 		} else if h.application == 0 {
@@ -252,10 +305,10 @@ func storm(seed uint64, rejoinsInUse bool) *world {
 		return nil
 	}
 	for id := range model.NodeID(2 + w.rng.IntN(4)) {
-		h := &host{w: w, id: id + 1}
+		h := &host{w: w, id: id + 1, unfinished: victimSet{}}
 		h.Device = w.disk.Host(h.name())
 		w.hosts = append(w.hosts, h)
-		for _, round := range []func(){h.lifecycle, h.survey, h.survey} {
+		for _, round := range []func(){h.lifecycle, h.survey, h.survey, h.deliver} {
 			w.spawn(h, round)
 		}
 	}

@@ -3,6 +3,7 @@ package monitor
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -38,6 +39,7 @@ func (g *group) writer(r *resource) *sharedwriters.Member {
 		r.writer = &sharedwriters.Member{
 			Key: key, Cluster: g.monitor.opts.Peers, MayAct: inst.MayStart,
 			WithDevice: func(f func(reservation.Device) error) error { return sharer.WithDevice(inst, f) },
+			Unfinished: sharedwriters.UnfinishedDir(filepath.Join(inst.RunDir, "preempts")),
 			Preempted:  func(k reservation.Key) { inst.Log.Info("Preempted a writer", "writer", k.String(), "nodeID", k.Node()) },
 		}
 	}

@@ -275,7 +275,13 @@ func (d *multipath) Release(ctx context.Context, key Key) error {
 }
 
 func (d *multipath) PreemptAbort(ctx context.Context, key, victim Key) error {
-	return d.once(ctx, key, func(p Device) error { return p.PreemptAbort(ctx, key, victim) })
+	interrupted := false
+	err := d.once(ctx, key, func(p Device) error {
+		err := p.PreemptAbort(ctx, key, victim)
+		interrupted = interrupted || !Refused(err)
+		return err
+	})
+	return afterInterruption(interrupted, err)
 }
 
 func (d *multipath) Clear(ctx context.Context, key Key) error {

@@ -63,7 +63,12 @@ func nvmeError(err error) error {
 
 // send waits between retries, because the kernel neither retries a passthrough command nor holds it during an ANA transition.
 func (d *nvmeDisk) send(ctx context.Context, c nvme.Command) error {
-	return nvmeError(whileBusy(ctx, nvme.ErrAgain, func() error { return nvme.Send(ctx, d.transport, c) }))
+	attempts := 0
+	err := whileBusy(ctx, nvme.ErrAgain, func() error {
+		attempts++
+		return nvme.Send(ctx, d.transport, c)
+	})
+	return afterInterruption(attempts > 1, nvmeError(err))
 }
 
 // register asks for persistence through a power loss, and registers without it if the namespace refuses. The report then says that

@@ -53,6 +53,8 @@ type acquisition struct {
 	resetDone  bool
 	attentions int
 	result     Result
+	// unfinished are the victims of preempts with an unknown outcome. Their writes may land until the disk is reset.
+	unfinished []Key
 }
 
 func (a *acquisition) run(ctx context.Context) (Result, error) {
@@ -136,15 +138,27 @@ func (a *acquisition) next(st Status) (func(context.Context) error, error) {
 	case st.Holder != a.me && !enforced(RulePreempt):
 		return nil, nil
 	case st.Holder != a.me:
-		return func(ctx context.Context) error { return a.dev.PreemptAbort(ctx, a.me, st.Holder) }, nil
+		return a.preempt(st.Holder), nil
 	case other != 0:
-		return func(ctx context.Context) error { return a.dev.PreemptAbort(ctx, a.me, other) }, nil
+		return a.preempt(other), nil
 	case st.Type != WriteExclusiveRegistrantsOnly:
 		return nil, fmt.Errorf("disk %s is reserved with type %d, want %d: release it manually", a.dev.Name(), st.Type, WriteExclusiveRegistrantsOnly)
-	case a.reset && !a.resetDone:
+	case a.reset && !a.resetDone, len(a.unfinished) > 0:
 		return a.lunReset, nil
 	}
 	return nil, nil
+}
+
+func (a *acquisition) preempt(victim Key) func(context.Context) error {
+	return func(ctx context.Context) error {
+		err := a.dev.PreemptAbort(ctx, a.me, victim)
+		if err == nil {
+			a.unfinished = slices.DeleteFunc(a.unfinished, func(k Key) bool { return k == victim })
+		} else if !Refused(err) {
+			a.unfinished = append(a.unfinished, victim)
+		}
+		return err
+	}
 }
 
 func (a *acquisition) register(ctx context.Context) error {
@@ -162,7 +176,9 @@ func (a *acquisition) lunReset(ctx context.Context) error {
 		// Commands that the disk has accepted cannot be aborted: the disk is held, but proves nothing.
 		a.result.Preempted, err = false, nil
 	}
-	a.resetDone = err == nil
+	if a.resetDone = err == nil; a.resetDone {
+		a.unfinished = nil
+	}
 	return err
 }
 
