@@ -114,6 +114,8 @@ type Node struct {
 	OccupiedDisks []string `json:",omitempty"`
 	// ShuttingDown says that the node counts as Drained because its host shuts down.
 	ShuttingDown bool `json:",omitempty"`
+	// ResetPending says that the node's agent will reset its host unless a stuck resource stops.
+	ResetPending bool `json:",omitempty"`
 	// LastShutdown is the latest generation of the node that is known to have ended in a planned shutdown, or 0.
 	LastShutdown Generation `json:",omitempty"`
 	// JoinedAt is when the node last became a member of the quorate view (wall clock of the reporter); zero when unknown.

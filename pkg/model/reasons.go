@@ -61,6 +61,8 @@ const (
 	ReasonWaitingForMember Reason = "WaitingForMember"
 	// ReasonReleased: a node that was to take a group of mode LoadBalanced offline has done so, or its life is over.
 	ReasonReleased Reason = "Released"
+	// ReasonResetPending: the group leaves or avoids a node that is about to reset itself.
+	ReasonResetPending Reason = "ResetPending"
 	// ReasonAffinity: the group follows a group that it has a required affinity with.
 	ReasonAffinity Reason = "Affinity"
 	// ReasonPreempted: a group of higher priority needs the room.

@@ -77,6 +77,8 @@ func (p *planner) mustLeave(g *groupState) model.Reason {
 		return model.ReasonDrain
 	case reason == "" && g.links != nil && affinityUnmet(p, g, owner):
 		return model.ReasonAffinity
+	case reason == "" && p.avoidsReset(g):
+		return model.ReasonResetPending
 	default:
 		return reason
 	}

@@ -6,10 +6,14 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 )
 
-// blockedByHolder says why a start of the group on another node would fail on a busy mount or a stray copy, or "". Only planned moves ask.
+// blockedByHolder says why a start of the group on another node would fail on a busy mount or a stray copy, or end in a
+// reset, or "". Only planned moves ask.
 // A failover does not: the report may be out of date, and a group that is down loses nothing by trying.
 func blockedByHolder(g *groupState, n *nodeState) (reason model.Reason, why string) {
 	const mountBusy = model.Reason(model.PreconditionMountBusy)
+	if n.ResetPending {
+		return resetRefusal(n)
+	}
 	if n.index == g.owner {
 		return "", ""
 	}

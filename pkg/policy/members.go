@@ -161,7 +161,7 @@ func (b *membership) look(m *model.GroupMember, n *nodeState) {
 		if reason == model.ReasonNodeDrained {
 			reason = model.ReasonDrain
 		}
-		b.withdraw(m, reason)
+		b.withdraw(m, cmp.Or(reason, model.ReasonResetPending))
 	default:
 		b.stay(m)
 	}
@@ -222,7 +222,7 @@ func (b *membership) failed(m *model.GroupMember, r *model.OwnerReport) {
 func (b *membership) mustLeave(m *model.GroupMember, n *nodeState) bool {
 	p, g := b.p, b.g
 	if p.refusedBy(keepFilters, g, n) == "" {
-		return false
+		return b.servedWithout(n)
 	}
 	others := b.blocked == "" && slices.ContainsFunc(p.nodes, func(o nodeState) bool { return p.mayTake(g, &o) })
 	for i := range g.Members {
@@ -301,7 +301,7 @@ func (b *membership) offer(n *nodeState) {
 			return
 		}
 		b.raise(&m, model.ReasonAdopted)
-	case b.blocked == "" && p.mayTake(g, n):
+	case b.blocked == "" && p.mayTake(g, n) && !b.hasBetterThan(n):
 		reason := model.ReasonMemberAdded
 		if len(g.Members) == 0 {
 			reason = model.ReasonFirstPlacement

@@ -150,7 +150,7 @@ func (p *planner) choose(g *groupState, first *nodeState, s search, d *Decision)
 // target is the node that a withdrawn group is on its way to, if it still may take it.
 func (p *planner) target(g *groupState) *nodeState {
 	i, ok := p.byName[g.Assignment.Target]
-	if !ok || !p.mayTake(g, &p.nodes[i]) {
+	if !ok || !p.mayTake(g, &p.nodes[i]) || p.nodes[i].ResetPending {
 		return nil
 	}
 	return &p.nodes[i]

@@ -84,6 +84,7 @@ func (p *planner) indexNodes() {
 		p.nodes[i].measure()
 		p.nodes[i].open = p.isOpen(&p.nodes[i])
 		p.disksHidden = p.disksHidden || len(p.nodes[i].HiddenDisks) > 0
+		p.resetPending = p.resetPending || p.nodes[i].ResetPending
 		p.recordingFails = p.recordingFails || p.nodes[i].CannotRecord
 		p.imagesLacked = p.imagesLacked || len(p.nodes[i].LackedImages) > 0
 		p.byName[p.nodes[i].Name] = i

@@ -58,6 +58,8 @@ type planner struct {
 	// byKey and dependents exist only when some group depends on another one, or has an affinity.
 	byKey      map[model.GroupKey]int
 	dependents map[int][]int
+	// resetPending says that some node is due for a reset.
+	resetPending bool
 	// followers are the groups that have an affinity, by priority.
 	followers []int
 	// domains has the groups in each fault domain by anti-affinity class; nil when no node names one.

@@ -43,7 +43,7 @@ func TestScenariosSayWhatTheyGuard(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scenarios in %s: %v", scenarios, err)
 	}
-	guard := regexp.MustCompile(`^(A[0-4][0-9]|O([1-9]|[1-4][0-9])|S[1-9]|L1)$`)
+	guard := regexp.MustCompile(`^(A[0-4][0-9]|O([1-9]|[1-7][0-9])|S[1-9]|L1)$`)
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -36,7 +36,7 @@ func (p *planner) makeRoom(g *groupState, s search) bool {
 	var best *offer
 	for i := range p.nodes {
 		n := &p.nodes[i]
-		if !p.lacksOnlyRoom(g, n) {
+		if n.ResetPending || !p.lacksOnlyRoom(g, n) { // no group is stopped for a place that is about to vanish
 			continue
 		}
 		o := p.offer(g, n)

@@ -54,11 +54,12 @@ type ranking struct {
 }
 
 // numRanks is how many ranks there are.
-const numRanks = 20
+const numRanks = 21
 
 // ranks is the ranking of docs/design/placement.md, in its order. A list of preferred owners gives every node a place of its own, so that what
 // comes after it in the ranking is not asked.
 var ranks = [numRanks]ranking{
+	{dueForReset, anyResetPending, "is not due for a reset", true},
 	{unprepared, hasUnprepared, "can run all resources of the group", true},
 	{imagesAwaited, needImages, "has the images of the group's containers", false},
 	{failuresHere, afterResourceWithRules, "has seen fewer failures of the group", true},

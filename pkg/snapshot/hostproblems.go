@@ -6,6 +6,9 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 )
 
+// ProblemResetPending says that the agent will reset its host unless a stuck resource stops (O67).
+const ProblemResetPending = "ResetPending"
+
 // HasProblem reports whether the agent, which may be nil, reports a problem with one of the reasons.
 func HasProblem(agent *v1alpha1.AgentStatus, reasons ...string) bool {
 	return agent != nil && slices.ContainsFunc(agent.Problems, func(p v1alpha1.AgentProblem) bool { return slices.Contains(reasons, p.Reason) })

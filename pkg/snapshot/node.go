@@ -46,6 +46,9 @@ func nodeOf(n *v1alpha1.Node, view *model.View) model.Node {
 		}
 		node.Reached = reachedBy(agent)
 		node.CannotRecord = CannotRecord(agent)
+		// After the reset, the report stays until the new agent replaces it.
+		current := agent.Generation == int64(node.Generation)
+		node.ResetPending = current && HasProblem(agent, ProblemResetPending)
 		node.Isolated = isolatedNetworks(agent)
 		node.BusyDisks, node.OccupiedDisks = disksWith(agent, v1alpha1.ProblemMountBusy), disksWith(agent, v1alpha1.ProblemMountPointOccupied)
 		for _, disk := range agent.Disks {

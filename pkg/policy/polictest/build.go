@@ -134,8 +134,8 @@ func setNode(h *host, k, v string) error {
 		h.FaultDomain = v
 	default:
 		yes := map[string]*bool{
-			"cannot-record": &h.CannotRecord,
-			"maintenance":   &h.Maintenance, "quarantined": &h.Quarantined, "incompatible": &h.Incompatible, "reported": &h.Reported, "guards": &h.GuardsAddresses,
+			"cannot-record": &h.CannotRecord, "reset-pending": &h.ResetPending,
+			"maintenance": &h.Maintenance, "quarantined": &h.Quarantined, "incompatible": &h.Incompatible, "reported": &h.Reported, "guards": &h.GuardsAddresses,
 			"power": &h.PowerFencing, "watchdog": &h.Watchdog, "force-drain": &h.ForceDrain,
 		}[k]
 		if yes == nil {

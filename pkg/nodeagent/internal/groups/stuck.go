@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // StuckConfig configures a StuckWatcher.
@@ -56,6 +57,12 @@ func (w *StuckWatcher) Observe(r *monitor.GroupReport) {
 	all := make([]v1alpha1.AgentProblem, 0, len(w.told))
 	for _, uid := range slices.Sorted(maps.Keys(w.told)) {
 		all = append(all, w.told[uid]...)
+	}
+	if len(all) > 0 && w.cfg.CanReset {
+		all = append(all, v1alpha1.AgentProblem{
+			Reason:  snapshot.ProblemResetPending,
+			Message: "the host is due for a reset, so each group that can run on another node moves there",
+		})
 	}
 	w.cfg.Problems.Set("stuck", all)
 	w.mu.Unlock()

@@ -33,6 +33,9 @@ func (p *Publisher) debounce(status *v1alpha1.AgentStatus, issued map[string]*v1
 		if snapshot.CannotRecord(s) { // placement depends on it
 			c.Problems = []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemStateNotWritable}}
 		}
+		if snapshot.HasProblem(s, snapshot.ProblemResetPending) {
+			c.Problems = append(c.Problems, v1alpha1.AgentProblem{Reason: snapshot.ProblemResetPending})
+		}
 		if c.View != nil {
 			view := *c.View
 			view.ID.Record = 0
