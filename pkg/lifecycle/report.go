@@ -174,6 +174,10 @@ func (m *Machine) waitsFor(r *resource) (Reason, string) {
 		}
 		return ReasonWaitingForProof, "waiting for proof that the group has stopped on " + strings.Join(owners, ", ")
 	}
+	if host := m.blockingHost(r); host != "" {
+		return ReasonWaitingForProof, "waiting until " + host + " is fenced or confirmed off, " +
+			"because it may still run this resource under an earlier name or spec"
+	}
 	if len(r.zombies) > 0 {
 		return ReasonStuck, "an earlier " + string(r.zombies[0].op) + " has not returned"
 	}

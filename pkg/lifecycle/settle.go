@@ -159,7 +159,7 @@ func (m *Machine) start(r *resource) bool {
 	if !r.verdict.ready || !m.allReserved() || m.onPausedDisk(r) {
 		return false
 	}
-	if proven, _ := m.prove(r); !proven {
+	if proven, _ := m.prove(r); !proven || m.blockingHost(r) != "" {
 		return false
 	}
 	r.LastStart, r.RestartAt = m.now, 0

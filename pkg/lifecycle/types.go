@@ -244,6 +244,8 @@ type Fencing struct {
 	// PowerFenced and Confirmed are the lives of nodes whose power was cut, or of which an operator said that they are off.
 	PowerFenced map[model.Member]bool
 	Confirmed   map[model.Member]bool
+	// Unfenced are the lost hosts that block resources in any group (O66).
+	Unfenced []UnfencedHost
 }
 
 // Burn is the loss of quorum: everything stops, gracefully until Grace, then by force and in order, from Hard on all at once.

@@ -52,6 +52,8 @@ var problemRemedies = map[string]string{
 	v1alpha1.ProblemStrayCopyStopped:    "find out what started it on the host, such as a package script, a timer or an operator; this warning clears by itself",
 	typespec.ProblemMountPointNotEmpty:  "find out what wrote these files on the host, and move them away; they do not block a failover",
 	typespec.ProblemReloadFailed:        "correct the configuration, and reload the unit before the group moves or restarts",
+	snapshot.ProblemResetPending:        "clear what blocks the stop; groups that no other node can take will stop in the reset",
+	snapshot.ProblemUnfencedHost:        "repair the lost host's fence device, or switch that host off and run the command in the message",
 	v1alpha1.ProblemUnitEnabled:         "run the command in the message on the host, so that only Quorate starts the unit",
 	v1alpha1.ProblemNoWatchdog:          "load the watchdog's driver on the host, and check that no other process has the device open",
 }

@@ -8,7 +8,7 @@ import (
 // IsAdvisory reports whether a Node problem with this reason leaves the node Ready: it needs attention, but the node can run its groups.
 func IsAdvisory(reason string) bool {
 	switch reason {
-	case v1alpha1.ProblemCertificateExpiring, v1alpha1.ProblemDataDiskFull,
+	case v1alpha1.ProblemCertificateExpiring, v1alpha1.ProblemDataDiskFull, ProblemUnfencedHost,
 		typespec.ProblemMountPointNotEmpty, typespec.ProblemReloadFailed,
 		v1alpha1.ProblemStrayCopy, v1alpha1.ProblemStrayCopyStopped, v1alpha1.ProblemUnitEnabled:
 		return true

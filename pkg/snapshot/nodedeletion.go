@@ -16,7 +16,7 @@ func (o *Objects) NodeInUse(n *v1alpha1.Node, view *model.View) string {
 		return ""
 	}
 	member := view.Has(model.NodeID(n.Status.ID))
-	if !member && o.awaitsProof(n) {
+	if !member && (o.awaitsProof(n) || o.reportedUnfenced(n, view)) {
 		return "a group still needs proof that it has stopped there"
 	}
 	_, reporter := o.Published()

@@ -45,16 +45,15 @@ func (f *Fencer) Confirm(ctx context.Context, caller localapi.Caller, request *C
 	case s.Settings == nil || !s.Acting || s.View == nil:
 		return nil, localapi.Refused("this host has no quorum: confirm on a host that has (see quorate-agent quorum status)")
 	}
-	at := slices.IndexFunc(s.Settings.Nodes, func(n state.NodeSettings) bool { return n.Name == request.Node })
+	id := f.idOf(s, request.Node)
 	switch {
-	case at < 0:
+	case id == 0:
 		return nil, localapi.Invalid("node: the cluster has no node %q", request.Node)
-	case s.Settings.Nodes[at].ID == s.Self.ID:
+	case id == s.Self.ID:
 		return nil, localapi.Refused("%s is this host itself, so it is not off", request.Node)
-	case s.View.Has(s.Settings.Nodes[at].ID):
+	case s.View.Has(id):
 		return nil, localapi.Refused("%s is a member of view %s, so it is alive", request.Node, s.View.ID)
 	}
-	id := s.Settings.Nodes[at].ID
 	newest, err := f.namedGeneration(s, id, request)
 	if err != nil {
 		return nil, err
@@ -73,6 +72,21 @@ func (f *Fencer) Confirm(ctx context.Context, caller localapi.Caller, request *C
 	f.cfg.OnChange()
 	f.WakeUp()
 	return &c, nil
+}
+
+// idOf returns a node's id, or 0. An unfenced host comes first, because its Node may have been deleted or replaced.
+func (f *Fencer) idOf(s *state.Snapshot, name string) model.NodeID {
+	for _, h := range f.lostHosts() {
+		if h.Owner.Node == name && h.blocking() {
+			return h.Owner.ID
+		}
+	}
+	for _, n := range s.Settings.Nodes {
+		if n.Name == name {
+			return n.ID
+		}
+	}
+	return 0
 }
 
 // namedGeneration is the life of a node that a confirmation speaks of: the newest that is known, which a generation in the request must be.
@@ -104,7 +118,7 @@ func (f *Fencer) newestGeneration(s *state.Snapshot, id model.NodeID) (model.Gen
 			return 0, err
 		}
 	}
-	newest := ownerGenerations(groups)[id]
+	newest := f.withAwaited(ownerGenerations(groups), nil)[id]
 	for _, n := range nodes {
 		if n.Spec.ClusterName == f.cfg.Cluster && n.Status.ID == int32(id) {
 			newest = max(newest, model.Generation(max(0, n.Status.Generation)))

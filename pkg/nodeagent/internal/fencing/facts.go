@@ -19,29 +19,41 @@ import (
 
 // facts gathers what a decision about fencing is made from; nil when no node that can be fenced is missing from the view.
 func (f *Fencer) facts(w *apicache.Reader, s *state.Snapshot) (*fenceplan.Facts, error) {
+	o, err := f.hostObjects(w)
+	if err != nil {
+		return nil, err
+	}
+	f.forget(f.withAwaited(newestGenerations(o.Nodes, s), o.Nodes))
+	lost := slices.ContainsFunc(o.Nodes, func(n *v1alpha1.Node) bool {
+		return len(n.Spec.Fencing) > 0 && !s.View.Has(model.NodeID(n.Status.ID))
+	})
+	if !lost || o.Cluster == nil {
+		return nil, nil
+	}
+	if err := f.addWorkloads(w, o); err != nil {
+		return nil, err
+	}
+	return f.factsFrom(o, s, f.inSession(w)), nil
+}
+
+// hostObjects reads the Cluster and its numbered Nodes.
+func (f *Fencer) hostObjects(w *apicache.Reader) (*snapshot.Objects, error) {
 	all, err := w.Nodes()
 	if err != nil {
 		return nil, err
 	}
-	nodes := slices.DeleteFunc(all, func(n *v1alpha1.Node) bool { return n.Spec.ClusterName != f.cfg.Cluster || n.Status.ID == 0 })
-	f.forget(newestGenerations(nodes, s))
-	lost := slices.ContainsFunc(nodes, func(n *v1alpha1.Node) bool {
-		return len(n.Spec.Fencing) > 0 && !s.View.Has(model.NodeID(n.Status.ID))
-	})
-	if !lost {
-		return nil, nil
+	foreign := func(n *v1alpha1.Node) bool { return n.Spec.ClusterName != f.cfg.Cluster || n.Status.ID == 0 }
+	o := &snapshot.Objects{Name: f.cfg.Cluster, Nodes: slices.DeleteFunc(all, foreign)}
+	o.Cluster, err = w.Cluster(f.cfg.Cluster)
+	return o, err
+}
+
+func (f *Fencer) addWorkloads(w *apicache.Reader, o *snapshot.Objects) (err error) {
+	if o.Groups, err = w.Groups(f.cfg.Cluster); err != nil {
+		return err
 	}
-	objects := &snapshot.Objects{Name: f.cfg.Cluster, Nodes: nodes}
-	if objects.Cluster, err = w.Cluster(f.cfg.Cluster); err != nil || objects.Cluster == nil {
-		return nil, err
-	}
-	if objects.Groups, err = w.Groups(f.cfg.Cluster); err != nil {
-		return nil, err
-	}
-	if objects.Resources, err = w.AllResources(); err != nil {
-		return nil, err
-	}
-	return f.factsFrom(objects, s, f.inSession(w)), nil
+	o.Resources, err = w.AllResources()
+	return err
 }
 
 // factsFrom translates the objects. In a session every member can fence, because the journal carries the reports.
@@ -81,6 +93,7 @@ func (f *Fencer) factsFrom(o *snapshot.Objects, s *state.Snapshot, session bool)
 	for i := range built.Groups {
 		facts.Groups = append(facts.Groups, groupFacts(&built.Groups[i], inMaintenance))
 	}
+	facts.Groups = append(facts.Groups, f.blockedGroups(o, s)...)
 	return facts
 }
 

@@ -61,6 +61,9 @@ type Fencer struct {
 	// spawn runs an attempt in the background, and write stores the history.
 	spawn func(func())
 	write func(history) error
+	// viewSince is when Unfenced first saw the view.
+	view      model.ViewID
+	viewSince time.Time
 
 	mu sync.Mutex
 	// history is what is kept over restarts.
@@ -86,6 +89,8 @@ func New(cfg Config) *Fencer {
 type history struct {
 	Fencings      map[string]v1alpha1.AgentFencing      `json:"fencings,omitempty"`
 	Confirmations map[string]v1alpha1.AgentConfirmation `json:"confirmations,omitempty"`
+	// Lost are the hosts outside the view that requireFencing applies to.
+	Lost []lostHost `json:"lost,omitempty"`
 }
 
 // Load reads the fencing history. Call it before Run. An attempt that the previous agent did not finish counts as failed.
@@ -101,6 +106,7 @@ func (f *Fencer) resume(memory *history) {
 	if memory != nil {
 		maps.Copy(f.history.Fencings, memory.Fencings)
 		maps.Copy(f.history.Confirmations, memory.Confirmations)
+		f.history.Lost = memory.Lost
 	}
 	for name, r := range f.history.Fencings {
 		if r.State == v1alpha1.FencingRunning {

@@ -49,6 +49,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 		if err := rec.confirmSetbacks(ctx, w, g, &before); err != nil {
 			return err
 		}
+		rec.reportFencingFirst(ctx, s)
 		return rec.runGroup(w, g, a, before)
 	case lifecycle.VerdictStop:
 		return rec.apply(withdrawnOf(g, a), key, nil)

@@ -39,6 +39,8 @@ type Config struct {
 	JournalAnnounced func() bool
 	// Proofs returns the node generations whose hosts were powered off, or confirmed to be off.
 	Proofs func(context.Context) (fenced, confirmed map[model.Member]bool, err error)
+	// Unfenced returns the lost hosts that block resources in any group, and their settings (O66). nil means none.
+	Unfenced func(off []model.Member) ([]lifecycle.UnfencedHost, []state.NodeSettings, error)
 	// SendHandOver queues a message for ReceiveHandOver on another node, and must not block. nil leaves all moves to the manager.
 	SendHandOver func(to model.NodeID, key string, data []byte)
 	// Linked reports for each peer whether such messages pass in both directions. It is set if SendHandOver is.

@@ -2,7 +2,9 @@ package groups
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -133,13 +135,7 @@ func (rec *Reconciler) reportView(ctx context.Context) {
 	if s.Settings == nil || s.Self.Generation != rec.loop.begun {
 		return
 	}
-	fencing := fencingOf(s.Settings)
-	var err error
-	if fencing.PowerFenced, fencing.Confirmed, err = rec.cfg.Proofs(ctx); err != nil {
-		rec.cfg.Log.Info("Failed to read which nodes were fenced; retrying", "reason", err.Error())
-		rec.requeueAfter(time.Second)
-	}
-	rec.cfg.Monitor.SetFencing(fencing)
+	rec.reportFencing(ctx, s)
 	if !s.Acting || s.View == nil || s.View.ID == rec.loop.view {
 		return
 	}
@@ -157,6 +153,37 @@ func (rec *Reconciler) reportView(ctx context.Context) {
 	clear(rec.loop.waiting)
 	rec.shared.mu.Unlock()
 	rec.WakeUp()
+}
+
+// reportFencing tells the monitor how the other nodes are fenced, and which of them are.
+func (rec *Reconciler) reportFencing(ctx context.Context, s *state.Snapshot) {
+	fenced, confirmed, err := rec.cfg.Proofs(ctx)
+	settings := *s.Settings
+	var unfenced []lifecycle.UnfencedHost
+	if rec.cfg.Unfenced != nil {
+		off := slices.AppendSeq(slices.Collect(maps.Keys(fenced)), maps.Keys(confirmed))
+		hosts, nodes, readErr := rec.cfg.Unfenced(off)
+		unfenced = hosts
+		settings.Nodes = slices.Concat(settings.Nodes, nodes)
+		err = errors.Join(err, readErr)
+	}
+	if err != nil {
+		rec.cfg.Log.Info("Failed to read which nodes were fenced; retrying", "reason", err.Error())
+		rec.requeueAfter(time.Second)
+	}
+	fencing := fencingOf(&settings)
+	fencing.PowerFenced = fenced
+	fencing.Confirmed = confirmed
+	fencing.Unfenced = unfenced
+	rec.cfg.Monitor.SetFencing(fencing)
+}
+
+// reportFencingFirst precedes the starts of a pass, so that the monitor knows each host that the view lacks (O66).
+func (rec *Reconciler) reportFencingFirst(ctx context.Context, s *state.Snapshot) {
+	if s.View != nil && s.View.ID != rec.loop.fencingView {
+		rec.loop.fencingView = s.View.ID
+		rec.reportFencing(ctx, s)
+	}
 }
 
 // fencingOf says how the other nodes are made harmless. The margin is for clocks that run differently, and for the moment between

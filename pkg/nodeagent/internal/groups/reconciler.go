@@ -67,6 +67,8 @@ type loopState struct {
 	handOvers map[kube.Key]*openHandOver
 	// view is the last one reported to the monitor.
 	view model.ViewID
+	// fencingView is the one for which this pass has called reportFencingFirst.
+	fencingView model.ViewID
 	// again is the delay until the next pass; 0 if none was requested.
 	again time.Duration
 	// blocked are the groups that wait for their dependents to stop, during a shutdown.
@@ -123,6 +125,7 @@ func (rec *Reconciler) Run(ctx context.Context) {
 // Step makes one pass and returns the time until the next is due. Run calls it; a simulation calls it instead of Run.
 func (rec *Reconciler) Step(ctx context.Context) time.Duration {
 	rec.loop.again = 0
+	rec.loop.fencingView = model.ViewID{}
 	rec.pass(ctx)
 	return cmp.Or(rec.loop.again, idleInterval)
 }
