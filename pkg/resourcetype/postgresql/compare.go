@@ -62,7 +62,7 @@ func (i *instance) compareCopies(ctx context.Context) (proof, error) {
 	end := timeline.LSN(own.End)
 	switch {
 	case own.Broken:
-		return proof{}, i.refusePromotion(verdict.Better, "this copy's WAL was reset, or restored from kept data")
+		return proof{}, i.refusePromotion(verdict.Better, "this copy's WAL was reset, has lost its history, or comes from kept data")
 	case len(verdict.Better) > 0:
 		return proof{}, i.refusePromotion(verdict.Better, fmt.Sprintf("this copy's WAL ends at %s, and lacks writes that are on %s", end, strings.Join(verdict.Better, ", ")))
 	case verdict.Refused:

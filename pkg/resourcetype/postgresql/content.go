@@ -79,7 +79,8 @@ func (m *memory) describeCopy(s *server, w *walFiles, end timeline.LSN) lineage.
 		own.Stored = m.ledger.read(s).Stored
 	}
 	own.Unmanaged = noted.Unmanaged || !s.running() && m.ranUnmanaged(s)
-	own.Broken = w.resetSince(own.Stored) || w.resetSince(own.Acknowledged) || s.wasPutBack()
+	lostHistory := w.control.timeline > w.history.Timeline
+	own.Broken = lostHistory || w.resetSince(own.Stored) || w.resetSince(own.Acknowledged) || s.wasPutBack()
 	return own
 }
 

@@ -60,6 +60,8 @@ type scenario struct {
 	inSync  []*node
 	victim  *node
 	fault   fault
+	// warned is true if an intact copy has reported that the primary may lack its writes.
+	warned bool
 	// written counts all rows.
 	written      int
 	acknowledged map[string]bool
@@ -86,6 +88,13 @@ func (s *scenario) run() {
 	s.damage()
 	for range 1 + s.random.IntN(2) {
 		s.event()
+	}
+	if s.primary == s.victim && s.random.IntN(2) == 0 {
+		s.Log("step: the operator replaces the intact copies")
+		for _, n := range without(s.inSync, s.primary) {
+			s.reinitialize(n, n.freshState())
+			n.freshState()
+		}
 	}
 	s.check()
 }
@@ -227,7 +236,16 @@ func (s *scenario) settle() {
 
 // reaching returns the standbys that reach a state in time.
 func (s *scenario) reaching(least resourcetype.ReplicaState, standbys []*node) (reached []*node) {
-	for began := time.Now(); time.Since(began) < s.patience(); time.Sleep(20 * time.Millisecond) {
+	copying := func(n *node) bool {
+		state, _ := n.lastState()
+		return isSyncing(state) && !strings.Contains(state.Message, "failed")
+	}
+	began := time.Now()
+	for active := began; time.Since(active) < s.patience() && time.Since(began) < patience; {
+		time.Sleep(20 * time.Millisecond)
+		if slices.ContainsFunc(standbys, copying) {
+			active = time.Now()
+		}
 		state, _ := s.primary.lastState()
 		reached = slices.DeleteFunc(slices.Clone(standbys), func(n *node) bool { return state.Replicas[n.name] < least })
 		if len(reached) == len(standbys) || state.Role == v1alpha1.RoleStopped {
@@ -236,6 +254,10 @@ func (s *scenario) reaching(least resourcetype.ReplicaState, standbys []*node) (
 		each(s.operate, standbys...)
 	}
 	s.Logf("step: only %v of %v have rejoined", names(reached), names(standbys))
+	for _, n := range standbys {
+		state, err := n.lastState()
+		s.Logf("step: %s is %s: %s (%v)", n.name, state.Role, state.Message, err)
+	}
 	if s.fault.evident {
 		s.FailNow()
 	}
@@ -252,9 +274,14 @@ func (s *scenario) operate(n *node) {
 			s.fault.undo = ""
 		}
 	case v1alpha1.InstanceReasonDiverged, v1alpha1.InstanceReasonForeignData:
-		s.Logf("step: reinitializing %s: %s", n.name, state.Message)
-		n.exclusively(func() { n.set(func() { n.goal.Discard = state.DataID }) })
+		s.warned = s.warned || n != s.victim
+		s.reinitialize(n, state)
 	}
+}
+
+func (s *scenario) reinitialize(n *node, state resourcetype.InstanceState) {
+	s.Logf("step: reinitializing %s: %s", n.name, state.Message)
+	n.exclusively(func() { n.set(func() { n.goal.Discard = state.DataID }) })
 }
 
 func rowsOf(table string) string { return "SELECT string_agg(v, ' ') FROM " + table + ";" }
@@ -283,7 +310,13 @@ func (s *scenario) check() {
 	for _, n := range without(s.nodes, s.primary) {
 		onStandbys += s.served(n)
 	}
-	if s.primary != nil && found("the primary", s.served(s.primary)) || found("a standby", onStandbys) {
+	if s.primary != nil && found("the primary", s.served(s.primary)) {
+		return
+	}
+	if s.fault.evident && !s.warned {
+		s.Error("no primary serves all rows, and no copy has reported that")
+	}
+	if found("a standby", onStandbys) {
 		return
 	}
 	for _, n := range s.nodes {

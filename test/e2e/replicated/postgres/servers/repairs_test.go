@@ -23,9 +23,13 @@ func TestRewrittenWALIsNoProof(t *testing.T) {
 		asPostgres + `postgres --single -D "$data" app`
 	for name, rewrite := range map[string]func(spot string) string{
 		"reset":       func(string) string { return resetWAL + startByHand },
+		"removed":     func(string) string { return `rm "$data"/pg_wal/0*; ` + resetWAL + startByHand },
 		"overwritten": func(spot string) string { return pg.ZeroWAL(spot) + "; " + writeMore },
 	} {
 		for _, forced := range []bool{false, true} {
+			if forced && name == "removed" { // PostgreSQL cannot start it as a standby
+				continue
+			}
 			t.Run(fmt.Sprint(name, " forced=", forced), func(t *testing.T) {
 				a, b := newPair(t, oneDirectory)
 				spot := a.commitRows()
