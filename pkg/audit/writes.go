@@ -23,6 +23,8 @@ func writesMissing(s *scene) []suspicion {
 					all = append(all, s.primaryOutOfSync(r, i))
 				case i.Reason == v1alpha1.InstanceReasonDiverged && set.Primary() != nil && !leftBehindBy(set.LastForced(), i):
 					all = append(all, s.diverged(r, i, set.Primary().Node))
+				case i.Reason == "CopiesDiffer" || i.Reason == "DataDamaged":
+					all = append(all, s.damaged(r, i))
 				}
 			}
 		}
@@ -44,6 +46,14 @@ func (s *scene) diverged(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, pri
 		fmt.Sprintf("possible data loss: %s has writes that the primary on %s lacks, and no forced promotion explains them", i.Node, primary),
 		fmt.Sprintf("Check the data on %s for acknowledged writes before you run `kubectl quorate reinitialize`", i.Node),
 		s.fromAPI("%s reports Diverged: %s", i.Node, i.Message)).notice()
+}
+
+// damaged is the result of an agent's comparison of the data. It is a notice, because the cause is outside Quorate.
+func (s *scene) damaged(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) suspicion {
+	return s.suspect("S11", resourceObject(r), "damaged "+i.Node,
+		"possible data loss: a verification on "+i.Node+" has found a damaged copy",
+		"Keep every copy until you know which one is intact",
+		s.fromAPI("%s reports %s: %s", i.Node, i.Reason, i.Message)).notice()
 }
 
 // leftBehindBy reports whether there was a forced promotion, and the instance has not been in sync since.

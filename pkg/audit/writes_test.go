@@ -26,6 +26,7 @@ func TestWritesMissing(t *testing.T) {
 		"in sync":                           {primary, replica, ""},
 		"a primary that is out of sync":     {replica, report{Role: v1alpha1.RolePrimary, RecordVersion: "2.1"}, Violation},
 		"an outdated report":                {replica, report{Role: v1alpha1.RolePrimary, RecordVersion: "1.9"}, ""},
+		"copies that differ":                {primary, report{Reason: "CopiesDiffer", RecordVersion: "2.1"}, Notice},
 		"diverged":                          {primary, diverged(nil, 1000), Notice},
 		"diverged without a primary":        {replica, diverged(nil, 1000), ""},
 		"diverged by a forced promotion":    {primary, diverged(forced, 1000), ""},

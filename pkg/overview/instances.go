@@ -180,6 +180,11 @@ func discardStep(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) string {
 	if replication.Set(r.Status.Instances).Primary() == nil {
 		return "no primary runs, so this may be the only copy: check that the Resource describes this data correctly; only if it is unwanted, discard it with " + command
 	}
+	unexplained := i.Reason == v1alpha1.InstanceReasonDiverged && replication.Set(r.Status.Instances).LastForced() == nil
+	if unexplained && r.Spec.PostgreSQL != nil {
+		return fmt.Sprintf("the primary may be the copy that has lost data: compare both, then keep this one with "+
+			"`kubectl quorate promote %s --node %s -n %s`, or replace it with %s", r.Name, i.Node, r.Namespace, command)
+	}
 	return fmt.Sprintf("the data is kept; copy what you need from %s, then discard it with %s", i.Node, command)
 }
 

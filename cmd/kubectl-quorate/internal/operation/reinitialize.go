@@ -32,6 +32,9 @@ func Reinitialize(o *snapshot.Objects, res *v1alpha1.Resource, node string) (*Pl
 	p := t.plan("reinitialize", "discard-data")
 	p.failed = fmt.Sprintf("the data on %s was not discarded", node)
 	p.Loses = []string{fmt.Sprintf("all data of %s on %s (id %s, %s) is overwritten", t.name(), node, i.DataID, cmp.Or(i.Reason, string(i.Role)))}
+	if res.Spec.PostgreSQL != nil {
+		p.Loses[0] += "; quorate-agent kept list on that host shows what is set aside"
+	}
 	p.Alternatives = []string{"leave the data as it is, and copy what you need from " + node + " first"}
 	if i.Reason != v1alpha1.InstanceReasonDiverged && i.Reason != v1alpha1.InstanceReasonForeignData && i.Message != "" {
 		p.Alternatives = append(p.Alternatives, "correct the cause, which may not be in the data: "+i.Message)
@@ -59,10 +62,17 @@ func (t *target) discardProgress(ctx context.Context, api client.Client) ([]awai
 	st := await.Status{Name: now.name(), Text: describeInstance(i)}
 	switch {
 	case replication.Absent(i) || !looked || i.DataID == t.instance.DataID:
-	case i.DataID != "":
+	case i.DataID != "" && !t.replacedBy(i):
 		st.Text, st.Final = "the data has another id now, and is kept; "+st.Text, true
 	default:
 		st.Text, st.Done = "the data is discarded; "+st.Text, recorded
 	}
 	return []await.Status{st}, nil
+}
+
+// replacedBy reports whether a report with another id is of the new copy. A healthy PostgreSQL standby has an id too,
+// which otherwise changes only with a promotion.
+func (t *target) replacedBy(i *v1alpha1.ResourceInstance) bool {
+	healthy := i.Fit || i.Reason == v1alpha1.InstanceReasonOutOfSync
+	return t.res.Spec.PostgreSQL != nil && healthy && i.Primary == t.instance.Primary
 }
