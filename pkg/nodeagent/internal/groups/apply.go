@@ -49,7 +49,11 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 		if err := rec.confirmSetbacks(ctx, w, g, &before); err != nil {
 			return err
 		}
-		rec.reportFencingFirst(ctx, s)
+		if s.View != nil && s.View.ID != rec.loop.fencingView { // the view has changed since reportFencingFirst
+			rec.requeue(false, map[kube.Key]bool{key: true})
+			rec.WakeUp()
+			return nil
+		}
 		return rec.runGroup(w, g, a, before)
 	case lifecycle.VerdictStop:
 		return rec.apply(withdrawnOf(g, a), key, nil)

@@ -179,8 +179,9 @@ func (rec *Reconciler) reportFencing(ctx context.Context, s *state.Snapshot) {
 }
 
 // reportFencingFirst precedes the starts of a pass, so that the monitor knows each host that the view lacks (O66).
+// The caller must not hold the assignments: the fencer reads their source, which would deadlock with a change of it.
 func (rec *Reconciler) reportFencingFirst(ctx context.Context, s *state.Snapshot) {
-	if s.View != nil && s.View.ID != rec.loop.fencingView {
+	if s.Settings != nil && s.View != nil && s.View.ID != rec.loop.fencingView {
 		rec.loop.fencingView = s.View.ID
 		rec.reportFencing(ctx, s)
 	}

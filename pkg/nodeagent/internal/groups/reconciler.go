@@ -202,6 +202,7 @@ func compareKeys(a, b kube.Key) int {
 
 // reconcileHeld does what the group's assignment asks, by whoever is to be obeyed now: no new orders come in between.
 func (rec *Reconciler) reconcileHeld(ctx context.Context, api *apicache.Reader, key kube.Key) error {
+	rec.reportFencingFirst(ctx, rec.cfg.Membership.Snapshot())
 	w, release := rec.cfg.Assignments.Hold(rec.cfg.Membership.Snapshot(), api)
 	defer release()
 	if w == nil {
