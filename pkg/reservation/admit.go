@@ -9,6 +9,8 @@ import (
 
 // ioGate is a Map that can hold back its I/O. Failing a path is no substitute: multipathd reinstates any path that passes its checker.
 type ioGate interface {
+	// Begin records an admission, so that another process can finish it once end is called or this process has died.
+	Begin(ctx context.Context, a admission) (end func(), err error)
 	// Suspend returns when no I/O is in flight and new I/O is queued. Resume undoes it, even if Suspend failed.
 	Suspend(ctx context.Context) error
 	Resume(ctx context.Context) error
@@ -16,8 +18,17 @@ type ioGate interface {
 	Suspended() bool
 }
 
+// admission is the key with which a path is being registered.
+type admission struct {
+	Key Key `json:"key"`
+	// SharedKey equals Key if the disk has several writers.
+	SharedKey Key `json:"sharedKey,omitempty"`
+}
+
 // noGate stands in for a Map that cannot hold back its I/O.
 type noGate struct{}
+
+func (noGate) Begin(context.Context, admission) (func(), error) { return func() {}, nil }
 
 func (noGate) Suspend(context.Context) error { return nil }
 func (noGate) Resume(context.Context) error  { return nil }
@@ -105,6 +116,15 @@ func (d *multipath) registerPath(ctx context.Context, p *path, me Key, mayAct fu
 	if !leased() {
 		return nil
 	}
+	end, err := d.gate.Begin(ctx, admission{Key: me, SharedKey: Key(d.writer.Load())})
+	if err != nil {
+		return fmt.Errorf("%w: preparing to register path %s of %s: %w", ErrPath, p.name, d.name, err)
+	}
+	defer end()
+	return d.registerSuspended(ctx, p, me, leased)
+}
+
+func (d *multipath) registerSuspended(ctx context.Context, p *path, me Key, leased func() bool) error {
 	cleanup := context.WithoutCancel(ctx)
 	if err := d.gate.Suspend(ctx); err != nil {
 		return errors.Join(fmt.Errorf("%w: suspending %s to register path %s: %w", ErrPath, d.name, p.name, err), d.gate.Resume(cleanup))

@@ -13,6 +13,7 @@ import (
 // gatedMap is a fakeMap that can hold its I/O.
 type gatedMap struct {
 	*fakeMap
+	noGate
 	suspended atomic.Bool
 }
 

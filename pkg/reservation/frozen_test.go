@@ -24,6 +24,10 @@ func TestFrozenKey(t *testing.T) {
 	})
 }
 
+func TestFrozenAdmission(t *testing.T) {
+	frozen.JSON[admission](t, "run/path-admission.json")
+}
+
 func TestFrozenEmulation(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "disk.img")
 	d := &sidecar{file: file, path: file + sidecarSuffix}

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/mpath"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/blockdev"
+	"github.com/quorate/quorate/pkg/reservation"
 )
 
 const (
@@ -44,11 +45,27 @@ func (d *drains) start(log logr.Logger, r record) {
 	go func() {
 		defer close(done)
 		defer cancel()
+		var admissions sync.WaitGroup
+		for _, m := range maps {
+			admissions.Go(func() { finishAdmission(ctx, log, m) })
+		}
 		drain(ctx, log, r, maps)
+		admissions.Wait()
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		delete(d.running, r.Device)
 	}()
+}
+
+// finishAdmission releases the I/O of a map that a dead agent has left suspended, which would block the stop too.
+func finishAdmission(ctx context.Context, log logr.Logger, m blockdev.Device) {
+	for {
+		err := reservation.FinishAdmission(ctx, m)
+		if err == nil || tick.Sleep(ctx, drainInterval) != nil {
+			return
+		}
+		log.V(1).Info("Failed to resume a multipath map; the forced stop may hang", "disk", m.Path, "error", err.Error())
+	}
 }
 
 // stop returns when the device's queueing has been restored.
