@@ -69,7 +69,7 @@ func (d *disk) attach(ctx context.Context, s drbd.Status) error {
 		}
 	}
 	d.attachedAt, d.inspectAfter, d.body = time.Now(), time.Time{}, nil
-	return d.device.Attach(ctx)
+	return d.attachDevice(ctx)
 }
 
 // noteFailure backs up DRBD's own handler, which does not run if an administrator detaches the disk.
@@ -149,7 +149,10 @@ func (d *disk) initialize(ctx context.Context) error {
 	if err := d.device.Initialize(ctx); err != nil {
 		return err
 	}
-	return errors.Join(d.marker(discarded).set(rand.Text()), d.marker(failed).clear(), d.marker(formatting).clear(), d.marker(verified).clear())
+	return errors.Join(
+		d.marker(discarded).set(rand.Text()),
+		d.clearMarkers(failed, formatting, verified, interrupted, serial, rolledBack, restored),
+	)
 }
 
 // keepOrDiscard returns the finding, unless an operator has discarded the data that it is about.
@@ -169,6 +172,13 @@ func (d *disk) startOver(ctx context.Context) error {
 		return err
 	}
 	if err := d.initialize(ctx); err != nil {
+		return err
+	}
+	return d.attachDevice(ctx)
+}
+
+func (d *disk) attachDevice(ctx context.Context) error {
+	if err := d.recordHistory(ctx); err != nil {
 		return err
 	}
 	return d.device.Attach(ctx)

@@ -86,7 +86,20 @@ func (d *disk) examine(ctx context.Context, stampOffset int64) (e evidence, head
 }
 
 // judgeReplica decides whether the primary may overwrite this copy.
-func (d *disk) judgeReplica(ctx context.Context, c localCopy, primary offer) (v verdict, err error) {
+func (d *disk) judgeReplica(ctx context.Context, c localCopy, primary offer) (verdict, error) {
+	v, err := d.compareWithPrimary(ctx, c, primary)
+	switch {
+	case err != nil, v == keep:
+		return keep, err
+	case primary.Restored && c.Disk != drbd.Inconsistent:
+		return keep, nil
+	case d.marker(rolledBack).isSet():
+		return copyAll, nil
+	}
+	return v, nil
+}
+
+func (d *disk) compareWithPrimary(ctx context.Context, c localCopy, primary offer) (v verdict, err error) {
 	// Older agents offer only generations, and the blocks of an inconsistent copy mean nothing.
 	if primary.Copy == nil || c.Disk == drbd.Inconsistent {
 		return judge(evidence{Generations: c.Generations}, evidence{Generations: primary.Generations}, d.goal.MayRewind), nil

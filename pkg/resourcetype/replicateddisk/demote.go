@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
@@ -17,9 +20,12 @@ import (
 // demoteInterval is the pause between two attempts to demote a device that udev or an exiting process has open.
 const demoteInterval = 50 * time.Millisecond
 
+// stallPoll is how often a demotion checks for progress.
+const stallPoll = 5 * time.Millisecond
+
 // patience says when a demotion gives up and abandons the device.
 type patience struct {
-	// shutdown is how long the file system may take to shut down before its I/O counts as stalled.
+	// shutdown is how long a freeze or the peer may hold up the file system's shutdown.
 	shutdown time.Duration
 	attempts int
 }
@@ -43,8 +49,14 @@ func (t *Type) Demote(ctx context.Context, inst *resourcetype.Instance, goal res
 // StopInstance implements resourcetype.Promotable.
 func (t *Type) StopInstance(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
 	return t.with(inst, goal, func(d *disk) error {
+		before, _ := d.ownStatus() // down reports the error
 		if err := d.down(ctx); err != nil {
 			return err
+		}
+		if before.Attached() && !d.hasStamp() {
+			if err := d.recordHistory(ctx); err != nil {
+				d.inst.Log.Error(err, "Failed to mark a stopped disk; a recent snapshot of it will not be recognised")
+			}
 		}
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -84,18 +96,55 @@ func (d *disk) endRole(ctx context.Context, p patience) error {
 	if err := d.takeAway(ctx, p.shutdown); err != nil {
 		return errors.Join(err, d.abandon(ctx))
 	}
-	for attempt := range p.attempts {
+	if d.tryDemote(ctx, p.attempts) {
+		return nil
+	}
+	closed := func() bool {
+		lingers := d.spec.MountPath != "" && d.place().Lingers()
+		return !d.killRawWriters() && !lingers
+	}
+	if !d.frozen() && d.await(ctx, hurried.shutdown, waitsForDisk, closed) && d.tryDemote(ctx, p.attempts) {
+		return nil
+	}
+	return d.abandon(ctx)
+}
+
+func (d *disk) tryDemote(ctx context.Context, attempts int) bool {
+	for attempt := range attempts {
 		if attempt > 0 {
 			time.Sleep(demoteInterval)
 		}
 		if s, err := d.device.Status(); err != nil || s.Frozen || !s.Attached() {
-			break
+			return false
 		}
 		if d.device.Demote(ctx) == nil {
-			return nil
+			return true
 		}
 	}
-	return d.abandon(ctx)
+	return false
+}
+
+// waitsForDisk is no reason to abandon a device, because that would have to wait for the backing device too.
+func waitsForDisk(s drbd.Status) bool { return s.ApplicationPending && s.LocalPending && !s.Frozen }
+
+// flows reports whether neither a freeze nor the peer holds I/O up. DRBD also accepts none during a handshake.
+func flows(s drbd.Status) bool {
+	settled := s.Mirrored() || s.StandAlone() || s.Listening()
+	idle := settled && !s.ApplicationPending && !s.Frozen
+	return idle || waitsForDisk(s)
+}
+
+// await reports whether done has become true. It gives up once the device has not been working for the limit.
+func (d *disk) await(ctx context.Context, limit time.Duration, working func(drbd.Status) bool, done func() bool) bool {
+	for active := time.Now(); !done(); {
+		if s, err := d.device.Status(); err == nil && working(s) {
+			active = time.Now()
+		}
+		if time.Since(active) >= limit || tick.Sleep(ctx, stallPoll) != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // takeAway shuts the file system down and detaches it. That needs I/O to finish, so it abandons a device that stalls. The shutdown
@@ -106,10 +155,8 @@ func (d *disk) takeAway(ctx context.Context, limit time.Duration) error {
 	}
 	done := make(chan error, 1)
 	go func() { done <- d.place().TakeAway(ctx) }()
-	select {
-	case err := <-done:
-		return err
-	case <-time.After(limit):
+	if d.await(ctx, limit, flows, func() bool { return len(done) > 0 }) {
+		return <-done
 	}
 	if err := d.abandon(ctx); err != nil {
 		return err
@@ -117,14 +164,43 @@ func (d *disk) takeAway(ctx context.Context, limit time.Duration) error {
 	return <-done
 }
 
-// abandon lets DRBD complete the writes in flight although the replica lacks them, so no process may be left to see them succeed.
+// abandon fails the device's I/O. If a writer could see an unreplicated write succeed, it leaves the device frozen and
+// returns an error instead. The agent or the guardian then resets the host, as after any failed stop.
 func (d *disk) abandon(ctx context.Context) error {
-	if killed := d.place().KillRawWriters(); len(killed) > 0 {
-		d.inst.Log.Info("Killed the processes that write to the raw device", "device", d.device.Path(), "pids", killed)
-	}
 	d.link.Lock()
 	defer d.link.Unlock()
-	return d.device.Abandon(ctx)
+	unstoppable := d.place().KernelWriters()
+	d.killRawWriters()
+	if len(unstoppable) > 0 { // a working peer avoids the reset
+		if err := d.device.AwaitPeer(ctx); err != nil {
+			return err
+		}
+	}
+	return d.device.Abandon(ctx, func() error {
+		if len(unstoppable) > 0 {
+			return fmt.Errorf("%s stays frozen, because it holds writes that the replica lacks and Quorate cannot stop %s",
+				d.device.Path(), strings.Join(unstoppable, " or "))
+		}
+		killed, err := d.place().SilenceWriters(ctx)
+		d.logKilled(killed)
+		return err
+	})
+}
+
+// killRawWriters reports whether it has found any.
+func (d *disk) killRawWriters() bool {
+	killed := d.place().KillRawWriters()
+	d.logKilled(killed)
+	return len(killed) > 0
+}
+
+// logKilled logs each process once, although a blocked one is found again until it has exited.
+func (d *disk) logKilled(pids []int) {
+	pids = slices.DeleteFunc(slices.Clone(pids), func(pid int) bool { return slices.Contains(d.killed, pid) })
+	if len(pids) > 0 {
+		d.killed = append(d.killed, pids...)
+		d.inst.Log.Info("Killed the processes that write to the raw device", "device", d.device.Path(), "pids", pids)
+	}
 }
 
 // down removes the device from the kernel, and evicts the holders of its file system if the spec allows that.

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/blocks"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/lvm"
 )
 
 // Reasons of this type's instances.
@@ -20,6 +21,7 @@ const (
 	reasonNoAddress      = "NoAddress"
 	reasonCannotListen   = "CannotListen"
 	reasonDiskFailed     = "DiskFailed"
+	reasonSnapshotFailed = "SnapshotFailed"
 
 	reasonNotStamped         = "NotStamped"
 	reasonCopiesDiffer       = "CopiesDiffer"
@@ -106,6 +108,19 @@ func (d *disk) copiesDiffer(found differences, summary string) *finding {
 		d.dataID(fmt.Sprint("differs at ", found.First))}
 }
 
+func (d *disk) snapshotFailed(err error, dataID string) *finding {
+	return &finding{reasonSnapshotFailed, fmt.Sprintf(
+		"Nothing is replicated until %s has a snapshot: %v. Add space, or see `quorate-agent kept list` on this node. "+
+			"To overwrite this copy without a snapshot, run %s. To take none in future, give the volume the LVM tag %s.",
+		d.spec.Device, err, d.command("reinitialize"), lvm.OptOutTag), dataID}
+}
+
+func (d *disk) repairWaits(err error) *finding {
+	return &finding{reasonSnapshotFailed, fmt.Sprintf(
+		"The file system needs a repair, which waits for a snapshot of %s on %s: %v. Add space there, or give that "+
+			"volume the LVM tag %s.", d.spec.Device, d.peer().Name, err, lvm.OptOutTag), ""}
+}
+
 // notStamped returns nil if err is nil.
 func notStamped(err error) *finding {
 	if err == nil {
@@ -121,6 +136,11 @@ func (d *disk) explain(c localCopy) error {
 		return d.diskFailed()
 	case c.reverted:
 		return d.dataMissing()
+	case c.defers:
+		return &finding{v1alpha1.InstanceReasonOutOfSync, fmt.Sprintf(
+			"This replica has crashed, and may lack the last writes of %s. Starting the group there loses nothing. "+
+				"To use this copy, run %s. Without an API server, delete %s on this node.",
+			d.peer().Name, d.command("promote"), d.marker(interrupted)), ""}
 	case c.partial():
 		return &finding{v1alpha1.InstanceReasonNotReady, "The copy is partly synchronised, and is unusable until the primary completes it.", ""}
 	case c.Disk == drbd.Outdated:

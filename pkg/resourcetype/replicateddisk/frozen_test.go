@@ -27,6 +27,8 @@ func TestFrozenMarkers(t *testing.T) {
 	frozenMarker[verification](t, "state/drbd-verification.json")
 	names := []string{failed, formatting, discarded, stamped, superseded, verified}
 	frozen.Unchanged(t, "state/drbd-markers.json", names)
+	history := []string{verifyAfter, interrupted, serial, rolledBack, restored, snapshotRecords}
+	frozen.Unchanged(t, "state/drbd-history-markers.json", history)
 }
 
 func frozenMarker[T comparable](t *testing.T, name string) {

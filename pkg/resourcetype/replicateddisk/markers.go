@@ -22,6 +22,16 @@ const (
 	superseded = "superseded"
 	// verified holds the verification.
 	verified = "verification"
+	// verifyAfter holds the Unix time after which a verification must begin.
+	verifyAfter = "verify-after"
+	// interrupted says that the copy was a connected replica when its host or its disk failed.
+	interrupted = "interrupted"
+	// serial holds the last serial number that this host wrote to the device, in decimal.
+	serial = "serial"
+	// rolledBack says that the device has returned to an earlier serial number.
+	rolledBack = "rolled-back"
+	// restored says that such a copy was promoted by force, and has not had a replica since.
+	restored = "restored"
 )
 
 // marker is the path of a fact that survives a power cut.

@@ -24,6 +24,8 @@ type request struct {
 	StampOffset int64 `json:"stampOffset,omitempty"`
 	// Hash asks for offer.Sums.
 	Hash blocks.Range `json:"hash,omitzero"`
+	// Snapshot asks the peer to keep its copy, because a repair is about to change it.
+	Snapshot bool `json:"snapshot,omitempty"`
 	// Verification is for the peer to store.
 	Verification *verification `json:"verification,omitempty"`
 }
@@ -37,6 +39,10 @@ type offer struct {
 	Generations drbd.Generations `json:"generations,omitzero"`
 	// Copy is set by such a primary, and on request by any instance with a complete copy.
 	Copy *evidence `json:"copy,omitempty"`
+	// Complete is set with a requested Copy that is known to have every write which it should have.
+	Complete bool `json:"complete,omitempty"`
+	// Restored is set by a primary whose copy has gone back in time without DRBD's knowledge.
+	Restored bool `json:"restored,omitempty"`
 	// Starting is true if the instance has not tried to attach its device yet.
 	Starting bool     `json:"starting,omitempty"`
 	Sums     []uint64 `json:"sums,omitempty"`
@@ -81,7 +87,9 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 	case r.Hash.Length > 0:
 		o.Sums, err = blocks.Sums(ctx, d.spec.Device, r.Hash)
 	case r.Verification != nil:
-		err = store(d.marker(verified), *r.Verification)
+		err = d.storeVerification(*r.Verification)
+	case r.Snapshot:
+		err = d.serveSnapshot(ctx, stampOffset)
 	case r.Examine:
 		o = d.offerEvidence(ctx, stampOffset)
 	default:
@@ -104,7 +112,8 @@ func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) offer {
 	if err != nil {
 		return offer{}
 	}
-	return offer{Copy: &e}
+	c, err := d.localCopy(ctx)
+	return offer{Copy: &e, Complete: err == nil && c.intact() && !d.mayHaveMissedWrites(c)}
 }
 
 func (d *disk) offerConnection(ctx context.Context, stampOffset int64) (o offer, err error) {
@@ -122,5 +131,6 @@ func (d *disk) offerConnection(ctx context.Context, stampOffset int64) (o offer,
 	}
 	e, _, err := d.examine(ctx, stampOffset)
 	o.Secret, o.Generations, o.Copy = link.Secret, e.Generations, &e
+	o.Restored = d.marker(restored).isSet()
 	return o, err
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/lvm"
 )
 
 const defaultSyncMiBPerSecond = 100
@@ -75,6 +76,7 @@ func (d *disk) configure(ctx context.Context, s drbd.Status, secret string) erro
 	}
 	changed, err := d.device.Configure(drbd.Config{
 		Link: link, Host: host, SyncMiBPerSecond: d.maxRate(), MinSyncMiBPerSecond: d.minRate(), FailureMarker: string(d.marker(failed)),
+		GuardResync: lvm.IsVolume(d.spec.Device), // DRBD reconnects by itself, and would not wait for a snapshot
 	})
 	if err == nil && changed && secret == "" && s.Attached() {
 		err = d.device.ApplyDiskOptions(ctx)

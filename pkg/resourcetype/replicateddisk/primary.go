@@ -49,6 +49,7 @@ func (d *disk) promote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c.defers = d.defersToPeer(ctx, c)
 	if err := c.mayPromote(d.goal); err != nil {
 		return resourcetype.Unmet(model.PreconditionPromotable, fmt.Errorf("%s: %w", d.spec.Device, err))
 	}
@@ -68,7 +69,10 @@ func (d *disk) promote(ctx context.Context) error {
 	if err := d.format(ctx); err != nil {
 		return err
 	}
-	return errors.Join(d.marker(formatting).clear(), d.marker(failed).clear())
+	if err := d.acceptHistory(); err != nil {
+		return err
+	}
+	return d.keepBeforeFsck(ctx, c)
 }
 
 // mayPromote refuses a copy that DRBD knows to be incomplete, whatever the replication record says.
@@ -80,6 +84,8 @@ func (c localCopy) mayPromote(goal resourcetype.Goal) error {
 		return nil
 	case c.reverted:
 		return errors.New("the device lacks data that it once had")
+	case c.defers:
+		return errors.New("the replica has crashed, and may lack the last writes of the former primary")
 	case c.failed:
 		return errors.New("the device has failed, and may lack acknowledged writes")
 	}
@@ -182,7 +188,7 @@ func (d *disk) reconcilePrimary(ctx context.Context) (resourcetype.InstanceState
 	if err := d.maintainLink(ctx, s, peer); err != nil || d.goal.Frozen || !s.Mirrored() {
 		return state, err
 	}
-	return state, d.keepStamping()
+	return state, errors.Join(d.marker(restored).clear(), d.keepStamping())
 }
 
 func replicaState(s drbd.Status, peer resourcetype.Peer) resourcetype.ReplicaState {

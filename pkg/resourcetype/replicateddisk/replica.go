@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/lvm"
 )
 
 // findingInterval is how often an instance that waits for an operator is checked.
@@ -26,6 +27,10 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 			state, err = d.reconcilePrimary(ctx)
 		} else {
 			state, err = d.reconcileReplica(ctx)
+			hasNoMessage := err == nil && state.Message == ""
+			if hasNoMessage && state.Ready && !lvm.IsVolume(d.spec.Device) {
+				state.Message = noSnapshotsNote
+			}
 		}
 		if ctx.Err() == nil {
 			d.started.Store(true)
@@ -52,6 +57,8 @@ type localCopy struct {
 	failed bool
 	// reverted is true if the copy lacks data that it once had.
 	reverted bool
+	// defers is the result of defersToPeer.
+	defers bool
 }
 
 func (c localCopy) empty() bool { return c.Generations.Fresh() && c.head.Blank }
@@ -61,7 +68,7 @@ func (c localCopy) partial() bool { return c.Disk == drbd.Inconsistent && !c.Gen
 
 // intact reports whether the copy has every write that it has confirmed.
 func (c localCopy) intact() bool {
-	return (c.Disk == drbd.UpToDate || c.Disk == drbd.Consistent) && !c.failed && !c.reverted
+	return (c.Disk == drbd.UpToDate || c.Disk == drbd.Consistent) && !c.failed && !c.reverted && !c.defers
 }
 
 func (c localCopy) state() resourcetype.InstanceState {
@@ -95,7 +102,8 @@ func (d *disk) localCopy(ctx context.Context) (c localCopy, err error) {
 	}
 	// A missing stamp proves nothing here: its file may have been deleted.
 	olderStamp := c.Stamp.Count > 0 && predates(c.Stamp, last)
-	c.reverted = c.Disk != drbd.Inconsistent && (olderStamp || d.marker(superseded).text() == c.id())
+	lostData := olderStamp || d.marker(rolledBack).isSet() || d.marker(superseded).text() == c.id()
+	c.reverted = c.Disk != drbd.Inconsistent && lostData
 	if c.empty() && !d.marker(discarded).isSet() {
 		c.head, err = d.inspectBody(ctx)
 	}
@@ -128,6 +136,7 @@ func (d *disk) reconcileReplica(ctx context.Context) (resourcetype.InstanceState
 		}
 	}
 	c, err := d.localCopy(ctx)
+	c.defers = d.defersToPeer(ctx, c)
 	if err == nil && c.Attached() && !d.goal.Frozen {
 		err = d.follow(ctx, c)
 	}
@@ -170,7 +179,7 @@ func (d *disk) runUnpromoted(ctx context.Context, s drbd.Status) (err error) {
 func (d *disk) follow(ctx context.Context, c localCopy) error {
 	switch peer := d.peer(); {
 	case c.Connected() && c.Disk == drbd.UpToDate:
-		return errors.Join(d.marker(failed).clear(), d.marker(formatting).clear())
+		return errors.Join(d.clearMarkers(failed, formatting, interrupted, restored), d.device.AllowResync(false))
 	case c.Connected():
 		return nil
 	case c.Generations.Fresh() && !c.empty():
@@ -199,13 +208,23 @@ func (d *disk) join(ctx context.Context, c localCopy) error {
 			return err
 		}
 	}
+	return d.resynchronise(ctx, c, primary)
+}
+
+// resynchronise lets the primary overwrite this copy, unless that may lose data.
+func (d *disk) resynchronise(ctx context.Context, c localCopy, primary offer) error {
 	relation := c.Generations.RelationTo(primary.Generations)
-	switch verdict, err := d.judgeReplica(ctx, c, primary); {
-	case err != nil:
+	verdict, err := d.judgeReplica(ctx, c, primary)
+	if err != nil {
 		return err
-	case verdict == keep:
+	}
+	if verdict == keep {
 		return d.keepOrDiscard(ctx, d.diverged(c.Generations, relation))
-	case verdict == copyAll:
+	}
+	if err := d.keepBeforeResync(ctx, c); err != nil {
+		return err
+	}
+	if verdict == copyAll {
 		d.inst.Log.Info("The backing device has lost data that the primary has; copying all of it", "device", d.spec.Device)
 		return d.startOver(ctx)
 	}
@@ -213,6 +232,9 @@ func (d *disk) join(ctx context.Context, c localCopy) error {
 		return err
 	}
 	if err := d.configure(ctx, c.Status, primary.Secret); err != nil {
+		return err
+	}
+	if err := d.device.AllowResync(true); err != nil {
 		return err
 	}
 	return d.connect(ctx, relation == drbd.Forked)

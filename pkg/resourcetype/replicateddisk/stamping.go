@@ -24,7 +24,7 @@ func predates(a, b stamp.Stamp) bool { return a.Count+stampsInFlight < b.Count }
 
 // advanceStamp makes every earlier state of the disk recognisable. The caller holds d.stamping.
 func (d *disk) advanceStamp() (last stamp.Stamp, err error) {
-	if d.spec.MountPath == "" || d.place().ReadOnly || d.place().Mounted() != nil {
+	if !d.hasStamp() || d.place().Mounted() != nil {
 		return last, nil //nolint:nilerr // the health checks report a missing mount
 	}
 	for range stampsInFlight + 1 {

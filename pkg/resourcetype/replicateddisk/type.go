@@ -66,6 +66,9 @@ type memory struct {
 	stampedAt    time.Time
 	stampFailure atomic.Pointer[finding]
 	verifier     *verifier
+
+	// snapshotting is held while LVM works, which may outlast a call.
+	snapshotting sync.Mutex
 }
 
 // disk is an instance for the duration of one call.
@@ -76,6 +79,8 @@ type disk struct {
 	device drbd.Device
 	// goal is empty in the methods of resourcetype.Type.
 	goal resourcetype.Goal
+	// killed are the processes that this call has killed.
+	killed []int
 }
 
 func params(raw json.RawMessage) (*v1alpha1.ReplicatedDisk, error) {

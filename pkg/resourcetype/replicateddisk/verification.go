@@ -1,6 +1,7 @@
 package replicateddisk
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"time"
@@ -22,6 +23,8 @@ type verification struct {
 	Found differences `json:"found,omitzero"`
 	// Earlier stands until the running comparison has finished.
 	Earlier differences `json:"earlier,omitzero"`
+	// Required is true if the comparison runs whatever the spec says.
+	Required bool `json:"required,omitempty"`
 }
 
 type differences struct {
@@ -40,6 +43,15 @@ func (v verification) schedule(spec *v1alpha1.ReplicatedDisk, now time.Time) ver
 		return v
 	}
 	return verification{Started: now.Unix(), Earlier: v.Found}
+}
+
+// require starts a comparison unless the latest one began after a Unix time, which may be 0.
+func (v verification) require(after int64, now time.Time) verification {
+	due := after != 0 && v.Started <= after && now.Unix() > after
+	if !due {
+		return v
+	}
+	return verification{Started: now.Unix(), Earlier: cmp.Or(v.Found, v.Earlier), Required: true}
 }
 
 // advance takes the indexes of the differing blocks of the next range.

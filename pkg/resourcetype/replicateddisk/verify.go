@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -33,8 +34,9 @@ func (d *disk) verify(ctx context.Context, size int64, state *resourcetype.Insta
 		d.verifier = &verifier{verification: load[verification](d.marker(verified))}
 	}
 	v, began := d.verifier, time.Now()
-	v.verification = v.schedule(d.spec, began)
-	wanted := d.spec.VerifyAt != nil || d.spec.VerifyInterval != nil
+	after, _ := strconv.ParseInt(d.marker(verifyAfter).text(), 10, 64) // 0 without the marker
+	v.verification = v.require(after, began).schedule(d.spec, began)
+	wanted := d.spec.VerifyAt != nil || d.spec.VerifyInterval != nil || v.Required && v.running()
 	var err error
 	if wanted && v.running() {
 		err = d.verifyRange(ctx, size)
@@ -91,7 +93,7 @@ func (d *disk) shareVerification(ctx context.Context) error {
 	if unchanged || onlyProgress && time.Since(v.sharedAt) < shareInterval {
 		return nil
 	}
-	if err := store(d.marker(verified), v.verification); err != nil {
+	if err := d.storeVerification(v.verification); err != nil {
 		return err
 	}
 	if _, err := d.ask(ctx, request{Verification: &v.verification}); err != nil {
@@ -99,4 +101,21 @@ func (d *disk) shareVerification(ctx context.Context) error {
 	}
 	v.shared, v.sharedAt = v.verification, time.Now()
 	return nil
+}
+
+// requireVerification has the copies compared once this one is an up-to-date replica.
+func (d *disk) requireVerification() error {
+	return d.marker(verifyAfter).set(strconv.FormatInt(time.Now().Unix(), 10))
+}
+
+// storeVerification also decides whether this host's snapshots may expire.
+func (d *disk) storeVerification(v verification) error {
+	err := store(d.marker(verified), v)
+	switch {
+	case v.Found.Blocks > 0:
+		return errors.Join(err, d.snapshots().Doubt())
+	case v.Finished != 0:
+		return errors.Join(err, d.snapshots().Confirm(time.Unix(v.Started, 0)))
+	}
+	return err
 }

@@ -45,7 +45,7 @@ func Inspect(path string) (Content, error) {
 	}
 	defer func() { _ = file.Close() }()
 	var magic [4]byte
-	if _, err := file.ReadAt(magic[:], size&^(superblockSize-1)-superblockSize+magicOffset); err != nil {
+	if _, err := file.ReadAt(magic[:], superblockAt(size)+magicOffset); err != nil {
 		return Content{}, err
 	}
 	if m := binary.BigEndian.Uint32(magic[:]); m == magicClean || m == magicUnclean {

@@ -33,12 +33,19 @@ type Config struct {
 	MinSyncMiBPerSecond int32
 	// FailureMarker is a file that DRBD creates if the backing device fails while the peer can go on without it.
 	FailureMarker string
+	// GuardResync makes each resynchronisation of this copy depend on a call of AllowResync.
+	GuardResync bool
 }
 
 // The kernel runs the handlers through drbdadm, also while the agent is dead.
 //
 // With resource-and-stonith, a primary that loses its peer freezes I/O and calls fence-peer. Exit code 4 (peer is outdated) resumes
 // I/O, and exit code 1 leaves it frozen. drbdadm limits a handler to 255 characters.
+//
+// If before-resync-target fails, DRBD disconnects before it changes any data.
+//
+// drbd.conf(5) requires timeout, in tenths of a second, to be below connect-int and ping-int. The peer may take
+// ko-count times that long for a write.
 const configFormat = `# Written by quorate-agent, which overwrites any change.
 global {
 	usage-count no;
@@ -48,6 +55,7 @@ resource %[1]s {
 	handlers {
 		fence-peer "test -e %[2]s && exit 4; exit 1";
 		local-io-error "grep -q '^ *%[3]d: .* ds:[A-Za-z]*/UpToDate' /proc/drbd && cd %[5]s && touch %[4]s && sync %[4]s .";
+		before-resync-target "%[13]s";
 	}
 	disk {
 		fencing resource-and-stonith;
@@ -67,8 +75,8 @@ resource %[1]s {
 		connect-int 2;
 		ping-int 1;
 		ping-timeout 20;
-		timeout 50;
-		ko-count 3;
+		timeout 9;
+		ko-count 17;
 	}
 	device minor %[3]d;
 	disk "%[8]s";
@@ -94,8 +102,13 @@ func (d Device) Render(c Config) (string, error) {
 	if !c.Complete() { // drbdadm requires two addresses even to attach a disk
 		c.Local, c.Peer = netip.MustParseAddrPort("127.0.0.1:1"), netip.MustParseAddrPort("127.0.0.1:2")
 	}
+	beforeResync := "true"
+	if c.GuardResync {
+		beforeResync = "rm " + d.file("resync")
+	}
 	return fmt.Sprintf(configFormat, d.Name, d.file("alone"), d.Minor, filepath.Base(c.FailureMarker), filepath.Dir(c.FailureMarker),
-		c.SyncMiBPerSecond, c.Secret, d.Backing, c.Host, endpoint(c.Local, " "), endpoint(c.Peer, " "), c.MinSyncMiBPerSecond), nil
+		c.SyncMiBPerSecond, c.Secret, d.Backing, c.Host, endpoint(c.Local, " "), endpoint(c.Peer, " "), c.MinSyncMiBPerSecond,
+		beforeResync), nil
 }
 
 func endpoint(a netip.AddrPort, separator string) string {
@@ -152,15 +165,28 @@ func (d Device) AllowAlone(allow bool) error {
 	if !allow {
 		return remove(d.file("alone"))
 	}
-	if _, err := os.Stat(d.file("alone")); err == nil {
+	if d.aloneAllowed() {
 		return nil
 	}
 	return replace(d.file("alone"), nil)
 }
 
+func (d Device) aloneAllowed() bool {
+	_, err := os.Stat(d.file("alone"))
+	return err == nil
+}
+
+// AllowResync sets whether the peer may overwrite this copy once.
+func (d Device) AllowResync(allow bool) error {
+	if !allow {
+		return remove(d.file("resync"))
+	}
+	return replace(d.file("resync"), nil)
+}
+
 // Forget removes the files of a device that is down.
 func (d Device) Forget() error {
-	return errors.Join(remove(d.file("alone")), remove(d.file("conf")), remove(d.file("link")))
+	return errors.Join(d.AllowResync(false), remove(d.file("alone")), remove(d.file("conf")), remove(d.file("link")))
 }
 
 func remove(path string) error {

@@ -147,22 +147,6 @@ func (d Device) Demote(ctx context.Context) error { return d.setup(ctx, "seconda
 // Resume ends a freeze.
 func (d Device) Resume(ctx context.Context) error { return d.setup(ctx, "resume-io") }
 
-// Abandon makes all further I/O fail, even while the device is open or frozen. It leaves the backing device as a power cut would.
-// The device must go down before it is used again.
-func (d Device) Abandon(ctx context.Context) error {
-	if err := d.Disconnect(ctx); err != nil {
-		return err
-	}
-	s, err := d.Status()
-	if err == nil && s.Attached() {
-		err = d.setup(ctx, "detach", "--force")
-	}
-	if err == nil && s.Frozen {
-		err = d.Resume(ctx)
-	}
-	return err
-}
-
 // Grow extends the device to the smaller of the two backing devices.
 func (d Device) Grow(ctx context.Context) error { return d.adm(ctx, "resize") }
 

@@ -3,6 +3,7 @@ package drbd
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -14,13 +15,13 @@ const procDRBD = `version: 8.4.11 (api:1/proto:86-101)
 srcversion: 19D914EA50F713FCCE48607 
 
  1: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----
-    ns:0 nr:0 dw:0 dr:0 al:0 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:0
+    ns:0 nr:0 dw:0 dr:0 al:0 bm:0 lo:10 pe:0 ua:0 ap:0 ep:1 wo:f oos:0
  2: cs:SyncTarget ro:Secondary/Primary ds:Inconsistent/UpToDate C r-----
     ns:0 nr:8192 dw:8192 dr:0 al:0 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:24536
 	[====>...............] sync'ed: 25.0% (24536/32728)K
 	finish: 0:00:11 speed: 2,048 (2,048) want: 2,048 K/sec
  3: cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   s-----
-    ns:0 nr:0 dw:0 dr:0 al:0 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:0
+    ns:0 nr:0 dw:0 dr:0 al:0 bm:0 lo:0 pe:2 ua:0 ap:2 ep:1 wo:f oos:0
 
 11: cs:Unconfigured
 `
@@ -28,9 +29,9 @@ srcversion: 19D914EA50F713FCCE48607
 func TestParseStatus(t *testing.T) {
 	for minor, want := range map[int32]Status{
 		0:  {},
-		1:  {Exists: true, Connection: "Connected", Primary: true, Disk: UpToDate, PeerDisk: UpToDate},
+		1:  {Exists: true, Connection: "Connected", Primary: true, Disk: UpToDate, PeerDisk: UpToDate, LocalPending: true},
 		2:  {Exists: true, Connection: "SyncTarget", PeerPrimary: true, Disk: Inconsistent, PeerDisk: UpToDate, SyncPercent: 25},
-		3:  {Exists: true, Primary: true, Disk: UpToDate, PeerDisk: "DUnknown", Frozen: true},
+		3:  {Exists: true, Primary: true, Disk: UpToDate, PeerDisk: "DUnknown", Frozen: true, PeerPending: true, ApplicationPending: true},
 		11: {Exists: true},
 	} {
 		if got, err := ParseStatus(procDRBD, minor); got != want || err != nil {
@@ -153,5 +154,21 @@ func TestErrorsOmitTheSecret(t *testing.T) {
 	got := summary("r0: Failure: (102) Local address(port) already in use.\nCommand 'drbdsetup-84 connect --shared-secret=SECRET' terminated\n")
 	if strings.Contains(got, "SECRET") || !strings.Contains(got, "already in use") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestTimeoutsFollowTheManual(t *testing.T) {
+	option := func(name string) (value int) {
+		_, rest, _ := strings.Cut(configFormat, "\t"+name+" ")
+		if _, err := fmt.Sscanf(rest, "%d;", &value); err != nil {
+			t.Fatal(name, err)
+		}
+		return value
+	}
+	if option("timeout") >= 10*min(option("connect-int"), option("ping-int")) {
+		t.Error("timeout must be below connect-int and ping-int")
+	}
+	if seconds := option("timeout") * option("ko-count") / 10; seconds != 15 {
+		t.Errorf("the replica has %d s for a write; the documentation says 15", seconds)
 	}
 }

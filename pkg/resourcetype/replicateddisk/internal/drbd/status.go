@@ -38,6 +38,9 @@ type Status struct {
 	// Frozen is true while DRBD holds back all I/O.
 	Frozen      bool
 	SyncPercent int32
+	// LocalPending, PeerPending and ApplicationPending say that requests wait for the backing device, wait for the
+	// peer, and have not been returned to their sender. A frozen device still counts those that a lost peer lacks.
+	LocalPending, PeerPending, ApplicationPending bool
 }
 
 var unconnected = []string{
@@ -66,6 +69,7 @@ var ErrVersion = errors.New("the loaded DRBD module is not version 8.4")
 
 var (
 	deviceLine = regexp.MustCompile(`^ *(\d+): cs:(\w+)(?: ro:(\w+)/(\w+) ds:(\w+)/(\w+) [ABC ] ([rs]))?`)
+	countLine  = regexp.MustCompile(` lo:(-?\d+) pe:(-?\d+) ua:-?\d+ ap:(-?\d+)`)
 	syncLine   = regexp.MustCompile(`sync'ed: *(\d{1,3})\.`)
 )
 
@@ -86,6 +90,9 @@ func ParseStatus(proc string, minor int32) (Status, error) {
 			}
 			s = statusOf(m)
 		case s.Exists:
+			if m := countLine.FindStringSubmatch(line); m != nil {
+				s.LocalPending, s.PeerPending, s.ApplicationPending = m[1] != "0", m[2] != "0", m[3] != "0"
+			}
 			if m := syncLine.FindStringSubmatch(line); m != nil {
 				percent, _ := strconv.ParseInt(m[1], 10, 32)
 				s.SyncPercent = int32(min(percent, 100))
