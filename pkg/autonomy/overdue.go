@@ -250,7 +250,7 @@ func failoverNeed(a *v1alpha1.Assignment, here *v1alpha1.AgentGroup, st *members
 	for _, o := range a.Unproven {
 		switch former := memberOf(o.NodeID, o.Generation); {
 		case o.Epoch > a.Epoch: // the successor of a hand-over has nothing to stop
-		case former == st.Self && here.Released >= a.Epoch:
+		case former == st.Self && max(here.Released, here.Epoch) >= a.Epoch: // it has stopped, or declined the hand-over
 			return unassigned
 		case slices.Contains(st.View.Members, former):
 			kind = noNeed

@@ -78,6 +78,8 @@ func (p *planner) adoptStep() {
 		switch {
 		case r.Running == g.Assignment.Epoch && g.owner >= 0 && p.ownerLives(g) && p.ownerRuns(g):
 			p.raiseEpoch(g, fmt.Sprintf("%s runs the group at the same epoch %d", r.Node, r.Running))
+		case known && p.alive(ownerOf(r)) && declined(g.Group, r):
+			p.keepWithOwner(g, &p.nodes[node])
 		case known && p.alive(ownerOf(r)):
 			p.adopt(g, &p.nodes[node], r)
 		case g.owner >= 0 && p.ownerLives(g):

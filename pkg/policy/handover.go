@@ -48,6 +48,8 @@ func (p *planner) continueHandOver(g *groupState) {
 		p.cancelHandOver(g, next.Node+" has left the view or given the group up")
 	case p.proven(g.Group, *former):
 		p.confirmHandOver(g, &p.nodes[target])
+	case p.awaitsOwner(g, &p.nodes[target]):
+		p.note(g.Key, model.ReasonWaitingForStop, p.stoppingText(g, former))
 	case g.Move != nil:
 		p.cancelHandOver(g, "an operator requested another move")
 	case p.target(g) == nil || g.Invalid != "" || p.missingProvider(g) != "":
@@ -57,6 +59,43 @@ func (p *planner) continueHandOver(g *groupState) {
 	default:
 		p.confirmHandOver(g, &p.nodes[target])
 	}
+}
+
+// awaitsOwner reports whether a cancellation must wait until the owner has released the group or declined. It would stop
+// the group, and then need an answer from a successor that may not be listening.
+func (p *planner) awaitsOwner(g *groupState, target *nodeState) bool {
+	former := g.Assignment.Unproven[0]
+	i, exists := p.byID[former.ID]
+	mayDecline := exists && p.alive(former) && p.nodes[i].Connected
+	stopping := slices.ContainsFunc(g.Reports, func(r model.OwnerReport) bool {
+		return r.ID == former.ID && r.Floor >= g.Assignment.Epoch
+	})
+	return mayDecline && (!stopping || !target.Connected)
+}
+
+// declined reports whether a report shows that the owner has declined the hand-over (O49).
+func declined(g *model.Group, r *model.OwnerReport) bool {
+	if !handingOver(g) || r.Running != g.Assignment.Epoch {
+		return false
+	}
+	former := g.Assignment.Unproven[0]
+	return r.ID == former.ID && r.Generation == former.Generation
+}
+
+// keepWithOwner ends a declined hand-over. The successor needs no proof, because it never gets the release.
+func (p *planner) keepWithOwner(g *groupState, owner *nodeState) {
+	a, ok := p.assignment(g, owner, g.Assignment.Reason)
+	if !ok {
+		return
+	}
+	next := *g.Assignment.Successor()
+	a.Unproven = orNone(slices.DeleteFunc(a.Unproven, func(o model.Owner) bool { return o == next && p.alive(o) }))
+	why := next.Node + " did not get ready, so the group stays on " + owner.Name + "; check the agent on " + next.Node
+	d := Decision{Kind: Assign, Reason: a.Reason, Assignment: a, From: owner.Name, Note: why}
+	if g.Move == nil { // an outcome would also use up a newer request
+		d.Move = &MoveOutcome{Target: owner.Name, Outcome: MoveDiverted, Message: why}
+	}
+	p.decide(g, d)
 }
 
 // confirmHandOver assigns the group to the successor, which may already run it.

@@ -14,16 +14,21 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // HandOverChannel is the mesh channel of hand-overs (O49). Another message format needs another name.
 const HandOverChannel = "handover"
 
 const (
-	// readyTimeout is how long an owner keeps serving for a successor that does not answer. The manager then completes the move.
-	readyTimeout = time.Second
-	// lostTimeout replaces it for a successor that sends no heartbeats either. The manager then gives the group back.
-	lostTimeout = 30 * time.Second
+	// readyTimeout is how long an owner waits for its successor. It then declines the hand-over, and keeps the group.
+	readyTimeout = 10 * time.Second
+	// meshTimeout is how long a successor relies on the mesh alone. It then also shows in its status that it is ready.
+	meshTimeout = 500 * time.Millisecond
+	// Below functional level 4 an owner can neither decline nor rely on that status. It stops after unlinkedTimeout if the
+	// successor seems well but cannot answer, and otherwise after lostTimeout.
+	unlinkedTimeout = time.Second
+	lostTimeout     = 30 * time.Second
 	// readyInterval is how often a successor repeats that it is ready. The former owner answers each repetition once it has stopped.
 	readyInterval = 200 * time.Millisecond
 )
@@ -126,6 +131,10 @@ func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGr
 	if s.Self == h.From {
 		// Each direction has its own connection. The one that carries the release can open later, as after the successor's reboot.
 		ready := heard && rec.cfg.Linked()[h.To.ID]
+		// A successor that is cut off from the other hosts can still write its status.
+		if peer, _ := s.Peer(h.To.ID); !peer.Silent && peer.LastHeard > open.began+meshTimeout/2 {
+			ready = ready || showsReady(w, a.Target, h)
+		}
 		return rec.asFormerOwner(open, a, s, ready)
 	}
 	return rec.asSuccessor(open, a, s, heard)
@@ -133,20 +142,72 @@ func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGr
 
 // asFormerOwner delays the withdrawal until the successor is ready, and sends the release when the group has stopped.
 func (rec *Reconciler) asFormerOwner(h *openHandOver, withdrawal *v1alpha1.Assignment, s *state.Snapshot, ready bool) *v1alpha1.Assignment {
-	now, deadline := rec.cfg.Clock.Now(), h.began+readyTimeout
-	if peer, _ := s.Peer(h.To.ID); peer.Silent || peer.LastHeard < h.began {
-		deadline = min(now+readyTimeout, h.began+lostTimeout)
+	if rec.hasDeclined(h.handOver) {
+		return assignmentTo(withdrawal.Unproven[0], withdrawal.Epoch, withdrawal)
 	}
 	serving := rec.loop.running[h.UID] != 0
-	if serving && !ready && !h.stopping && now < deadline && enforced(ruleReady) {
-		h.due = deadline
-		return nil
+	if serving && !ready && !h.stopping && enforced(ruleReady) {
+		now := rec.cfg.Clock.Now()
+		if now < h.began+rec.patience(h, s) {
+			h.due = now + readyInterval // a Node's status causes no pass
+			return nil
+		}
+		if mayDecline(s) && !rec.cfg.Evacuation.Closed.Load() {
+			return assignmentTo(withdrawal.Unproven[0], withdrawal.Epoch, withdrawal)
+		}
 	}
 	h.stopping = !rec.hasReleased(h.handOver)
 	if !h.stopping {
 		rec.send(h.To.ID, h.handOver)
 	}
 	return withdrawal
+}
+
+func mayDecline(s *state.Snapshot) bool {
+	return s.Settings != nil && s.Settings.FunctionalLevel >= version.Level4 && enforced(ruleDecline)
+}
+
+// patience returns how long the owner waits for a successor that is not ready.
+func (rec *Reconciler) patience(h *openHandOver, s *state.Snapshot) time.Duration {
+	failed := func(r monitor.GroupReport) bool { return r.Group.UID == h.UID && r.Failover != nil }
+	peer, _ := s.Peer(h.To.ID)
+	seemsWell := !peer.Silent && peer.LastHeard >= h.began
+	switch {
+	case slices.ContainsFunc(rec.cfg.Monitor.Named(h.Namespace, h.Name), failed):
+		return 0
+	case mayDecline(s):
+		return readyTimeout
+	case seemsWell && !rec.cfg.Linked()[h.To.ID]:
+		return unlinkedTimeout
+	}
+	return lostTimeout
+}
+
+// hasDeclined reports whether this node runs the group at the withdrawal's own epoch. That is how an owner declines.
+//
+// The monitor records the epoch before it reports it, and refuses it once the withdrawal was applied (O10). So a report of
+// that epoch proves to policy that no release was sent, and that none will be, even after a restart of the agent.
+func (rec *Reconciler) hasDeclined(h handOver) bool {
+	applied, _ := rec.Applied(h.UID)
+	return rec.loop.running[h.UID] == h.Epoch || applied.Run && applied.Epoch == h.Epoch
+}
+
+// showsReady reports whether the successor's status acknowledges the withdrawal.
+func showsReady(w *apicache.Reader, successor string, h handOver) bool {
+	n, err := w.Node(successor)
+	if err != nil {
+		return false
+	}
+	r := snapshot.AgentReport(n, h.UID)
+	return r != nil && r.Generation == int64(h.To.Generation) && r.Released == int64(h.Epoch)
+}
+
+// assignmentTo returns the assignment with which one host of a hand-over runs the group.
+func assignmentTo(host v1alpha1.UnprovenOwner, epoch int64, withdrawal *v1alpha1.Assignment) *v1alpha1.Assignment {
+	return &v1alpha1.Assignment{
+		Node: host.Node, NodeID: host.NodeID, Generation: host.Generation, Epoch: epoch,
+		ViewID: withdrawal.ViewID, Reason: withdrawal.Reason, Time: withdrawal.Time,
+	}
 }
 
 // hasReleased reports whether this withdrawal is the last that this node knows of the group, and is carried out. With any higher epoch,
@@ -159,14 +220,11 @@ func (rec *Reconciler) hasReleased(h handOver) bool {
 	})
 }
 
-// asSuccessor returns the assignment at the reserved epoch once the release has come. Until then the node applies nothing, because
+// asSuccessor returns the assignment at the reserved epoch once the release has come. Until then the node starts nothing, because
 // its first step would be to preempt disks that are still mounted.
 func (rec *Reconciler) asSuccessor(h *openHandOver, withdrawal *v1alpha1.Assignment, s *state.Snapshot, released bool) *v1alpha1.Assignment {
 	next := withdrawal.Unproven[1]
-	reserved := &v1alpha1.Assignment{
-		Node: next.Node, NodeID: next.NodeID, Generation: next.Generation, Epoch: next.Epoch,
-		ViewID: withdrawal.ViewID, Reason: withdrawal.Reason, Time: withdrawal.Time,
-	}
+	reserved := assignmentTo(next, next.Epoch, withdrawal)
 	running := rec.loop.running[h.UID]
 	formerLost := s.View != nil && !s.View.HasMember(h.From)
 	switch {
@@ -177,12 +235,17 @@ func (rec *Reconciler) asSuccessor(h *openHandOver, withdrawal *v1alpha1.Assignm
 	case running != 0:
 		return withdrawal
 	}
-	if rec.duringShutdown(h.key(), judge(reserved, s, rec.loop.since.number, false, 0)) == lifecycle.VerdictRun {
+	verdict := rec.duringShutdown(h.key(), judge(reserved, s, rec.loop.since.number, false, 0))
+	ready := verdict == lifecycle.VerdictRun && !snapshot.CannotRecord(&v1alpha1.AgentStatus{Problems: rec.cfg.Problems.List()})
+	if ready {
 		rec.send(h.From.ID, h.handOver)
 	}
 	// The former owner drops a message that comes before the withdrawal does, so the first repetitions are quick.
 	now := rec.cfg.Clock.Now()
 	h.due = now + min(max(now-h.began, readyInterval/20), readyInterval)
+	if ready && mayDecline(s) && now-h.began >= meshTimeout && !rec.cfg.Linked()[h.From.ID] {
+		return withdrawal // nothing runs here, so this only changes the status
+	}
 	return nil
 }
 

@@ -10,6 +10,7 @@ const (
 	ruleActing rule = "O4"
 
 	ruleReady        rule = "O49 ready"      // the owner serves until the successor is ready
+	ruleDecline      rule = "O49 decline"    // the owner keeps the group if the successor never gets ready
 	ruleStopFirst    rule = "O49 stop first" // the release follows the stop
 	ruleAwaitRelease rule = "O49 await"      // the successor applies nothing before the release
 	ruleExactRelease rule = "O49 exact"      // a release counts only for the hand-over that it names

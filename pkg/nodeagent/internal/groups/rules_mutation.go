@@ -9,6 +9,7 @@ const (
 	RuleActing = ruleActing
 
 	RuleReady        = ruleReady
+	RuleDecline      = ruleDecline
 	RuleStopFirst    = ruleStopFirst
 	RuleAwaitRelease = ruleAwaitRelease
 	RuleExactRelease = ruleExactRelease
