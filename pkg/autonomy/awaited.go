@@ -11,7 +11,7 @@ import (
 )
 
 // Wait returns the members that hold up the journal while that matters (R17). A member that merely cannot join an idle session is
-// not among them.
+// not among them. The caller checks whether their exclusion would serve anything.
 func (m *Machine) Wait() membership.Wait {
 	w := membership.Wait{Patience: m.joinTimeout()}
 	view := m.st.View
@@ -34,6 +34,29 @@ func (m *Machine) Wait() membership.Wait {
 	}
 	return w
 }
+
+// MemberReports returns the last report of each member of the session that this node leads.
+func (m *Machine) MemberReports() map[model.NodeID]*Report {
+	if m.lead == nil {
+		return nil
+	}
+	reports := map[model.NodeID]*Report{}
+	for id, o := range m.lead.members {
+		if o.report != nil {
+			reports[id] = o.report
+		}
+	}
+	return reports
+}
+
+// HoldsRequest reports whether this node leads a session in which an operator's request waits for a member's disk.
+func (m *Machine) HoldsRequest() bool {
+	l := m.lead
+	return l != nil && slices.ContainsFunc(l.log[l.commit-l.trim:], func(e replica.Entry) bool { return e.Request != nil })
+}
+
+// Informed reports whether no member of the acting view has a journal that this node lacks.
+func (m *Machine) Informed() bool { return m.merged() || m.Told() && !m.ViewPending() }
 
 // lags reports whether the coordinator waits for a member to join the session, to store its entries, or to leave it.
 func (m *Machine) lags(p *membership.PeerStatus) bool {

@@ -10,6 +10,9 @@ import (
 // pacesToJoin extends the time that members have to join a session in a large cluster, in units of Machine.Pace.
 const pacesToJoin = 4
 
+// writesToLeave is how many writes may pass until all members have left a session that has ended.
+const writesToLeave = 3
+
 // joinTimeout is how long a session without a journal may keep a reachable API server's manager from deciding (J13).
 func (m *Machine) joinTimeout() time.Duration { return hasteLimit + pacesToJoin*m.Pace() }
 

@@ -144,7 +144,13 @@ func (m *Machine) pump(now time.Duration) {
 		}
 	}
 	if l.ended(now, m.joinTimeout()) {
-		m.lead, m.quiet, m.reached = nil, now+pause, now
+		// On slow disks the members announce the ended session for a while. If that opened another, the manager would
+		// never get its turn (J13).
+		leaving := writesToLeave * m.cfg.WriteTime
+		m.lead, m.quiet, m.reached = nil, now+pause+leaving, now
+		if m.needs.backoff > 0 {
+			m.needs.notBefore += leaving
+		}
 		return
 	}
 	for _, o := range m.st.View.Members {

@@ -47,6 +47,8 @@ type Config struct {
 	Many int
 	// Unlinked says that a connection between the coordinator and a member is down, so a new session could not begin.
 	Unlinked bool
+	// WriteTime is how long this node's last write of its journal took.
+	WriteTime time.Duration
 	// Boot is the wall clock at the zero of the node's own clock.
 	Boot time.Time
 }

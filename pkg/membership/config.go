@@ -27,6 +27,8 @@ type Config struct {
 	Blackout time.Duration
 	// ExcludeBlockers enables R17. All nodes must support it.
 	ExcludeBlockers bool
+	// ReserveGeneration enables Persistent.SpareGeneration. No version that ignores that field may run on the host afterwards.
+	ReserveGeneration bool
 }
 
 // NodeConfig is one node of the cluster.

@@ -3,6 +3,7 @@ package membership
 import (
 	"time"
 
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quorum"
 )
 
@@ -27,6 +28,9 @@ type diskState struct {
 	durable Persistent
 	// writing is the pending write, or nil.
 	writing *Persistent
+	times   writeTimes
+	// spareInUse is the generation that this node announces although the disk only reserves it.
+	spareInUse model.Generation
 }
 
 // NewAsync is New for a caller that writes Ready.Persist in the background (R12). The caller carries out the rest of each Ready at
@@ -48,6 +52,7 @@ func (m *Machine) PersistDone(now time.Duration, err error) {
 	}
 	written := *d.writing
 	d.writing = nil
+	d.times.finish(now, err)
 	if err != nil {
 		m.persist = true
 		return
@@ -65,8 +70,7 @@ func (m *Machine) PersistDone(now time.Duration, err error) {
 // Muted reports whether the node sends nothing because its incarnation or generation is not durable yet, or because it has
 // excluded itself (R17).
 func (m *Machine) Muted() bool {
-	d := m.durable()
-	return d.Incarnation != m.p.Incarnation || d.Generation != m.p.Generation || m.exclusion.active
+	return m.durable().Incarnation != m.p.Incarnation || !m.generationReserved() || m.exclusion.active
 }
 
 // durable is the state that may be announced. The caller of New writes before it sends, so all of its state may be.
@@ -101,6 +105,9 @@ func (m *Machine) nextWrite() *Persistent {
 	used, reserve := m.viewNumbers()
 	m.persist, d.writing = false, new(m.p.clone())
 	d.writing.HighestView = max(d.durable.HighestView, used+reserve)
+	if m.cfg.ReserveGeneration {
+		d.writing.SpareGeneration = m.p.Generation + 1
+	}
 	// A shorter hold may be on disk from now on.
 	d.durable.LongestHold = min(d.durable.LongestHold, m.p.LongestHold)
 	return new(d.writing.clone())
@@ -125,7 +132,8 @@ func (m *Machine) viewNumbers() (used, reserve uint64) {
 func (m *Machine) reserveViews() {
 	if d := m.disk; d != nil && d.writing == nil {
 		used, reserve := m.viewNumbers()
-		m.persist = m.persist || d.durable.HighestView < used+reserve/2
+		lacksSpare := m.cfg.ReserveGeneration && d.durable.SpareGeneration == 0
+		m.persist = m.persist || lacksSpare || d.durable.HighestView < used+reserve/2
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/pkg/quorum"
 )
 
-// Rule R17: a member that blocks the others excludes itself, provided that they keep quorum.
+// Rule R17: a member that blocks the others excludes itself, provided that they keep quorum and then serve more.
 //
 // It ends its generation and sends nothing, neither to its peers nor to the witness. The others cannot tell that from a crash, which
 // may happen at any time, so no safety rule depends on this file. Only the choice of the node matters, and only for availability. All
@@ -30,30 +30,57 @@ type exclusion struct {
 	own      complaints
 	// unfit says that a source waits for this node itself.
 	unfit bool
-	// leaveAt is when the node excludes itself unless the complaints end; 0 while it is not chosen.
+	// impending says that a wait of this node is nearly overdue.
+	impending bool
+	// turn is this node's place among the choices; see Machine.turn.
+	turn int
+	// leaveAt is when the node excludes itself unless the complaints end. It counts only while the node has a turn.
 	leaveAt time.Duration
 
 	active bool
 	// length is the minimum of the last exclusion. until is its earliest end while it is active, and then its actual end.
 	length, until time.Duration
-	// othersActed is when a peer was last known to have quorum.
-	othersActed time.Duration
+	// lastQuorum is when this node or a peer was last known to have quorum.
+	lastQuorum time.Duration
 }
 
 // reviewExclusion begins or ends this node's exclusion.
 func (m *Machine) reviewExclusion(now time.Duration) {
 	x := &m.exclusion
 	m.updateComplaints(now)
-	switch {
-	case x.active:
+	for i := range m.v.Peers {
+		if p := &m.v.Peers[i]; m.v.Acted || !p.Silent && p.Acting {
+			x.lastQuorum = now
+		}
+	}
+	if x.active {
 		m.reviewReturn(now)
-	case !slices.Contains(m.blockers(), m.cfg.Self):
-		x.leaveAt = 0
-	case x.leaveAt == 0:
-		x.leaveAt = now + max(2*m.cfg.Hold(), minPatience)
-	case x.leaveAt <= now:
+		return
+	}
+	// The two choices may leave in alternate periods, so each would notice that the other has left.
+	period := max(2*m.cfg.Hold(), minPatience)
+	switch turn := m.turn(); {
+	case turn != x.turn:
+		x.turn = turn
+		x.leaveAt = now + time.Duration(turn)*period
+	case turn == 0 || now < x.leaveAt:
+	case m.indispensable():
+		x.leaveAt += 2 * period
+	default:
 		m.exclude(now)
 	}
+}
+
+// turn returns 1 if this node is chosen to leave, 2 if it has to leave in case the chosen one stays, and otherwise 0.
+func (m *Machine) turn() int {
+	first := m.blockers(nil)
+	switch {
+	case slices.Contains(first, m.cfg.Self):
+		return 1
+	case len(first) == 1 && enforced(R17OtherEnd) && slices.Equal(m.blockers(first), []model.NodeID{m.cfg.Self}):
+		return 2
+	}
+	return 0
 }
 
 func (m *Machine) exclude(now time.Duration) {
@@ -63,8 +90,8 @@ func (m *Machine) exclude(now time.Duration) {
 	}
 	x.length = min(max(2*x.length, minExclusion), maxExclusion)
 	x.until = now + x.length
-	x.othersActed = now
-	x.leaveAt = 0
+	x.lastQuorum = now
+	x.turn = 0
 	x.active = true
 	m.loseQuorum(now)
 }
@@ -75,17 +102,20 @@ func (m *Machine) reviewReturn(now time.Duration) {
 	repaired := x.until <= now && !x.unfit
 	for i := range m.v.Peers {
 		if p := &m.v.Peers[i]; !p.Silent && p.Acting {
-			x.othersActed = now
 			repaired = repaired && !x.unlinked.has(int(p.ID))
 		}
 	}
-	longerChallenge := reluctance * max(0, m.witnessWait()-m.cfg.stopDelay()) // for a distant witness (R8k)
-	needed := now-x.othersActed > takeoverHolds*m.cfg.Hold()+longerChallenge
-	if repaired || needed && enforced(R17Return) || m.v.Leaving {
+	if repaired || m.voteNeeded(now) && enforced(R17Return) || m.v.Leaving {
 		x.active = false
 		x.until = now
 		m.changed, m.stale = true, true
 	}
+}
+
+// voteNeeded reports whether the others have been without quorum for longer than a failover takes.
+func (m *Machine) voteNeeded(now time.Duration) bool {
+	longerChallenge := reluctance * max(0, m.witnessWait()-m.cfg.stopDelay()) // for a distant witness (R8k)
+	return now-m.exclusion.lastQuorum > takeoverHolds*m.cfg.Hold()+longerChallenge
 }
 
 func (m *Machine) complaintsOf(id model.NodeID) complaints {
@@ -99,7 +129,8 @@ func (m *Machine) complaintsOf(id model.NodeID) complaints {
 }
 
 // blockers returns the members that have to leave so that the others can go on. There are none if the others would lack quorum.
-func (m *Machine) blockers() []model.NodeID {
+// Of a broken connection, it chooses no end that is in kept.
+func (m *Machine) blockers(kept []model.NodeID) []model.NodeID {
 	anyWait := len(m.exclusion.own.awaited) > 0 || m.peerWaits()
 	if !anyWait || !m.cfg.ExcludeBlockers || !enforced(R17) {
 		return nil
@@ -112,7 +143,7 @@ func (m *Machine) blockers() []model.NodeID {
 		return nil
 	}
 	// Both ends of a broken connection wait for each other, so the waits do not show which one is at fault.
-	staying := m.fullyLinked(members, awaited)
+	staying := m.fullyLinked(members, awaited, kept)
 	if len(staying) == len(members) {
 		staying = except(members, awaited...)
 		if !m.keepsQuorum(staying) {
@@ -142,7 +173,7 @@ func (m *Machine) mostAwaited(members, awaited []model.NodeID) []model.NodeID {
 
 // fullyLinked drops members until all connections among the rest work, or returns nil if that would cost the quorum. It drops first the
 // member with the most broken connections, then one that is awaited, then the highest id.
-func (m *Machine) fullyLinked(members, awaited []model.NodeID) []model.NodeID {
+func (m *Machine) fullyLinked(members, awaited, kept []model.NodeID) []model.NodeID {
 	var worst model.NodeID
 	worstScore, intact := 0, true
 	for _, id := range members {
@@ -154,7 +185,7 @@ func (m *Machine) fullyLinked(members, awaited []model.NodeID) []model.NodeID {
 		if slices.Contains(awaited, id) {
 			score++
 		}
-		if score >= worstScore && m.keepsQuorum(except(members, id)) {
+		if score >= worstScore && !slices.Contains(kept, id) && m.keepsQuorum(except(members, id)) {
 			worst, worstScore = id, score
 		}
 	}
@@ -164,7 +195,7 @@ func (m *Machine) fullyLinked(members, awaited []model.NodeID) []model.NodeID {
 	case worst == 0:
 		return nil
 	}
-	return m.fullyLinked(except(members, worst), awaited)
+	return m.fullyLinked(except(members, worst), awaited, kept)
 }
 
 func (m *Machine) brokenLinks(id model.NodeID, members []model.NodeID) (count int) {

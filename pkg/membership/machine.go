@@ -78,6 +78,7 @@ func newMachine(cfg Config, persistent *Persistent, volatile *Volatile, disk *di
 	m.extendHold()
 	m.a = m.resumeHolding(now)
 	m.lostSince = now
+	m.exclusion.lastQuorum = now
 	return m, nil
 }
 
@@ -95,7 +96,7 @@ func (m *Machine) has(id model.NodeID) bool { return m.nodes.has(int(id)) }
 // start begins a new incarnation and generation, and waits out what an earlier one may have promised (R2, O3).
 func (m *Machine) start(now time.Duration) {
 	m.p.Incarnation++
-	m.p.Generation++
+	m.p.Generation = max(m.p.Generation, m.p.SpareGeneration) + 1
 	m.persist = true
 	m.v = Volatile{Incarnation: m.p.Incarnation, Generation: m.p.Generation, NextBeat: now}
 	if enforced(R2) {

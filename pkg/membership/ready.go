@@ -12,6 +12,8 @@ import (
 type Persistent struct {
 	Incarnation uint64           `json:"incarnation"`
 	Generation  model.Generation `json:"generation"`
+	// SpareGeneration may be announced without another write, so a start continues above it (R12); 0 for none.
+	SpareGeneration model.Generation `json:"spareGeneration,omitempty"`
 	// HighestView is the highest view number made or adopted (R3).
 	HighestView uint64 `json:"highestView"`
 	// LongestHold is the longest T under which this node may have promised something: what a start waits out (R2).
@@ -134,6 +136,10 @@ type Status struct {
 	BlackoutUntil time.Duration
 	// Excluded says that this node stays out of the cluster because it blocked the others (R17).
 	Excluded bool
+	// Stalled says that an exclusion may be impending. The caller must then keep Wait.Indispensable and Wait.Serving up to date.
+	Stalled bool
+	// Waiting are the members that have waited too long for any member.
+	Waiting []model.Member
 	// Prevented says that this node forms no quorum, and waits for others that act (A41).
 	Prevented bool
 	Witness   WitnessStatus

@@ -33,6 +33,7 @@ func (m *Machine) resume(v *Volatile, now time.Duration) {
 	m.v.Leaving = false // the shutdown may have been called off
 	m.v.Acted = m.v.Acted && !m.inBlackout()
 	m.resumeUnwritten()
+	m.resumeSpare(v)
 	m.resumable, m.v.Ended = v.clone(), false
 	switch {
 	case v.Generation != m.p.Generation:

@@ -27,5 +27,8 @@ const (
 	R15  Rule = "R15"  // after a blackout the view waits for its other members
 	R17  Rule = "R17"  // a member that blocks the others excludes itself
 
-	R17Return Rule = "R17 return" // an excluded node returns when the others have no quorum
+	R17Return   Rule = "R17 return"    // an excluded node returns when the others have no quorum
+	R17Spare    Rule = "R17 spare"     // it does so even if it cannot write its state disk
+	R17Patience Rule = "R17 patience"  // a node allows for the slowness of its own disk
+	R17OtherEnd Rule = "R17 other end" // if one end of a broken connection must stay, the other leaves
 )

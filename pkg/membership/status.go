@@ -24,6 +24,8 @@ func (m *Machine) Status(now time.Duration) Status {
 	}
 	s.Prevented, s.Witness = m.p.Prevent, m.witnessStatus(now)
 	s.Excluded = m.exclusion.active
+	s.Waiting = m.waiting()
+	s.Stalled = m.exclusion.impending || len(s.Waiting) > 0
 	if s.Acting {
 		s.Reporter = m.reporter()
 	}

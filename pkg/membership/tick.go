@@ -25,6 +25,7 @@ func (m *Machine) Tick(now time.Duration) {
 		m.loseQuorum(now)
 	}
 	m.reviewExclusion(now)
+	m.reviewSpare(now)
 	m.proceed(now) // whatever had lapsed is over
 }
 

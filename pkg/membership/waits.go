@@ -27,18 +27,23 @@ type Wait struct {
 	For []model.NodeID
 	// Stranded says that this node has a group that it can neither serve nor give away, so that it should leave.
 	Stranded bool
+	// ServesNothing says that all of this node's groups are frozen or stopped. It overrides Indispensable.
+	ServesNothing bool
+	// Indispensable says that this node's exclusion would stop more than it serves, so that it stays.
+	Indispensable bool
+	// Serving are the members whose groups matter more than a change of the view or the votes.
+	Serving []model.NodeID
 	// Progress is any value that changes when the work advances. A change starts the wait again.
 	Progress uint64
 	// Patience is how long the work may normally stand still. Less than two seconds count as two.
 	Patience time.Duration
 }
 
-// timedWait is a Wait with the time at which it becomes overdue for each member.
+// timedWait is a Wait with the time at which it began for each member.
 type timedWait struct {
-	stranded bool
-	progress uint64
-	expires  time.Duration
-	due      map[model.NodeID]time.Duration
+	Wait
+	expires time.Duration
+	since   map[model.NodeID]time.Duration
 }
 
 // SetWait replaces the Wait of a source, which names the work. It takes effect with the next heartbeat.
@@ -47,19 +52,21 @@ func (m *Machine) SetWait(source string, w Wait, now time.Duration) {
 	if w.Stranded {
 		w.For = []model.NodeID{m.cfg.Self}
 	}
-	if len(w.For) == 0 || !m.cfg.ExcludeBlockers {
+	empty := len(w.For)+len(w.Serving) == 0 && !w.Indispensable
+	if empty || !m.cfg.ExcludeBlockers {
 		delete(x.waits, source)
 		return
 	}
 	before := x.waits[source]
-	continues := before.progress == w.Progress && now < before.expires
-	next := timedWait{stranded: w.Stranded, progress: w.Progress, expires: now + WaitExpiry, due: map[model.NodeID]time.Duration{}}
+	continues := before.Progress == w.Progress && now < before.expires
+	w.Patience = max(w.Patience, minPatience)
+	next := timedWait{Wait: w, expires: now + WaitExpiry, since: map[model.NodeID]time.Duration{}}
 	for _, id := range w.For {
-		due, known := before.due[id]
+		since, known := before.since[id]
 		if !known || !continues {
-			due = now + max(w.Patience, minPatience)
+			since = now
 		}
-		next.due[id] = due
+		next.since[id] = since
 	}
 	if x.waits == nil {
 		x.waits = map[string]timedWait{}
@@ -115,11 +122,15 @@ func (m *Machine) updateComplaints(now time.Duration) {
 	maps.DeleteFunc(x.waits, func(_ string, w timedWait) bool { return w.expires <= now })
 	x.own = complaints{}
 	x.unfit = false
-	for _, w := range x.waits {
-		for id, due := range w.due {
-			if id == m.cfg.Self && !w.stranded {
+	x.impending = false
+	for source, w := range x.waits {
+		for id, since := range w.since {
+			if id == m.cfg.Self && !w.Stranded {
 				x.unfit = true
-			} else if due <= now && (!w.stranded || m.othersAct()) {
+				continue
+			}
+			x.impending = x.impending || since+w.Patience-probeLead <= now
+			if m.names(source, id, now) {
 				x.own.awaited.add(int(id))
 			}
 		}
@@ -127,6 +138,52 @@ func (m *Machine) updateComplaints(now time.Duration) {
 	if len(x.own.awaited) > 0 || m.peerWaits() {
 		x.own.unlinked = x.unlinked
 	}
+}
+
+// names reports whether a source's wait for a member is a reason for an exclusion.
+func (m *Machine) names(source string, id model.NodeID, now time.Duration) bool {
+	w := m.exclusion.waits[source]
+	if w.Stranded {
+		return w.since[id]+w.Patience <= now && m.othersAct()
+	}
+	if isMembershipChange(source) && m.spares(id, now) {
+		return false
+	}
+	return m.overdue(w.since[id], w.Patience, now)
+}
+
+func isMembershipChange(source string) bool { return source == viewChange || source == voteChange }
+
+// spares reports whether a member serves groups, and this node can work on without a new view or new votes.
+func (m *Machine) spares(id model.NodeID, now time.Duration) bool {
+	serves := false
+	for source, w := range m.exclusion.waits {
+		if len(w.For) > 0 && !isMembershipChange(source) {
+			return false
+		}
+		serves = serves || slices.Contains(w.Serving, id)
+	}
+	return serves && m.actingUntil(now) > now
+}
+
+// indispensable reports whether the caller has found that this node must stay.
+func (m *Machine) indispensable() (stays bool) {
+	for _, w := range m.exclusion.waits {
+		if w.ServesNothing {
+			return false
+		}
+		stays = stays || w.Indispensable
+	}
+	return stays
+}
+
+// waiting returns the members that name any member.
+func (m *Machine) waiting() []model.Member {
+	if len(m.exclusion.own.awaited) == 0 && !m.peerWaits() {
+		return nil
+	}
+	content := func(o model.Member) bool { return len(m.complaintsOf(o.ID).awaited) == 0 }
+	return slices.DeleteFunc(slices.Clone(m.v.Proposal), content)
 }
 
 // othersAct reports whether the peers that act could do without this node. Heartbeats do not say who is stranded, so nodes that

@@ -17,8 +17,12 @@ const (
 	RuleFeed     = journal.RuleFeed
 	RuleShown    = journal.RuleShown
 	RuleLastView = journal.RuleLastView
+	RuleGain     = journal.RuleGain
+	RuleCost     = journal.RuleCost
+	RuleRelay    = journal.RuleRelay
 
 	RuleReady        = groups.RuleReady
+	RuleDecline      = groups.RuleDecline
 	RuleStopFirst    = groups.RuleStopFirst
 	RuleAwaitRelease = groups.RuleAwaitRelease
 	RuleExactRelease = groups.RuleExactRelease

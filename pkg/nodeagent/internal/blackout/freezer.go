@@ -136,7 +136,7 @@ func (f *Freezer) Step(ctx context.Context) time.Duration {
 	}
 	// Groups thaw only while the node acts, and a node whose state disk fails may never enter the next view (R17).
 	stranded := s.Keeping && !s.Acting && f.cfg.Monitor.FreezeState().Frozen > 0
-	f.cfg.OnWait.Report("frozen groups", membership.Wait{Stranded: stranded})
+	f.cfg.OnWait.Report("frozen groups", membership.Wait{Stranded: stranded, ServesNothing: stranded})
 	if stranded {
 		return frozenPoll
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
@@ -41,7 +42,13 @@ const (
 // The machine's messages wait until its state is on disk and the heartbeats announce whether the node uses the journal. No
 // assignment is applied while the state is being written.
 type Journal struct {
-	owners lastOwners
+	owners  lastOwners
+	relayed relayedReports
+	// saved is loop.saved, for other goroutines.
+	saved atomic.Pointer[autonomy.State]
+	// informedView is the last view in which this node was up to date with the decisions of all members.
+	informedView atomic.Pointer[membership.View]
+	wakeWeighing chan struct{}
 
 	cfg      Config
 	store    *store
@@ -101,6 +108,13 @@ type loopState struct {
 	managerCheckAt time.Duration
 	// selfCheckAt is the same for watchSelf; 0 while this node has no fault.
 	selfCheckAt time.Duration
+	// writeTime is how long the last successful write of unsaved took.
+	writeTime time.Duration
+	// relayAt is when relayReport may send again.
+	relayAt time.Duration
+	// helpful is the last result of whoShouldLeave. That runs again at gainCheckAt, which is 0 without a wait.
+	helpful     remedy
+	gainCheckAt time.Duration
 	// copyOutdated says that the API cache has changed during a session, which does not take such changes into its copy.
 	copyOutdated bool
 	// deletingUntil is when the last series of deletions counts as over.
@@ -116,6 +130,7 @@ type loopState struct {
 func New(cfg Config) *Journal {
 	j := &Journal{
 		cfg: cfg, wake: make(chan struct{}, 1), inbox: inbox{messages: map[model.NodeID]*autonomy.Message{}},
+		wakeWeighing: make(chan struct{}, 1),
 		loop: loopState{
 			held: map[model.NodeID]*autonomy.Message{}, spoken: map[string]v1alpha1.ResourceStatus{}, raised: map[string]model.Epoch{},
 		},
@@ -137,6 +152,7 @@ func (j *Journal) Open() (pending bool) {
 		j.loop.unsaved = state
 	}
 	j.loop.saved = state
+	j.saved.Store(state)
 	j.loop.config = autonomy.Config{Node: j.cfg.NodeName, Cluster: j.cfg.Cluster, Boot: j.cfg.Boot}
 	j.loop.machine = autonomy.New(j.loop.config, state, j.cfg.Clock.Now())
 	pending = j.loop.machine.Pending()
@@ -150,9 +166,11 @@ func (j *Journal) Open() (pending bool) {
 
 // WakeUp requests a step. It never blocks.
 func (j *Journal) WakeUp() {
-	select {
-	case j.wake <- struct{}{}:
-	default:
+	for _, wake := range []chan struct{}{j.wake, j.wakeWeighing} {
+		select {
+		case wake <- struct{}{}:
+		default:
+		}
 	}
 }
 
@@ -180,6 +198,10 @@ func (j *Journal) NodeChanged() {
 
 // Receive queues a message from another node. Only the newest from each node is kept, because it includes all earlier ones.
 func (j *Journal) Receive(from model.NodeID, m *autonomy.Message) {
+	if isRelayed(m) {
+		j.relayed.put(from, m.Follow.Report.Agent, j.cfg.Clock.Now())
+		return
+	}
 	j.inbox.mu.Lock()
 	j.inbox.messages[from] = m
 	j.inbox.mu.Unlock()
@@ -188,6 +210,9 @@ func (j *Journal) Receive(from model.NodeID, m *autonomy.Message) {
 
 // Run makes a step whenever there is new input or a timeout is due, until ctx ends.
 func (j *Journal) Run(ctx context.Context) {
+	var weighing sync.WaitGroup
+	defer weighing.Wait()
+	weighing.Go(func() { j.runWeighing(ctx) })
 	for due := j.cfg.Clock.After(0); ; due = j.cfg.Clock.After(j.Step(ctx)) {
 		select {
 		case <-ctx.Done():
@@ -229,8 +254,10 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 	j.stepIn(ctx, s)
 	j.submitRequests()
 	j.checkReplay()
-	again := j.settle(ctx)
-	j.reportWait(s)
+	again := j.relayReport(s) // before settle, whose messages replace it in the queue
+	again = min(again, j.settle(ctx))
+	j.saved.Store(j.loop.saved)
+	j.reportWait(ctx, s)
 	return min(again, j.watchManager(ctx, s), j.watchSelf(ctx, s))
 }
 
@@ -254,6 +281,7 @@ func (j *Journal) configure(s *state.Snapshot) {
 	cfg := j.loop.config
 	cfg.Self, cfg.Decides, cfg.Many = s.Settings.Self, s.Settings.Autonomy, j.manyFor(s)
 	cfg.Unlinked = j.unlinked(s)
+	cfg.WriteTime = j.loop.writeTime
 	if cfg == j.loop.config {
 		return
 	}

@@ -7,6 +7,9 @@ const (
 	RuleFeed     = ruleFeed
 	RuleShown    = ruleShown
 	RuleLastView = ruleLastView
+	RuleGain     = ruleGain
+	RuleCost     = ruleCost
+	RuleRelay    = ruleRelay
 )
 
 // Disabled is the rule that the mutation check has switched off; empty for none.

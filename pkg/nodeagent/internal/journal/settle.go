@@ -54,9 +54,11 @@ func (j *Journal) settle(ctx context.Context) time.Duration {
 // of the API server's objects: a node with a full disk must still apply the manager's assignments (J13).
 func (j *Journal) persist() bool {
 	j.cfg.Gate.Close()
+	began := j.cfg.Clock.Now()
 	err := j.write()
 	switch {
 	case err == nil:
+		j.loop.writeTime = j.cfg.Clock.Now() - began
 		j.cfg.Problems.SetOne(problemJournal, "", "")
 	case j.loop.unsaved.Pending || j.loop.saved != nil && j.loop.saved.Pending:
 		j.cfg.Problems.SetOne(problemJournal, "", err.Error())

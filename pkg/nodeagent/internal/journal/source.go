@@ -20,6 +20,9 @@ func (j *Journal) setSource(changed bool) {
 		}
 		o.Journal, o.Session, o.Decided = j.loop.reader, m.String(), assignment.Decisions(j.loop.saved.Journal)
 	}
+	if m.Informed() {
+		j.informedView.Store(s.View)
+	}
 	before := j.cfg.Gate.Current()
 	if before.Pending != o.Pending {
 		j.cfg.Log.Info("The source of assignments changed", "journal", o.Pending, "state", m.String())

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // watchSelf asks for this node's exclusion while it keeps a group down that no other node can know about (R17). Either it cannot enter
@@ -29,7 +30,7 @@ func (j *Journal) watchSelf(ctx context.Context, s *state.Snapshot) time.Duratio
 	first := j.loop.selfCheckAt == 0 // every view change passes through cannotStart, and must not pay for a report
 	j.loop.selfCheckAt = now + managerCheckInterval
 	if !first {
-		j.cfg.OnWait.Report("own groups", membership.Wait{Stranded: j.strandsGroup(ctx, cannotStart)})
+		j.cfg.OnWait.Report("own groups", membership.Wait{Stranded: j.strandsGroup(ctx, s)})
 	}
 	return managerCheckInterval
 }
@@ -40,33 +41,41 @@ func aloneWithoutAPI(s *state.Snapshot) bool {
 	return !s.ReachesAPI && s.AnyReachesAPI() && !slices.ContainsFunc(s.Peers, cutOff)
 }
 
-func (j *Journal) strandsGroup(ctx context.Context, cannotStart bool) bool {
-	o, err := j.cfg.Node.APIObjects(ctx)
-	if saved := j.loop.saved; (err != nil || o.Cluster == nil) && saved != nil {
-		o, err = saved.Copy.Objects(j.cfg.Cluster), nil
-	}
-	if err != nil || o.Cluster == nil || o.Cluster.Spec.Maintenance {
+// strandsGroup reports whether a group is down here that another member could serve.
+func (j *Journal) strandsGroup(ctx context.Context, s *state.Snapshot) bool {
+	known, report := j.situation(ctx, s)
+	if known == nil {
 		return false
 	}
-	self := o.Node(j.cfg.NodeName)
+	self := known.objects.Node(j.cfg.NodeName)
 	if self == nil || self.Spec.Maintenance {
 		return false
 	}
-	report := j.cfg.Node.Report(map[string]v1alpha1.ResourceStatus{})
-	return slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool {
+	// Only the reporter can see whether a successor has started. It learns of the release from the relayed report.
+	relays := known.objects.FunctionalLevel() >= version.Level4 && j.cfg.Network.Linked()[s.Reporter] && enforced(ruleRelay)
+	down := groupSet{}
+	for _, g := range known.objects.Groups {
 		shown := snapshot.AgentReport(self, g.Identity())
-		refused := shown != nil && shown.FailoverWanted != nil && g.Status.State == v1alpha1.GroupFailed
-		return autonomy.WantsOwner(g) && !refused && (needsManager(report, shown, g) || cannotStart && awaitsStart(report, g, o))
-	})
+		here, _ := known.reportOf(s.Self.ID, g)
+		stuck := needsFailover(&here, shown, g) || !relays && hidesRelease(&here, shown, g)
+		if autonomy.WantsOwner(g) && (stuck || !s.Acting && awaitsStart(report, g, known.objects)) {
+			down[g.Identity()] = true
+		}
+	}
+	return known.gain(down, s.Self.ID) > 0
 }
 
-// needsManager reports whether the group has failed here, or was stopped for a move and the API does not show that.
-func needsManager(report *autonomy.Report, shown *v1alpha1.AgentGroup, g *v1alpha1.ResourceGroup) bool {
+// needsFailover reports whether the group has failed here, and the manager has not refused a failover.
+func needsFailover(here, shown *v1alpha1.AgentGroup, g *v1alpha1.ResourceGroup) bool {
+	refused := shown != nil && shown.FailoverWanted != nil && g.Status.State == v1alpha1.GroupFailed
+	return here.FailoverWanted != nil && !refused
+}
+
+// hidesRelease reports whether the group was stopped here for a move, and the API does not show that.
+func hidesRelease(here, shown *v1alpha1.AgentGroup, g *v1alpha1.ResourceGroup) bool {
 	a := g.Status.Assignment
-	awaitsRelease := a.Node == "" && a.Target != "" && shown != nil && shown.Epoch > 0
-	return slices.ContainsFunc(report.Agent.Groups, func(here v1alpha1.AgentGroup) bool {
-		return here.UID == g.Identity() && (here.FailoverWanted != nil || awaitsRelease && here.Released >= a.Epoch)
-	})
+	moving := a != nil && a.Node == "" && a.Target != ""
+	return moving && shown != nil && shown.Epoch > 0 && here.Released >= a.Epoch
 }
 
 func awaitsStart(report *autonomy.Report, g *v1alpha1.ResourceGroup, o *snapshot.Objects) bool {

@@ -20,12 +20,75 @@ const managerCheckInterval = membership.WaitExpiry / 2
 
 // reportWait names the members that hold up the journal (R17). A node that cannot write its own would gain nothing if they left,
 // so it names itself.
-func (j *Journal) reportWait(s *state.Snapshot) {
+func (j *Journal) reportWait(ctx context.Context, s *state.Snapshot) {
 	w := j.loop.machine.Wait()
-	if j.loop.unsaved != nil || (len(w.For) > 0 || s.Excluded) && j.diskFails() {
+	switch now := j.cfg.Clock.Now(); {
+	case j.loop.unsaved != nil || (len(w.For) > 0 || s.Excluded) && j.diskFails():
 		w = membership.Wait{For: []model.NodeID{s.Self.ID}}
+		j.loop.helpful = awaitedLeave
+	case len(w.For) == 0:
+		j.loop.gainCheckAt = 0
+		j.loop.helpful = awaitedLeave
+	case j.loop.gainCheckAt == 0: // every session waits for a moment, and must not pay for the check
+		j.loop.gainCheckAt = now + w.Patience/2
+	case now >= j.loop.gainCheckAt:
+		j.loop.gainCheckAt = now + weighInterval + j.loop.machine.Pace()
+		j.loop.helpful = j.whoShouldLeave(ctx, s, w.For)
+	}
+	if j.loop.helpful != awaitedLeave && enforced(ruleGain) {
+		w = membership.Wait{Stranded: j.loop.helpful == selfLeaves}
 	}
 	j.cfg.OnWait.Report("journal", w)
+}
+
+// remedy is the exclusion that would help a journal that stands still.
+type remedy int
+
+const (
+	awaitedLeave remedy = iota
+	selfLeaves
+	nobodyLeaves
+)
+
+// whoShouldLeave finds the exclusion after which the other members could serve a group or an operator that waits.
+func (j *Journal) whoShouldLeave(ctx context.Context, s *state.Snapshot, awaited []model.NodeID) remedy {
+	known, _ := j.situation(ctx, s)
+	if known == nil {
+		return nobodyLeaves
+	}
+	for id, report := range j.loop.machine.MemberReports() {
+		if known.reports[id] == nil && !slices.Contains(awaited, id) {
+			known.reports[id] = report.Agent
+		}
+	}
+	down := known.down()
+	helps := func(leaving ...model.NodeID) bool {
+		return j.loop.machine.HoldsRequest() || known.gain(down, leaving...) > 0 || known.requestWaits(leaving...)
+	}
+	// Membership goes by broken connections first, so the awaited members need not be those that leave.
+	leaving, unlinked := awaited, j.unlinkedMembers(s)
+	switch {
+	case 2*len(unlinked) > len(s.View.Members):
+		leaving = []model.NodeID{s.Self.ID}
+	case len(unlinked) > 0:
+		leaving = unlinked
+	}
+	switch {
+	case helps(leaving...):
+		return awaitedLeave
+	case len(unlinked) > 0 && len(s.View.Members) == 2 && helps(s.Self.ID):
+		return selfLeaves
+	}
+	return nobodyLeaves
+}
+
+func (j *Journal) unlinkedMembers(s *state.Snapshot) (ids []model.NodeID) {
+	for id, works := range j.cfg.Network.Linked() {
+		if !works && s.View.Has(id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 func (j *Journal) diskFails() bool {
@@ -51,12 +114,19 @@ func (j *Journal) watchManager(ctx context.Context, s *state.Snapshot) time.Dura
 	}
 	j.loop.managerCheckAt = now + managerCheckInterval
 	o, err := j.cfg.Node.APIObjects(ctx)
-	if err != nil || o.Cluster == nil || o.Cluster.Spec.Maintenance {
+	known, _ := j.situation(ctx, s)
+	if err != nil || known == nil || o.Cluster == nil || o.Cluster.Spec.Maintenance {
 		return managerCheckInterval // the last report expires
 	}
 	var w membership.Wait
 	for _, p := range cutOff {
-		if slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return keepsDown(o, g, p, s.View) && !j.owners.erased(g, s.View) }) {
+		down := groupSet{}
+		for _, g := range o.Groups {
+			if keepsDown(o, g, p, known) && !j.owners.erased(g, s.View) && !known.runs(g) {
+				down[g.Identity()] = true
+			}
+		}
+		if known.gain(down, p.ID) > 0 {
 			w.For = append(w.For, p.ID)
 		}
 	}
@@ -66,17 +136,20 @@ func (j *Journal) watchManager(ctx context.Context, s *state.Snapshot) time.Dura
 
 // keepsDown reports whether a group is down until the member answers the manager. A group that the member may still be serving, as
 // before a move, does not count.
-func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.PeerStatus, view *membership.View) bool {
+func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.PeerStatus, known *situation) bool {
 	n, a := o.NodeByID(int32(p.ID)), g.Status.Assignment
 	if n == nil || n.Spec.Maintenance || !autonomy.WantsOwner(g) {
 		return false
 	}
-	if holdsUpDecision(o, g, n, p, view) {
+	if holdsUpDecision(o, g, n, p, known.view) {
 		return true
 	}
 	report := snapshot.AgentReport(n, g.Identity())
 	if report != nil && report.Generation != int64(p.Generation) {
 		report = nil // what an earlier generation ran has stopped (O3)
+	}
+	if current, found := known.reportOf(p.ID, g); found {
+		report = &current
 	}
 	serving := report != nil && report.Epoch > 0 && report.FailoverWanted == nil
 	isMember := func(id int32, generation int64) bool { return id == n.Status.ID && generation == int64(p.Generation) }

@@ -32,6 +32,7 @@ type changeKey struct {
 	trouble              string
 	witness              witnessKeyed
 	suspended, prevented bool
+	stalled              bool
 	blackoutUntil        time.Duration
 }
 
@@ -54,7 +55,7 @@ func keyOf(s *state.Snapshot) changeKey {
 		settings: s.Settings, self: s.Self, incarnation: s.Incarnation, ready: s.Ready, left: s.Left, acting: s.Acting,
 		keeping: s.Keeping, reporter: s.Reporter, listening: s.Listening, speech: s.Speech, keys: s.Keys, trouble: s.Trouble,
 		witness:   witnessKeyed{s.Witness.Holder, s.Witness.Counts, s.Witness.Reached},
-		suspended: s.Suspended, prevented: s.Prevented, blackoutUntil: s.BlackoutUntil,
+		suspended: s.Suspended, prevented: s.Prevented, blackoutUntil: s.BlackoutUntil, stalled: s.Stalled,
 	}
 	if s.View != nil {
 		k.view = *s.View

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/balance"
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/mesh"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
@@ -90,10 +91,17 @@ func (l *Links) needed() meshKey {
 	if len(s.Listening) > 0 && !slices.Contains(slices.Collect(maps.Values(s.Listening)), true) {
 		return meshKey{} // a host without any of the node's addresses may be a clone, and would displace the real node's connections
 	}
-	if !s.Settings.Autonomy && !s.Settings.Balancers && !o.Pending && !s.MembersPending() && !l.channelNeeded() {
+	forJournal := s.Settings.Autonomy || o.Pending || s.MembersPending() || relaysReports(s)
+	if !forJournal && !s.Settings.Balancers && !l.channelNeeded() {
 		return meshKey{}
 	}
 	return meshKey{self: s.Settings.Self, cluster: s.Settings.ClusterID}
+}
+
+// relaysReports reports whether some member lacks API access, and so sends its report to the reporter (R17).
+func relaysReports(s *state.Snapshot) bool {
+	cutOff := func(p membership.PeerStatus) bool { return s.View.Has(p.ID) && !p.ReachesAPI }
+	return s.Reporter != 0 && (!s.ReachesAPI || slices.ContainsFunc(s.Peers, cutOff))
 }
 
 // Run maintains the connections until ctx ends.

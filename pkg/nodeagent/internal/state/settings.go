@@ -248,6 +248,7 @@ func MembershipConfig(s *Settings) membership.Config {
 	c := membership.Config{Self: s.Self, Interval: s.Interval, Threshold: s.Threshold, DynamicVotes: s.DynamicVotes}
 	c.Witness = s.witnessConfig()
 	c.ExcludeBlockers = s.FunctionalLevel >= version.Level3
+	c.ReserveGeneration = s.FunctionalLevel >= version.Level4
 	if s.FunctionalLevel >= version.Level2 {
 		c.Blackout = s.FreezeTimeout
 	}

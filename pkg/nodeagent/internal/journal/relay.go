@@ -1,0 +1,67 @@
+package journal
+
+import (
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+)
+
+// The Node status of a member without API access is outdated, so a group that it has just started seems to be down. Such
+// a member therefore sends its report to the reporter (R17). The message belongs to no session, so older agents drop it.
+
+// relayExpiry is how long a relayed report counts as current.
+const relayExpiry = 3 * managerCheckInterval
+
+type relayedReport struct {
+	agent    *v1alpha1.AgentStatus
+	received time.Duration
+}
+
+// relayedReports holds the last report of each member. The zero value is ready for use.
+type relayedReports struct {
+	mu     sync.Mutex
+	byNode map[model.NodeID]relayedReport
+}
+
+func (r *relayedReports) put(id model.NodeID, agent *v1alpha1.AgentStatus, now time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.byNode == nil {
+		r.byNode = map[model.NodeID]relayedReport{}
+	}
+	r.byNode[id] = relayedReport{agent: agent, received: now}
+}
+
+// get returns nil if there is no current report.
+func (r *relayedReports) get(id model.NodeID, now time.Duration) *v1alpha1.AgentStatus {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now-r.byNode[id].received > relayExpiry {
+		delete(r.byNode, id)
+	}
+	return r.byNode[id].agent
+}
+
+func isRelayed(m *autonomy.Message) bool {
+	return m.Session.Serial == 0 && m.Follow != nil && m.Follow.Report != nil
+}
+
+// relayReport sends this node's report while only others reach the API server. It returns when to call it again.
+func (j *Journal) relayReport(s *state.Snapshot) time.Duration {
+	cutOff := s.Reporter != 0 && !s.ReachesAPI && j.cfg.Node.HasBegun(s.Self.Generation)
+	if !cutOff || j.loop.machine.Pending() || !enforced(ruleRelay) {
+		return journalIdle
+	}
+	now := j.cfg.Clock.Now()
+	if now >= j.loop.relayAt {
+		j.loop.relayAt = now + managerCheckInterval
+		report := &autonomy.Report{Agent: j.cfg.Node.Report(map[string]v1alpha1.ResourceStatus{}).Agent}
+		session := autonomy.Session{View: s.View.ID}
+		j.cfg.Network.Send(s.Reporter, &autonomy.Message{Session: session, Follow: &autonomy.Follow{Report: report}})
+	}
+	return j.loop.relayAt - now
+}

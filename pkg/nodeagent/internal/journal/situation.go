@@ -1,0 +1,174 @@
+package journal
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/membership"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/policy"
+	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/validation"
+)
+
+// groupSet holds the UIDs of groups.
+type groupSet = map[string]bool
+
+// situation is what one node knows about which groups are served, and where they could run. It is the input for
+// weighing an exclusion (R17).
+type situation struct {
+	objects *snapshot.Objects
+	// view has the members that hear each other, even if they cannot install it.
+	view *membership.View
+	// reports are the current reports of members. One that may be outdated is left out.
+	reports map[model.NodeID]*v1alpha1.AgentStatus
+	// withoutAPI says that the statuses in objects are from before an outage.
+	withoutAPI bool
+}
+
+// reportOf returns what a member says about a group. known is false without a current report.
+func (s *situation) reportOf(id model.NodeID, g *v1alpha1.ResourceGroup) (report v1alpha1.AgentGroup, known bool) {
+	agent := s.reports[id]
+	if agent == nil {
+		return report, false
+	}
+	uid := g.Identity()
+	for i := range agent.Groups {
+		if r := &agent.Groups[i]; r.UID == uid && (r.Generation == 0 || r.Generation == agent.Generation) {
+			return *r, true
+		}
+	}
+	return report, true
+}
+
+// runsOn reports whether a member is known to run the group, and to need neither a failover nor a proof for it.
+func (s *situation) runsOn(id model.NodeID, g *v1alpha1.ResourceGroup) bool {
+	r, _ := s.reportOf(id, g)
+	awaitsProof := r.ProvenEpoch < r.Epoch && r.Online == nil && r.Floor <= r.Epoch
+	return r.Epoch > 0 && r.FailoverWanted == nil && !awaitsProof
+}
+
+func (s *situation) runs(g *v1alpha1.ResourceGroup) bool {
+	return slices.ContainsFunc(s.view.Members, func(m model.Member) bool { return s.runsOn(m.ID, g) })
+}
+
+// holders returns the members that the assignment allows to run the group.
+func (s *situation) holders(g *v1alpha1.ResourceGroup) (ids []model.NodeID) {
+	add := func(id model.NodeID, generation model.Generation) {
+		if s.view.HasMember(model.Member{ID: id, Generation: generation}) {
+			ids = append(ids, id)
+		}
+	}
+	a := snapshot.Assignment(g.Status.Assignment)
+	if next := a.Successor(); next != nil {
+		add(next.ID, next.Generation)
+	} else if a.Node != "" {
+		add(a.ID, a.Generation)
+	}
+	for _, m := range g.Status.Members {
+		add(model.NodeID(m.NodeID), model.Generation(m.Generation))
+	}
+	return ids
+}
+
+func wantedOnline(g *v1alpha1.ResourceGroup) bool {
+	return g.Spec.DesiredState != v1alpha1.DesiredOffline && g.DeletionTimestamp == nil
+}
+
+// down returns the groups that wait for a decision or a start. A silent owner is assumed to serve.
+func (s *situation) down() groupSet {
+	down := groupSet{}
+	for _, g := range s.objects.Groups {
+		holders := s.holders(g)
+		silent := slices.ContainsFunc(holders, func(id model.NodeID) bool { return s.reports[id] == nil })
+		givenUp := len(holders) > 0 && g.Status.FailedSince != nil
+		if wantedOnline(g) && !silent && !givenUp && !s.runs(g) {
+			down[g.Identity()] = true
+		}
+	}
+	return down
+}
+
+// gain counts the groups of down that the other members could serve once these have left.
+func (s *situation) gain(down groupSet, leaving ...model.NodeID) int {
+	if len(down) == 0 {
+		return 0
+	}
+	cluster := s.snapshot()
+	if !s.withoutAPI || policy.Placeable(cluster, down, nil) > 0 {
+		return policy.Placeable(cluster, down, leaving)
+	}
+	// No member seems fit, but the statuses may date from a shutdown. Only the specs are reliable then.
+	count := 0
+	for i := range cluster.Groups {
+		g := &cluster.Groups[i]
+		mayOwn := func(n model.Node) bool {
+			stays := s.view.Has(n.ID) && !slices.Contains(leaving, n.ID)
+			return stays && !n.Reported && (g.PossibleOwners == nil || slices.Contains(g.PossibleOwners, n.Name))
+		}
+		if down[g.UID] && slices.ContainsFunc(cluster.Nodes, mayOwn) {
+			count++
+		}
+	}
+	return count
+}
+
+// loss counts the groups of served that no other member could take from this one.
+func (s *situation) loss(served groupSet, leaving model.NodeID) int {
+	return len(served) - policy.Placeable(s.snapshot(), served, []model.NodeID{leaving})
+}
+
+// snapshot translates the objects as if the view and the reports had been published.
+func (s *situation) snapshot() *model.Snapshot {
+	view := &v1alpha1.AgentView{Quorate: true}
+	for _, m := range s.view.Members {
+		member := v1alpha1.AgentViewMember{ID: int32(m.ID), Generation: int64(m.Generation), ReachesAPI: true}
+		view.Members = append(view.Members, member)
+	}
+	o := *s.objects
+	o.Fresh = true
+	o.Nodes = nil
+	for _, shared := range s.objects.Nodes {
+		var agent v1alpha1.AgentStatus
+		if report := s.reports[model.NodeID(shared.Status.ID)]; report != nil {
+			agent = *report
+		} else if shared.Status.Agent != nil {
+			agent = *shared.Status.Agent
+		}
+		agent.View = view
+		n := *shared
+		n.Status.Agent = &agent
+		o.Nodes = append(o.Nodes, &n)
+	}
+	resolution := validation.Resolve(&o)
+	inEffect := resolution.Objects(&o)
+	return snapshot.Build(inEffect, snapshot.Options{Invalid: resolution.Findings.InvalidGroups(inEffect)})
+}
+
+// requestWaits reports whether an operator waits for a group to stop or to move, and the other members could see to
+// that once these have left.
+func (s *situation) requestWaits(leaving ...model.NodeID) bool {
+	leaves := func(name string) bool {
+		n := s.objects.Node(name)
+		return n != nil && slices.Contains(leaving, model.NodeID(n.Status.ID))
+	}
+	for _, g := range s.objects.Groups {
+		holders := s.holders(g)
+		if len(holders) == 0 || g.Spec.Maintenance {
+			continue
+		}
+		move := snapshot.MoveRequest(g)
+		mustMove := move != nil && !leaves(move.Target) || slices.ContainsFunc(holders, s.drained)
+		if !wantedOnline(g) || mustMove && s.gain(groupSet{g.Identity(): true}, append(holders, leaving...)...) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *situation) drained(id model.NodeID) bool {
+	n := s.objects.NodeByID(int32(id))
+	return n != nil && (n.Spec.Availability == v1alpha1.AvailabilityDrained || n.Status.Cordoned || beingDeleted(n))
+}
+
+func beingDeleted(n *v1alpha1.Node) bool { return n.DeletionTimestamp != nil }

@@ -1,0 +1,142 @@
+package journal
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/membership"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+	"github.com/quorate/quorate/pkg/replica"
+	"github.com/quorate/quorate/pkg/snapshot"
+)
+
+// weighInterval is how often an impending exclusion is weighed.
+const weighInterval = 400 * time.Millisecond
+
+// runWeighing has its own goroutine, because the journal's loop stands still while the state disk hangs.
+func (j *Journal) runWeighing(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-j.wakeWeighing:
+		}
+		for again := j.Weigh(ctx); again > 0; again = j.Weigh(ctx) {
+			select {
+			case <-ctx.Done():
+				return
+			case <-j.cfg.Clock.After(again):
+			}
+		}
+	}
+}
+
+// Weigh tells membership which exclusions would stop more than they serve (R17). It returns when to call it again, or 0
+// if no exclusion is impending. Run calls it; a simulation calls it instead of Run.
+func (j *Journal) Weigh(ctx context.Context) time.Duration {
+	s := j.cfg.Membership.Snapshot()
+	if !s.Stalled {
+		return 0
+	}
+	known, own := j.situation(ctx, s)
+	if known == nil {
+		return weighInterval
+	}
+	down := known.down()
+	served := groupSet{}
+	for _, g := range known.objects.Groups {
+		switch here, _ := known.reportOf(s.Self.ID, g); {
+		case here.Epoch == 0:
+		case !s.Acting && awaitsStart(own, g, known.objects):
+			down[g.Identity()] = true
+		case here.Online == nil && awaitsStart(own, g, known.objects): // such as a promotion that this node holds up
+		case wantedOnline(g) && known.runsOn(s.Self.ID, g):
+			served[g.Identity()] = true
+		}
+	}
+	j.cfg.OnWait.Report("served groups", membership.Wait{
+		Indispensable: len(served) > 0 && enforced(ruleCost) && j.indispensable(s, known, served, down),
+		Serving:       worthKeeping(known, down),
+	})
+	return weighInterval
+}
+
+// indispensable reports whether this node serves more by staying than the others would without it.
+func (j *Journal) indispensable(s *state.Snapshot, known *situation, served, down groupSet) bool {
+	gain := known.gain(down, s.Self.ID)
+	if loss := known.loss(served, s.Self.ID); loss > 0 {
+		return gain <= loss
+	}
+	if gain > 0 || known.requestWaits(s.Self.ID) {
+		return false
+	}
+	// Other members can know of failures that this node cannot see. But one that joined during the stall runs nothing, and
+	// its copy of the objects lacks the failovers that happened while it was away.
+	informed := j.informedView.Load()
+	return informed.HasMember(s.Self) && !slices.ContainsFunc(s.Waiting, informed.HasMember)
+}
+
+// worthKeeping returns the members that run groups, unless something waits for a new view or new votes.
+func worthKeeping(known *situation, down groupSet) []model.NodeID {
+	if known.gain(down) > 0 || slices.ContainsFunc(known.objects.Nodes, beingDeleted) || !enforced(ruleGain) {
+		return nil
+	}
+	var serving []model.NodeID
+	for _, m := range known.view.Members {
+		serves := func(g *v1alpha1.ResourceGroup) bool {
+			return slices.Contains(known.holders(g), m.ID) || known.runsOn(m.ID, g)
+		}
+		if slices.ContainsFunc(known.objects.Groups, serves) {
+			serving = append(serving, m.ID)
+		}
+	}
+	return serving
+}
+
+// situation gathers what this node knows, and also returns its own report. Both are nil if it has no objects or no
+// peers to form a view with. Any goroutine may call it.
+func (j *Journal) situation(ctx context.Context, s *state.Snapshot) (*situation, *autonomy.Report) {
+	api, err := j.cfg.Node.APIObjects(ctx)
+	if err != nil {
+		api = &snapshot.Objects{}
+	}
+	known := &situation{
+		objects:    j.newestObjects(api),
+		view:       &membership.View{Members: s.Proposal},
+		reports:    map[model.NodeID]*v1alpha1.AgentStatus{},
+		withoutAPI: !s.ReachesAPI,
+	}
+	if known.objects.Cluster == nil || len(s.Proposal) == 0 || !j.cfg.Node.HasBegun(s.Self.Generation) {
+		return nil, nil
+	}
+	for _, m := range s.Proposal {
+		report := j.relayed.get(m.ID, j.cfg.Clock.Now())
+		peer, _ := s.Peer(m.ID)
+		if n := api.NodeByID(int32(m.ID)); n != nil && s.ReachesAPI && peer.ReachesAPI {
+			report = n.Status.Agent
+		}
+		if report != nil && report.Generation == int64(m.Generation) {
+			known.reports[m.ID] = report
+		}
+	}
+	own := j.cfg.Node.Report(map[string]v1alpha1.ResourceStatus{})
+	known.reports[s.Self.ID] = own.Agent
+	return known, own
+}
+
+// newestObjects adds the journal's decisions to the content of the API cache.
+func (j *Journal) newestObjects(api *snapshot.Objects) *snapshot.Objects {
+	switch saved := j.saved.Load(); {
+	case saved == nil || saved.Copy == nil:
+		return api
+	case api.Cluster == nil:
+		return saved.Copy.Objects(j.cfg.Cluster)
+	case saved.Pending:
+		return replica.Newest(saved.Copy, replica.Of(api)).Objects(j.cfg.Cluster)
+	}
+	return api
+}
