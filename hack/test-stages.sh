@@ -51,7 +51,7 @@ SLOWEST='^\./(cmd/kubectl-quorate/internal/change|controllers|pkg/sharefilter|te
 PUNCTUAL='^\./pkg/(addressguard|guardian|heartbeat|resourcetype/(ipaddress|networkname)|watchdog)$'
 
 # The slow simulations, which search many random seeds or schedules.
-SEARCHES='^Test(Storm.*|Cluster|Deterministic|Edits|Explore|Harmless|LastingFaults|Operations)$'
+SEARCHES='^Test(Storm.*|Cluster|Deterministic|Edits|Explore|Harmless|LastingFaults|Operations|Remedies)$'
 
 compute_packages() { packages ./... | grep -E "$COMPUTE"; }
 
@@ -237,7 +237,7 @@ stage_guest() {
 
 stage_sim() { go_test ./test/sim ./pkg/nodeagent/internal/promotion/roles ./internal/sharedwriters -sim.seeds 10000; }
 
-SWARMS='^Test(Edits|LastingFaults|Operations|Harmless)$'
+SWARMS='^Test(Edits|LastingFaults|Operations|Harmless|Remedies)$'
 
 stage_sim_edits() { go_test -run "$SWARMS" ./test/sim/cluster -sim.seeds 2500; }
 

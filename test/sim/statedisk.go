@@ -87,7 +87,7 @@ func (w *World) swapAgent(h *Host) {
 func (c *checker) announced(h *Host, msg *membership.Message) {
 	d := h.disk
 	switch {
-	case d == nil || msg.Incarnation > d.Incarnation || msg.Generation > d.Generation:
+	case d == nil || msg.Incarnation > d.Incarnation || msg.Generation > max(d.Generation, d.SpareGeneration):
 		c.w.fail("R12: host %d announces an incarnation or generation that is not on its disk", h.id)
 	case msg.HighestView > d.HighestView || msg.View != nil && msg.View.ID.Number > d.HighestView:
 		c.w.fail("R12: host %d announces a view number above the %d on its disk", h.id, d.HighestView)

@@ -30,6 +30,8 @@ type Options struct {
 	Blackout time.Duration
 	// ExcludeBlockers enables R17.
 	ExcludeBlockers bool
+	// ReserveGeneration lets a host with a failed state disk return once (R12).
+	ReserveGeneration bool
 	// Drift lets each clock run up to 1% fast or slow.
 	Drift bool
 	// Trace receives a line for each thing that happens; nil for none.
@@ -84,6 +86,7 @@ func NewWorld(opts Options) *World {
 	w := &World{opts: opts, rng: rand.New(rand.NewPCG(opts.Seed, 0x9e3779b97f4a7c15))}
 	w.cfg = membership.Config{Interval: 250 * time.Millisecond, Threshold: 4, DynamicVotes: !opts.StaticVotes, Blackout: opts.Blackout}
 	w.cfg.ExcludeBlockers = opts.ExcludeBlockers
+	w.cfg.ReserveGeneration = opts.ReserveGeneration
 	w.witnesses = map[uint32]*witnessDisk{}
 	if opts.Witness || opts.WitnessOnly {
 		w.witnesses[1] = newWitnessDisk(w)

@@ -41,7 +41,7 @@ type agent struct {
 	journal    *agentsim.Journal
 	witness    *agentsim.WitnessStore
 	publisher  *agentsim.Publisher
-	loops      struct{ groups, selfFence, journal, witness, fencer, levels loop }
+	loops      struct{ groups, selfFence, journal, weighing, witness, fencer, levels loop }
 	fencer     agentsim.Fencer
 	freezer    loop
 
@@ -123,6 +123,7 @@ func (a *agent) serve() {
 	a.loops.groups.start(a, func() time.Duration { return a.reconciler.Step(ctx) })
 	a.loops.selfFence.start(a, func() time.Duration { a.reconciler.StepSelfFence(ctx); return 0 })
 	a.loops.journal.start(a, func() time.Duration { return a.journal.Step(ctx) })
+	a.loops.weighing.start(a, func() time.Duration { return a.journal.Weigh(ctx) })
 	a.loops.witness.start(a, func() time.Duration { a.note(a.witness.PutJournal(ctx)); return 0 })
 	a.every(agentsim.CopyInterval, func() { a.note(a.witness.Renew(ctx)) })
 	reporter := agentsim.NewReporter(agentsim.ReporterConfig{
@@ -218,6 +219,12 @@ func (a *agent) poll() {
 
 // step publishes the membership machine's status, as the membership loop does after each step.
 func (a *agent) step(st membership.Status) {
+	if st.Excluded && !a.snapshot.Excluded {
+		a.node.c.check.excludes(a.node)
+	}
+	if !st.Keeping && len(a.node.instances) > 0 {
+		a.node.lapsedAt = a.node.c.Now()
+	}
 	a.snapshot = &agentsim.Snapshot{Status: st, Settings: a.node.settings, Installed: a.node.wall(st.ViewSince)}
 	changed := a.member.Publish(a.snapshot)
 	a.node.renewAddresses(&st)

@@ -187,3 +187,28 @@ func owners(c *Cluster, f Fault) {
 	set(list)
 	c.After(f.For, func() { set(nil) })
 }
+
+// pin makes a group's owner its only possible one, until the calm.
+func pin(c *Cluster, f Fault) {
+	name := c.group(f).name
+	if n := c.check.serving(name); n != nil {
+		c.pinGroup(name, n)
+	}
+}
+
+func (c *Cluster) pinGroup(name string, n *node) {
+	change(c.api, ref{"Resource", name + "-app"}, func(r *v1alpha1.Resource) {
+		r.Spec.PossibleOwners = []string{n.name}
+		r.Generation++
+	})
+}
+
+// stallWatch keeps a host's API cache as it is, while its requests succeed. In the end it lists everything again.
+func stallWatch(c *Cluster, f Fault) {
+	cache := c.host(f).cache
+	cache.lag = f.For
+	c.After(f.For, func() {
+		cache.lag = 0
+		cache.cut()
+	})
+}

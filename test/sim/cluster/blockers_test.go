@@ -84,6 +84,27 @@ var excludedVoter = scenario{layout: Layout{nodes: 3, witness: true, groups: bar
 
 func TestExcludedVoterReturns(t *testing.T) { excludedVoter.test(t) }
 
+// voterWithoutDisk is excludedVoter with a state disk that cannot store the next generation.
+func voterWithoutDisk(kind string) scenario {
+	return scenario{layout: excludedVoter.layout, script: func(s *stage) {
+		voter := s.n(2)
+		s.inject(kind, voter)
+		excludedVoter.script(s)
+		announced := voter.host.Status().Self.Generation
+		crash(s.Cluster, Fault{Node: 2, For: quickRestart}, false)
+		s.keepsServing(3*time.Second, "g0")
+		s.inject("powerout", voter)
+		s.powerOn(voter)
+		s.require(voter.host.Status().Self.Generation > announced, "O3", "a reboot reuses the reserved generation")
+	}}
+}
+
+func TestExcludedVoterReturnsWithoutItsDisk(t *testing.T) {
+	for _, kind := range []string{"fulldisk", "hungdisk"} {
+		t.Run(kind, voterWithoutDisk(kind).test)
+	}
+}
+
 // The journal on a full disk can never be cleared, so it would keep the manager from deciding long after the outage.
 func TestBystanderWithFullDisk(t *testing.T) {
 	scenario{layout: autonomous(5), script: func(s *stage) {

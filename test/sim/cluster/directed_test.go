@@ -106,9 +106,10 @@ func TestRestartedAgentReportsItsJournal(t *testing.T) {
 // A restore erases an assignment that no host has started, so its epoch may be used again. The checker must not take a session's copy
 // that still has it for a new assignment.
 func TestCopyOutlivesErasedAssignment(t *testing.T) {
-	scenario{layout: Layout{nodes: 3, autonomy: true, groups: bareProcess}, script: func(s *stage) {
+	scenario{layout: Layout{nodes: 3, autonomy: true, mixed: true, groups: bareProcess}, script: func(s *stage) {
 		s.api.takeBackup()
 		target := s.nodes[1]
+		target.meshBlocked = true // at functional level 3, the owner then stops without an answer
 		target.cache.lag = time.Hour
 		s.requestMove(target)
 		s.await("an assignment to n2", func() bool { return s.api.group("g0").Status.Assignment.Node == target.name })

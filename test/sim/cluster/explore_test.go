@@ -6,11 +6,14 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 var (
@@ -26,6 +29,9 @@ const (
 	// quickRestart usually ends before the guardian looks. longestStep makes a wait count as steps, too.
 	quickRestart = 5 * time.Millisecond
 	longestStep  = 500 * time.Millisecond
+	// sharedFault outlasts an exclusion and a declined hand-over.
+	sharedFault = 12 * time.Second
+	busyPrefix  = "busy-"
 	// exploreLimit is the bound of L2 after one fault.
 	exploreLimit = 10 * time.Second
 )
@@ -63,7 +69,57 @@ func explorations() []exploration {
 			})
 		}
 	}
+	return append(all, busyExplorations()...)
+}
+
+// busyExplorations have a group on every host, so that each exclusion stops something (S14).
+func busyExplorations() []exploration {
+	var all []exploration
+	add := func(name string, layout Layout, begin func(*stage)) {
+		layout.groups = slices.Repeat([]groupShape{{address: true, uses: true}}, layout.nodes)
+		all = append(all, exploration{fmt.Sprint(busyPrefix, name, layout.nodes), layout, func(s *stage) {
+			s.spreadGroups()
+			begin(s)
+		}})
+	}
+	outage := func(s *stage) { apiDown(s.Cluster, Fault{For: briefFault}) }
+	moveOne := func(s *stage) { s.requestMove(s.n(2)) }
+	failover := func(s *stage) { powerOut(s.Cluster, Fault{Node: len(s.nodes), For: briefFault}) }
+	replay := func(s *stage) {
+		apiDown(s.Cluster, Fault{For: 2 * briefFault})
+		failover(s)
+	}
+	add("outage", Layout{nodes: 2, autonomy: true, witness: true}, outage)
+	add("move", Layout{nodes: 3}, moveOne)
+	add("failover", Layout{nodes: 3}, failover)
+	add("replay", Layout{nodes: 3, autonomy: true}, replay)
+	add("mixed", Layout{nodes: 3, autonomy: true, mixed: true}, func(s *stage) {
+		moveOne(s)
+		s.After(time.Second, func() { outage(s) })
+	})
+	add("pinned", Layout{nodes: 3, autonomy: true}, func(s *stage) {
+		s.pinTo("g1", s.n(2))
+		replay(s)
+	})
 	return all
+}
+
+func (e exploration) busy() bool { return strings.HasPrefix(e.name, busyPrefix) }
+
+// slowFaults are tried in the busy explorations. They leave every host in the view.
+func (e exploration) slowFaults() []Fault {
+	list := []Fault{
+		{Kind: "slowall", Node: 1, Amount: 800, For: sharedFault}, {Kind: "slowall", Node: 1, Amount: 2500, For: sharedFault},
+		{Kind: "hungall", Node: 1, For: sharedFault}, {Kind: "fullall", Node: 1, For: sharedFault},
+	}
+	for node := 1; node <= e.layout.nodes; node++ {
+		list = append(list, Fault{Kind: "slowdisk", Node: node, Amount: 1500, For: lasting})
+		list = append(list, Fault{Kind: "stalledwatch", Node: node, For: sharedFault})
+		for _, kind := range []string{"hungdisk", "fulldisk", "tcp", "apicut"} {
+			list = append(list, Fault{Kind: kind, Node: node, For: lasting})
+		}
+	}
+	return list
 }
 
 // restartInBlackout cuts all networks while the owner's state disk is slow, and restarts the owner's agent.
@@ -88,6 +144,9 @@ func restoreAfterRecreation(s *stage) {
 
 // faults lists every fault that is tried at each step.
 func (e exploration) faults() []Fault {
+	if e.busy() {
+		return e.slowFaults()
+	}
 	list := []Fault{{Kind: "apidown", Node: 1, For: briefFault}, {Kind: "managersdie", Node: 1, For: lasting}, {Kind: "blackout", Node: 1, For: briefFault}}
 	for node := 1; node <= e.layout.nodes; node++ {
 		list = append(list, Fault{Kind: "crash", Node: node, For: quickRestart})
@@ -169,6 +228,7 @@ func (sc schedule) run() error {
 	return scenario{layout: sc.layout, freeze: true, script: func(s *stage) {
 		sc.begin(s)
 		var sick *node
+		limit := exploreLimit
 		for _, strike := range sc.strikes {
 			for range strike.after {
 				s.nextStep()
@@ -177,13 +237,26 @@ func (sc schedule) run() error {
 			if f.For == lasting && f.Kind != "managersdie" {
 				sick = s.host(f)
 			}
+			if f.For == sharedFault {
+				limit += sharedFault - 2*briefFault
+			}
 			s.fire(f)
 		}
 		s.pass(2 * briefFault) // until the operation's own faults have ended
-		if single {
-			s.must(s.servesDespite(sick, exploreLimit))
+		if single && !s.onlyOwner(sick) {
+			s.must(s.servesDespite(sick, limit))
+		}
+		if sc.busy() {
+			s.pass(sharedFault - 2*briefFault) // a needless stop takes its time
 		}
 	}}.play(*firstFlag, true)
+}
+
+// onlyOwner reports whether a group is pinned to the node. The others then cannot serve everything, which L2 assumes.
+func (s *stage) onlyOwner(n *node) bool {
+	return n != nil && slices.ContainsFunc(s.groups, func(name string) bool {
+		return slices.Equal(snapshot.PossibleOwners(s.check.resources(name)), []string{n.name})
+	})
 }
 
 // search runs the schedules that next returns, on all cores.

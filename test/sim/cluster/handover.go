@@ -10,6 +10,7 @@ import (
 func (a *agent) sendHandOver(id model.NodeID, key string, data []byte) {
 	from, c := a.node, a.node.c
 	to := c.nodes[id-1]
+	c.check.noteReady(from, data)
 	if !from.linked(to) || from.dialing {
 		return
 	}

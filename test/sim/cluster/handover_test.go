@@ -51,8 +51,8 @@ var handOvers = map[string]scenario{
 		s.stallWatches(s.n(2))
 		s.beginMove(s.n(2))
 		s.inject("apicut", s.n(2))
-		s.await("the stop", func() bool { return s.n(3).runs("g0-app") == nil })
-		s.must(s.servesDespite(s.n(2), exploreLimit))
+		s.keepsServing(stepLimit, "g0")
+		s.awaitAssigned(s.n(3))
 	}),
 	"repeated release": handOverScenario(bareProcess, func(s *stage) {
 		s.moveTo(s.n(2))

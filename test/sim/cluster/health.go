@@ -81,6 +81,7 @@ func (g *group) unhealthy(w *watching, uid string, reason lifecycle.Reason, err 
 		in.Stale, in.Floor = true, stale.Epoch
 	}
 	g.agent.node.c.Trace("node %d %s has failed: %s %v", g.agent.node.id, w.op.spec.Name, reason, err)
+	g.noteFailure()
 	g.step(in)
 }
 

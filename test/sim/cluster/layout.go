@@ -18,6 +18,8 @@ type Layout struct {
 	// witness adds a witness with slow writes, and fixes the votes.
 	witness bool
 	groups  []groupShape
+	// mixed is Options.Mixed.
+	mixed bool
 	// balanced adds a LoadBalanced group.
 	balanced bool
 }

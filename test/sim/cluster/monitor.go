@@ -95,6 +95,9 @@ func (m monitorOf) Apply(d monitor.GroupDesired) error {
 	if err := m.floors.RaiseFloor(g.uid, d.Epoch); err != nil && d.Run {
 		return err // a stop does not depend on the disk
 	}
+	if g.desired.Run && !d.Run {
+		m.node.c.check.withdraws(g, d.Epoch)
+	}
 	resources := g.desired.Resources
 	if g.desired = wants; !d.Run {
 		g.desired.Resources = resources

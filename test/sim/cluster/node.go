@@ -36,6 +36,8 @@ type instance struct {
 	protected bool
 	// frozen says that a process is in a frozen control group.
 	frozen bool
+	// withdrawn says that a stop has begun, which a later assignment does not call off.
+	withdrawn bool
 }
 
 // groupRecord is the run state of a group and of its resources, written as one.
@@ -60,6 +62,10 @@ type node struct {
 	// lastHandOver is the last message of a hand-over that the node has sent.
 	lastHandOver []byte
 
+	// older says that the agent is of the previous release; see versions.go.
+	older bool
+	// lapsedAt is when the agent last found itself without quorum.
+	lapsedAt time.Duration
 	// writesRefused makes this host's writes to the API server fail.
 	writesRefused bool
 	// slowStops makes its processes take seconds to stop.

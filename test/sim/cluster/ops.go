@@ -59,6 +59,7 @@ func (g *group) finish(act lifecycle.Action, result lifecycle.Result, err error)
 		result.Err, result.Unmet, result.Paused = err.Error(), preconditionOf(err), errors.Is(err, errPath)
 	}
 	if err != nil {
+		g.noteFailure()
 		g.agent.node.c.Trace("node %d %s of %s: %v", g.agent.node.id, act.Op, g.spec(act.UID).Name, err)
 	}
 	if result.Floor > 0 {

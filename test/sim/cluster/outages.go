@@ -40,6 +40,11 @@ func (c *Cluster) disturbStateDisk(f Fault, fault sim.DiskFault) {
 	c.After(f.For, func() { n.setStateDisk(sim.DiskFault{}) })
 }
 
+// disturbStateDisks gives all hosts the same fault, as when they share a datastore.
+func (c *Cluster) disturbStateDisks(f Fault, fault sim.DiskFault) {
+	c.onAllHosts(f, func(c *Cluster, f Fault) { c.disturbStateDisk(f, fault) })
+}
+
 // pauseStorage holds all commands to all disks of the array, as the failover of a storage controller does.
 func pauseStorage(c *Cluster, f Fault) {
 	for _, d := range c.diskList {

@@ -37,7 +37,7 @@ type abort struct{ err error }
 
 // play runs the scenario and returns its first violation. With recovers, the cluster must also settle when the faults end.
 func (sc scenario) play(seed uint64, recovers bool) (err error) {
-	opts := Options{Seed: seed, Layout: &sc.layout, Freeze: sc.freeze}
+	opts := Options{Seed: seed, Layout: &sc.layout, Freeze: sc.freeze, Mixed: sc.layout.mixed}
 	if *traceFlag {
 		opts.Trace = os.Stdout
 	}

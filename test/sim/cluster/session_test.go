@@ -132,7 +132,7 @@ var unknownOwnerLost = scenario{layout: autonomous(3), script: func(s *stage) {
 
 // appliedJustBeforeJoining delivers an assignment to its owner after that node's last periodic copy, and to no other member. The
 // node's last report dates from an earlier session (J7).
-var appliedJustBeforeJoining = scenario{layout: autonomous(4), script: func(s *stage) {
+var appliedJustBeforeJoining = scenario{layout: Layout{nodes: 4, autonomy: true, mixed: true, groups: bareProcess}, script: func(s *stage) {
 	owner := s.n(2)
 	owner.slowStops = true
 	s.inject("apicut", s.nodes...)
@@ -144,6 +144,7 @@ var appliedJustBeforeJoining = scenario{layout: autonomous(4), script: func(s *s
 	s.awaitReplay()
 	s.pass(2 * time.Second)
 	s.stallWatches(s.nodes[:3]...)
+	s.n(4).meshBlocked = true // at functional level 3, it then stops without an answer from its successor
 	s.requestMove(owner)
 	s.awaitAssigned(owner)
 	s.api.setDown(true)

@@ -14,13 +14,17 @@ var limitFlag = flag.Int("explore.limit", 3000, "how many schedules may be neede
 
 // inScope names the mutants that the search must find, by the operation in which it does.
 var inScope = map[string][]string{
-	"failover":  {"O11 no guardian"},
-	"partition": {"O1 Offline", "O3", "O4 no", "O13", "O22", "S4", "J12 no step-in, no managers"},
-	"move":      {"R17 a member", "O49 the release", "O49 no wait for the release"},
-	"replay":    {"J8 the journal is", "R17 a full"},
-	"restart":   {"R12a"},
-	"blackout":  {"O11 an adopted"},
-	"restore":   {"O11 the manager", "O11 no wait", "O24 no roll call, re"},
+	"failover":      {"O11 no guardian"},
+	"partition":     {"O1 Offline", "O3", "O4 no", "O13", "O22", "S4", "J12 no step-in, no managers"},
+	"move":          {"O49 the release", "O49 no wait for the release"},
+	"replay":        {"J8 the journal is", "R17 a full"},
+	"busy-failover": {"R17 a member"},
+	"busy-outage":   {"S14 an exclusion"},
+	"busy-move":     {"S14 an old status", "O49 no wait for the successor"},
+	"busy-pinned":   {"S14 the only possible"},
+	"restart":       {"R12a"},
+	"blackout":      {"O11 an adopted"},
+	"restore":       {"O11 the manager", "O11 no wait", "O24 no roll call, re"},
 }
 
 // TestSearchStrength runs the schedules of TestExplore on mutants, without their directed scenarios. A schedule counts only if it

@@ -28,7 +28,7 @@ func (a *agent) wire() {
 	a.journal = agentsim.NewJournal(agentsim.JournalConfig{
 		Log: log, NodeName: n.name, Cluster: clusterName, Boot: a.boot, Problems: a.problems, Gate: &a.gate, Clock: hostClock{n}, Disk: &a.disk,
 		Network: meshOf{a}, Membership: a, Lease: lease, Node: journalNode{a}, Epochs: &a.floors, Witness: journalNode{a}, Server: directReads{n},
-		Codec: &n.c.journals, Many: n.c.many, OnWait: n.host.SetWait,
+		Codec: &n.c.journals, Many: n.c.many, OnWait: n.setWait,
 	})
 	a.witness = agentsim.NewWitnessStore(agentsim.WitnessConfig{
 		Log: log, Cluster: clusterName, Clock: hostClock{n}, Objects: a.objects, Membership: a, Epochs: &a.floors, Journal: journalNode{a},
@@ -70,6 +70,9 @@ func (a *agent) ownObjects() *agentsim.Reader {
 
 func (a *agent) membershipChanged() {
 	a.freezer.wake()
+	if a.snapshot.Stalled {
+		a.loops.weighing.wake()
+	}
 	a.journal.WakeUp()
 	a.reconciler.WakeUp()
 	a.publisher.MembershipChanged()

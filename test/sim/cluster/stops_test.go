@@ -1,0 +1,251 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+// onePerHost has one group for each host.
+func onePerHost(nodes int, autonomy bool) Layout {
+	groups := slices.Repeat([]groupShape{{disks: 1, address: true, uses: true}}, nodes)
+	return Layout{nodes: nodes, autonomy: autonomy, witness: nodes == 2, groups: groups}
+}
+
+// spreadOut begins with g0 on node 1, g1 on node 2, and so on.
+func spreadOut(layout Layout, script func(*stage)) scenario {
+	return scenario{layout: layout, freeze: true, script: func(s *stage) {
+		s.spreadGroups()
+		script(s)
+	}}
+}
+
+func (s *stage) spreadGroups() {
+	for i, n := range s.nodes {
+		move(s.Cluster, Fault{Node: i + 1, Other: i, At: s.Now()})
+		s.await("a group on "+n.name, func() bool { return s.check.serving(s.groups[i]) == n })
+	}
+	s.pass(time.Second)
+}
+
+// pinTo makes the node the only possible owner of a group.
+func (s *stage) pinTo(group string, n *node) {
+	s.pinGroup(group, n)
+	s.pass(time.Second)
+}
+
+// keepsServing requires that the groups serve without a break.
+func (s *stage) keepsServing(d time.Duration, groups ...string) {
+	for end := s.Now() + d; s.Now() < end; s.pass(100 * time.Millisecond) {
+		for _, name := range groups {
+			s.require(s.check.serving(name) != nil, "S8", name+" has stopped")
+		}
+	}
+}
+
+// losesAPIDuringMove cuts one host of a hand-over off from the API server. The move succeeds, so nothing is down.
+func losesAPIDuringMove(sick int, autonomy, slowStop bool) scenario {
+	return spreadOut(onePerHost(3, autonomy), func(s *stage) {
+		move(s.Cluster, Fault{Node: sick, Other: 2, At: s.Now()})
+		s.pass(3 * time.Second)
+		s.n(1).slowStops = slowStop
+		s.requestMove(s.n(2))
+		s.awaitOperation(s.n(1))
+		s.inject("apicut", s.n(sick))
+		s.keepsServing(8*time.Second, "g1", "g2")
+		s.keepsServing(10*time.Second, s.groups...)
+	})
+}
+
+func TestFinishedHandOverExcludesNobody(t *testing.T) {
+	for name, sick := range map[string]int{"former owner": 1, "successor": 2} {
+		t.Run(name, losesAPIDuringMove(sick, false, false).test)
+		t.Run(name+", slow stop", losesAPIDuringMove(sick, false, true).test)
+		t.Run(name+", autonomy", losesAPIDuringMove(sick, true, false).test)
+	}
+}
+
+// One host reboots during an API outage, and returns with a firewall that blocks TCP.
+func TestHealthyHostStays(t *testing.T) {
+	for sick := 1; sick <= 2; sick++ {
+		for _, pinned := range []bool{true, false} {
+			t.Run(fmt.Sprint("node ", sick, " pinned ", pinned), spreadOut(onePerHost(2, true), func(s *stage) {
+				if pinned {
+					s.pinTo(s.groups[2-sick], s.n(3-sick))
+				}
+				apiDown(s.Cluster, Fault{For: 20 * time.Second})
+				powerOut(s.Cluster, Fault{Node: sick, For: 10 * time.Second})
+				s.pass(9 * time.Second)
+				s.inject("tcp", s.n(sick))
+				s.keepsServing(40*time.Second, s.groups...)
+			}).test)
+		}
+	}
+}
+
+// fillsDuringOutage leaves a journal that cannot be closed, while every group serves. Then it runs the script.
+func fillsDuringOutage(nodes int, pinned bool, then func(*stage)) scenario {
+	return spreadOut(onePerHost(nodes, true), func(s *stage) {
+		if pinned {
+			s.pinTo("g1", s.n(2))
+		}
+		apiDown(s.Cluster, Fault{For: 4 * time.Second})
+		s.pass(3 * time.Second)
+		s.inject("fulldisk", s.n(2))
+		s.keepsServing(15*time.Second, s.groups...)
+		then(s)
+	})
+}
+
+var idleJournal = fillsDuringOutage(3, false, func(s *stage) {
+	s.requestMove(s.n(3))
+	s.awaitOnline(s.n(3))
+})
+
+func TestFullDiskStaysUntilSomethingWaits(t *testing.T) { idleJournal.test(t) }
+
+// evenTrade could bring back one group only by giving up another.
+var evenTrade = fillsDuringOutage(5, true, func(s *stage) {
+	s.inject("powerout", s.n(5))
+	s.keepsServing(15*time.Second, "g1")
+})
+
+func TestOnlyPossibleOwner(t *testing.T) {
+	t.Run("stays while all groups serve", fillsDuringOutage(2, true, func(*stage) {}).test)
+	t.Run("stays for one other group", evenTrade.test)
+	t.Run("leaves for two", spreadOut(onePerHost(5, true), func(s *stage) {
+		s.moveTo(s.n(5))
+		s.pinTo("g1", s.n(2))
+		s.api.setDown(true)
+		s.inject("tcp", s.n(2))
+		s.inject("powerout", s.n(5))
+		s.pass(exploreLimit)
+		s.keepsServing(time.Second, "g0", "g4")
+	}).test)
+}
+
+func TestNoExclusionForAGroupThatCannotRun(t *testing.T) {
+	spreadOut(onePerHost(5, true), func(s *stage) {
+		s.pinTo("g4", s.n(5))
+		s.api.setDown(true)
+		s.inject("tcp", s.n(2))
+		s.inject("powerout", s.n(5))
+		s.keepsServing(15*time.Second, s.groups[:4]...)
+	}).test(t)
+}
+
+// Of two hosts without a connection, the one on which a group has failed must leave.
+func TestHostWithTheFailedGroupLeaves(t *testing.T) {
+	spreadOut(onePerHost(2, true), func(s *stage) {
+		change(s.api, ref{"Resource", "g0-app"}, func(r *v1alpha1.Resource) {
+			r.Spec.RetryPeriodOnFailure.Duration = time.Hour
+			r.Generation++
+		})
+		s.pass(time.Second)
+		s.api.setDown(true)
+		s.inject("tcp", s.n(1))
+		s.breakOn(s.n(1))
+		before := s.n(2).runs("g1-app")
+		s.pass(exploreLimit)
+		s.require(s.n(2).runs("g1-app") == before, "S8", "g1 has stopped")
+		s.require(s.check.serving("g0") == s.n(2), "L2", "g0 has not failed over")
+	}).test(t)
+}
+
+// otherEnd has two hosts without a connection, and a checkpoint that waits for the one with a pinned group.
+var otherEnd = scenario{layout: Layout{nodes: 2, witness: true, groups: bareProcess}, script: func(s *stage) {
+	s.pinTo("g0", s.n(2))
+	s.inject("tcp", s.n(1))
+	defer s.holdUpCheckpoint(s.n(2))()
+	s.keepsServing(7*time.Second, "g0")
+	s.require(s.n(1).host.Status().Excluded, "L2", "neither host has left")
+}}
+
+func TestOtherEndOfABrokenConnectionLeaves(t *testing.T) { otherEnd.test(t) }
+
+// breakOn ends the process of g0 until the node asks for a failover.
+func (s *stage) breakOn(n *node) {
+	s.await("a request for a failover", func() bool {
+		if inst := n.runs("g0-app"); inst != nil && s.Now()-inst.since > 100*time.Millisecond {
+			n.exited(inst)
+		}
+		return slices.ContainsFunc(n.agent.sorted(), func(g *group) bool { return g.report.Failover != nil })
+	})
+}
+
+func TestAPIOutageOnSlowDisks(t *testing.T) {
+	for _, ms := range []int{1500, 2500, 4500} {
+		t.Run(fmt.Sprint(ms, "ms"), spreadOut(onePerHost(3, true), func(s *stage) {
+			s.fire(Fault{Kind: "slowall", Amount: ms, For: lasting})
+			apiDown(s.Cluster, Fault{For: 3 * time.Second})
+			s.keepsServing(time.Minute, s.groups...)
+		}).test)
+	}
+}
+
+func failoverOnSlowDisks(nodes, ms int) scenario {
+	return spreadOut(onePerHost(nodes, true), func(s *stage) {
+		s.fire(Fault{Kind: "slowall", Amount: ms, For: lasting})
+		s.inject("powerout", s.n(nodes))
+		apiDown(s.Cluster, Fault{For: 10 * time.Second})
+		s.keepsServing(time.Minute, s.groups[:nodes-1]...)
+		s.require(s.downGroup() == "", "L1", "the failover has not happened")
+	})
+}
+
+func TestFailoverOnSlowDisks(t *testing.T) {
+	for _, nodes := range []int{3, 5} {
+		for _, ms := range []int{400, 800, 2500, 4500} {
+			t.Run(fmt.Sprint(nodes, " nodes ", ms, "ms"), failoverOnSlowDisks(nodes, ms).test)
+		}
+	}
+}
+
+// unreadySuccessor moves g0 to a host that never sees the request. meanwhile runs during the hand-over.
+func unreadySuccessor(autonomy bool, meanwhile func(*stage)) scenario {
+	return spreadOut(onePerHost(3, autonomy), func(s *stage) {
+		s.stallWatches(s.n(2))
+		s.requestMove(s.n(2))
+		s.pass(300 * time.Millisecond)
+		meanwhile(s)
+		s.keepsServing(35*time.Second, s.groups...)
+		s.require(s.api.group("g0").Status.LastMove.Outcome == v1alpha1.MoveFailed, "O49", "the move has not failed")
+		s.moveTo(s.n(3))
+	})
+}
+
+func TestOwnerKeepsGroupForUnreadySuccessor(t *testing.T) {
+	t.Run("autonomy", unreadySuccessor(true, func(*stage) {}).test)
+	for name, meanwhile := range map[string]func(*stage){
+		"stalled watch":    func(*stage) {},
+		"blocked mesh":     func(s *stage) { s.inject("tcp", s.n(2)) },
+		"no API access":    func(s *stage) { s.inject("apicut", s.n(2)) },
+		"paused successor": func(s *stage) { s.pause(s.n(2)) },
+	} {
+		t.Run(name, unreadySuccessor(false, meanwhile).test)
+	}
+	t.Run("another move", spreadOut(onePerHost(3, false), func(s *stage) {
+		s.stallWatches(s.n(2))
+		s.requestMove(s.n(2))
+		s.pass(time.Second)
+		s.requestMove(s.n(3))
+		s.keepsServing(8*time.Second, "g0")
+		s.awaitOnline(s.n(3))
+	}).test)
+}
+
+// The manager drops the successor on the owner's word, so not even a restarted owner may send the release afterwards.
+func TestDeclinedHandOverStaysDeclined(t *testing.T) {
+	handOverScenario(bareProcess, func(s *stage) {
+		s.n(2).cache.lag = 13 * time.Second
+		s.beginMove(s.n(2))
+		managersDie(s.Cluster, Fault{For: lasting})
+		s.pass(11 * time.Second)
+		restartAgent(s.Cluster, Fault{Node: 3})
+		s.keepsServing(10*time.Second, "g0")
+		s.require(s.check.serving("g0") == s.n(3), "O49", "the owner has released a group after it declined")
+	}).test(t)
+}
