@@ -30,7 +30,7 @@ stage_mishaps_short() {
 
 stage_guest_short() {
   provide vm
-  in_guest ./test/vm/reservations ./pkg/witness/disk
+  in_guest ./test/vm/reservations ./test/vm/drbd ./pkg/witness/disk
 }
 
 # ---- Packages outside test/e2e. Each is in exactly one of the stages compute, storms, system and tooling.
