@@ -18,7 +18,7 @@ const (
 
 func backupCommand() *cobra.Command {
 	var stateDir string
-	var witness, previous bool
+	var witness, previous, position bool
 	cmd := &cobra.Command{
 		Use:   "backup",
 		Short: "Print a backup made from this host's copy of the cluster's objects",
@@ -35,7 +35,13 @@ func backupCommand() *cobra.Command {
 			case previous:
 				from = nodeagent.BackupOfPrevious
 			}
-			file, err := nodeagent.Backup(ctx, stateDir, from)
+			var file []byte
+			var err error
+			if position {
+				file, err = nodeagent.BackupPosition(stateDir)
+			} else {
+				file, err = nodeagent.Backup(ctx, stateDir, from)
+			}
 			if err == nil {
 				_, err = printable.Unfiltered(cmd.OutOrStdout()).Write(file)
 			}
@@ -45,6 +51,8 @@ func backupCommand() *cobra.Command {
 	cmd.Flags().StringVar(&stateDir, "state-dir", defaultStateDir, "the agent's state directory")
 	cmd.Flags().BoolVar(&witness, "witness", false, "read the witness's copy instead of this host's")
 	cmd.Flags().BoolVar(&previous, "previous", false, "read the copy from before the last deletions, or from before the Cluster was created again")
-	cmd.MarkFlagsMutuallyExclusive("witness", "previous")
+	cmd.Flags().BoolVar(&position, "position", false, "print only how new the copy is, for a standalone control plane")
+	cmd.Flags().Lookup("position").Hidden = true
+	cmd.MarkFlagsMutuallyExclusive("witness", "previous", "position")
 	return cmd
 }

@@ -19,6 +19,7 @@ func controlPlaneCommand() *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(storeCommand(), startCommand(), rebuildCommand(), saveCommand(), serveCommand(), waitCommand())
+	cmd.AddCommand(rollForwardCommand(), acceptOldCommand())
 	return cmd
 }
 
@@ -61,6 +62,25 @@ func rebuildCommand() *cobra.Command {
 			"Lost: Events, service account tokens, objects of other CRDs, and the last minute's changes to Secrets, ConfigMaps and roles.\n" +
 			"If the API's host will come back with its data, wait for it instead.",
 	}), standalone.Rebuild)
+}
+
+func rollForwardCommand() *cobra.Command {
+	return changesHost(confirmed(&cobra.Command{
+		Use:   "roll-forward",
+		Short: "Replace API data that went back with the newest state that this host has seen",
+		Long: "Rebuild the API from this host's copies, and pin it to this host. Workloads keep running, and the old data is kept.\n" +
+			"Lost: Events, service account tokens, and objects of other CRDs.\n" +
+			"If this whole host was restored, its Secrets are old too: run the command on another host.",
+	}), standalone.Rebuild)
+}
+
+func acceptOldCommand() *cobra.Command {
+	return changesHost(confirmed(&cobra.Command{
+		Use:   "accept-old",
+		Short: "Serve API data that went back, and stop or revert all that is newer",
+		Long: "Serve the old data. Groups and resources that it lacks are stopped, and later edits are reverted.\n" +
+			"A backup of the newer objects is kept.",
+	}), standalone.AcceptOld)
 }
 
 func saveCommand() *cobra.Command {

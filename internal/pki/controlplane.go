@@ -151,6 +151,9 @@ func (c ControlPlane) APIServerFlags() []string {
 	}
 }
 
+// ServingFile has the API server's certificate and key.
+func (c ControlPlane) ServingFile() string { return c.runFile(servingFile) }
+
 // ControllerManagerFlags are kube-controller-manager's flags for its credentials.
 func (c ControlPlane) ControllerManagerFlags() []string {
 	return []string{"--kubeconfig=" + c.runFile(controllersName+".conf")}

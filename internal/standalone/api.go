@@ -23,18 +23,20 @@ import (
 
 // admin is the host's connection to the API.
 type admin struct {
-	client.Client
+	client.WithWatch
 	servers *apiservers.Servers
 }
 
-func connect() (*admin, error) {
+func connect() (*admin, error) { return connectWithTimeout(30 * time.Second) }
+
+func connectWithTimeout(timeout time.Duration) (*admin, error) {
 	_ = credentials.Renew(time.Now()) // if this fails and matters, the requests report the expired certificate
 	servers, err := apiservers.Load(credentials.AdminKubeconfig(), nil)
 	if err != nil {
 		return nil, err
 	}
 	config := servers.Config()
-	config.Timeout = 30 * time.Second
+	config.Timeout = timeout
 	api, err := objects.NewClient(config)
 	return &admin{api, servers}, err
 }
@@ -45,6 +47,11 @@ func (a *admin) answers(ctx context.Context) bool {
 	defer cancel()
 	err := a.servers.Check(ctx, 10*time.Second)
 	return err == nil || apiservers.Reason(err) != v1alpha1.NodeReasonNoAPI
+}
+
+// refuses reports whether a host answers that its data went back.
+func (a *admin) refuses(ctx context.Context) bool {
+	return errors.As(a.servers.Check(ctx, 10*time.Second), new(apiservers.RefusalError))
 }
 
 func endpoint(ip string) string { return net.JoinHostPort(ip, strconv.Itoa(objects.APIPort)) }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/pki"
 	"github.com/quorate/quorate/internal/standalone/datadir"
 	"github.com/quorate/quorate/internal/standalone/server"
@@ -95,18 +96,20 @@ func reset(ctx context.Context, out io.Writer, m member) error {
 		func() error { return run(ctx, "systemctl", "stop", agentUnit, "quorate-save.service") },
 		func() error { return configureAgent("", "") },
 		func() error { return await(ctx, "the resources to stop", stopGuardian) },
+		func() error { return hostSaves.erase(ctx) },
 		func() error { return retireEntries(agentRunDir, now) },
 		func() error { return retireEntries(agentStateDir, now) },
-		func() error { return datadir.Default.Retire(now) },
+		func() error { return datadir.Default.Retire(kept.Request{Reason: "the host was reset", Hold: true}) },
 		func() error { return releaseServices(ctx) },
-		func() error { return errors.Join(os.RemoveAll(savedPath), os.RemoveAll(server.RunDir)) },
+		func() error { return os.RemoveAll(server.RunDir) },
 		credentials.Remove,
 		func() error { return errors.Join(os.Remove(memberPath), durable.SyncDir(pki.HostDir)) },
 	)
 	if err != nil {
 		return err
 	}
-	say(out, "This host is in no cluster. Its disks are untouched, and its former state is in %s*/%s.", agentStateDir, datadir.RetiredName(now))
+	say(out, "This host is in no cluster. Its disks are untouched, and its former state is in %s/%s and in "+
+		"`quorate-agent kept list`.", agentStateDir, datadir.RetiredName(now))
 	return nil
 }
 

@@ -99,7 +99,8 @@ func Serve(ctx context.Context, onDisk bool) error {
 	if node == "" {
 		return errors.New("only the agent runs this command: use `quorate control-plane start`")
 	}
-	return (&server.Server{Node: node, OnDisk: onDisk, Output: os.Stderr}).Serve(ctx)
+	go followChanges(ctx)
+	return (&server.Server{Node: node, OnDisk: onDisk, Output: os.Stderr, Seen: seenPosition}).Serve(ctx)
 }
 
 func nodeName(flag string) (string, error) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/standalone/datadir"
 	"github.com/quorate/quorate/internal/standalone/objects"
 	"github.com/quorate/quorate/internal/standalone/server"
@@ -32,7 +33,7 @@ func Rebuild(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	copies, err := savedFile.Read(savedPath)
+	copies, err := hostSaves.newest()
 	if err != nil {
 		return fmt.Errorf("this host has no usable copy of the Secrets, so use another host: %w", err)
 	}
@@ -60,26 +61,30 @@ func Rebuild(ctx context.Context, out io.Writer) error {
 }
 
 func rebuildAndRun(ctx context.Context, m member, api *admin, copies saved) error {
+	refused := api.refuses(ctx)
 	unlock, err := server.LockData(ctx, time.Minute)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	if m.Unfinished != rebuilding {
-		if err := beginRebuild(ctx, m, copies); err != nil {
+		if err := beginRebuild(ctx, m, copies, refused); err != nil {
 			return err
 		}
 	}
-	return standIn(ctx, &server.Server{Node: m.Node, Populate: func(ctx context.Context) error { return api.restore(ctx, copies) }})
+	populate := func(ctx context.Context) error { return api.restore(ctx, copies) }
+	return standIn(ctx, &server.Server{Node: m.Node, Rebuilt: true, Populate: populate})
 }
 
-func beginRebuild(ctx context.Context, m member, copies saved) error {
+// beginRebuild replaces the local data. refused says that the API's host has only outdated data.
+func beginRebuild(ctx context.Context, m member, copies saved, refused bool) error {
 	members, quorumErr := quorateMembers(ctx)
 	file, copyErr := hostCopy(ctx)
 	if err := errors.Join(quorumErr, copyErr, checkSpace()); err != nil {
 		return err
 	}
-	if pinned := pinOf(resourceOf(file, objects.ServerResource)); pinned != m.Node && slices.Contains(members, pinned) {
+	pinned := pinOf(resourceOf(file, objects.ServerResource))
+	if pinned != m.Node && slices.Contains(members, pinned) && !refused {
 		return fmt.Errorf("%s has the API's data and is up: run `quorate control-plane start` or this command there", pinned)
 	}
 	address, err := netip.ParsePrefix(resourceOf(file, objects.AddressResource).Spec.IPAddress.Address)
@@ -95,7 +100,7 @@ func beginRebuild(ctx context.Context, m member, copies saved) error {
 	dir := datadir.Default.Local()
 	m.Unfinished = rebuilding
 	return inOrder(
-		func() error { return datadir.Default.Retire(time.Now()) },
+		func() error { return datadir.Default.Retire(kept.Request{Reason: "the API was rebuilt", Hold: true}) },
 		func() error { return dir.SetSettings(datadir.Settings{Cluster: file.Cluster.Name, Address: address}) },
 		func() error { return dir.SetKeys(copies.Keys) },
 		func() error { return durable.Replace(rebuildSource, source, 0o600) },

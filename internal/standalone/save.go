@@ -1,11 +1,9 @@
 package standalone
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -13,23 +11,25 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
-	"github.com/quorate/quorate/internal/fileformat"
-	"github.com/quorate/quorate/internal/standalone/datadir"
 	"github.com/quorate/quorate/internal/standalone/objects"
+	"github.com/quorate/quorate/internal/standalone/position"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // saved is what a rebuild needs besides the agent's copy of Quorate's own objects.
 type saved struct {
 	Keys    map[string][]byte           `json:"keys"`
 	Objects []unstructured.Unstructured `json:"objects"`
+	// Position is that of the API's data when it first had this content.
+	Position position.Position `json:"position,omitzero"`
 }
 
 var (
 	savedFile = durable.JSON[saved]{Format: 1}
-	savedPath = datadir.Default.Path("saved.json")
 
 	// savedKinds are in the order of their restore.
 	savedKinds = []schema.GroupVersionKind{
@@ -58,32 +58,45 @@ func Save(ctx context.Context) error {
 }
 
 func (a *admin) save(ctx context.Context, self string) error {
-	// init and rebuild create the address last, so an incomplete API never replaces a good copy.
-	address, keys, nodes := &v1alpha1.Resource{}, &corev1.Secret{}, &v1alpha1.NodeList{}
+	address, nodes := &v1alpha1.Resource{}, &v1alpha1.NodeList{}
 	if err := a.Get(ctx, objects.Key(objects.AddressResource), address); err != nil {
 		return err
 	}
-	if err := errors.Join(a.Get(ctx, objects.Key(objects.KeysSecret), keys), a.List(ctx, nodes)); err != nil {
+	if err := a.List(ctx, nodes); err != nil {
 		return err
 	}
 	vip, _, _ := strings.Cut(address.Spec.IPAddress.Address, "/")
 	if err := credentials.SetServers(serverURLs(vip, self, nodes.Items)); err != nil {
 		return err
 	}
-	all := saved{Keys: keys.Data}
+	return hostSaves.update(ctx, a.collect, true)
+}
+
+// collect reads what is saved. The objects are at least as new as the position.
+func (a *admin) collect(ctx context.Context) (saved, error) {
+	// init and rebuild create the address last, so an incomplete API never replaces a good copy.
+	address := &v1alpha1.Resource{}
+	if err := a.Get(ctx, objects.Key(objects.AddressResource), address); err != nil {
+		return saved{}, err
+	}
+	clusters, keys := &v1alpha1.ClusterList{}, &corev1.Secret{}
+	own := client.MatchingFields{"metadata.name": address.Labels[snapshot.ControlPlaneLabel]}
+	if err := errors.Join(a.List(ctx, clusters, own), a.Get(ctx, objects.Key(objects.KeysSecret), keys)); err != nil {
+		return saved{}, err
+	}
+	if len(clusters.Items) == 0 {
+		return saved{}, errors.New("the API has no Cluster, so this host keeps its copy")
+	}
+	all := saved{Keys: keys.Data, Position: position.Of(&clusters.Items[0], clusters.ResourceVersion)}
 	for _, kind := range savedKinds {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(kind)
 		if err := a.List(ctx, list); err != nil {
-			return fmt.Errorf("listing the %ss: %w", kind.Kind, err)
+			return saved{}, fmt.Errorf("listing the %ss: %w", kind.Kind, err)
 		}
 		all.Objects = append(all.Objects, slices.DeleteFunc(list.Items, disposable)...)
 	}
-	raw, err := fileformat.Marshal(savedFile.Format, all)
-	if old, _ := os.ReadFile(savedPath); err != nil || bytes.Equal(old, raw) {
-		return err
-	}
-	return errors.Join(durable.MakeDir(string(datadir.Default)), durable.Replace(savedPath, raw, 0o600))
+	return all, nil
 }
 
 // disposable is true for Kubernetes' own objects, and for join tokens, which a rebuild must not make valid again.

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/standalone/position"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
@@ -113,5 +114,6 @@ func TestFrozenFiles(t *testing.T) {
 	namespace := unstructured.Unstructured{}
 	namespace.SetGroupVersionKind(savedKinds[0])
 	namespace.SetName("shop")
-	checkFrozen(t, "saved.json", savedFile, saved{Keys: map[string][]byte{"ca.crt": []byte("PEM")}, Objects: []unstructured.Unstructured{namespace}})
+	checkFrozen(t, "saved.json", savedFile, saved{Keys: map[string][]byte{"ca.crt": []byte("PEM")}, Objects: []unstructured.Unstructured{namespace},
+		Position: position.Position{History: 1700000000, Revision: 42}})
 }

@@ -97,6 +97,9 @@ func (s *server) roundTrip(request *http.Request, patient bool) (response *http.
 		reads := request.Method == http.MethodGet || request.Method == http.MethodHead
 		return nil, repeatable && (!sent.Load() || reads), fmt.Errorf("API server %s: %w", s.url.Host, err)
 	}
+	if err := refusalIn(response); err != nil {
+		return nil, repeatable, err
+	}
 	return response, false, nil
 }
 
@@ -112,6 +115,9 @@ func (s *server) probe(ctx context.Context) error {
 	if err != nil {
 		s.probing.CloseIdleConnections()
 		return fmt.Errorf("checking readiness of %s (/readyz): %w", s.url.Host, err)
+	}
+	if err := refusalIn(response); err != nil {
+		return err
 	}
 	_, err = io.Copy(io.Discard, io.LimitReader(response.Body, 1<<20))
 	err = errors.Join(err, response.Body.Close())

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
@@ -51,13 +51,13 @@ func wantServed(t *testing.T, r Root, preferDisk bool, want string) Dir {
 // After the power cut, the agent may start the server from its old or its new spec, and the server may accept writes.
 func TestInterruptedMoveLosesNoWrite(t *testing.T) {
 	for _, newSpec := range []bool{false, true} {
-		for done := range len(Default.moveSteps(time.Now())) + 1 {
+		for done := range len(Default.moveSteps()) + 1 {
 			r := newRoot(t)
-			for _, step := range r.moveSteps(time.Now())[:done] {
+			for _, step := range r.moveSteps()[:done] {
 				must(t, step())
 			}
 			fill(t, wantServed(t, r, newSpec, "first"), "second")
-			must(t, r.MoveToDisk(time.Now()))
+			must(t, r.MoveToDisk())
 			if d := wantServed(t, r, newSpec, "second"); d != r.OnDisk() {
 				t.Errorf("after %d steps, the data is in %s", done, d)
 			}
@@ -68,14 +68,14 @@ func TestInterruptedMoveLosesNoWrite(t *testing.T) {
 func TestStaleLocalDataNeverReplacesTheDisk(t *testing.T) {
 	r := newRoot(t)
 	fill(t, r.OnDisk(), "current")
-	must(t, r.MoveToDisk(time.Now()))
+	must(t, r.MoveToDisk())
 	wantServed(t, r, true, "current")
 }
 
 func TestCancelledMove(t *testing.T) {
 	r := newRoot(t)
 	must(t, r.Local().SetDisk(Disk{}))
-	if err := r.MoveToDisk(time.Now()); err == nil || wantServed(t, r, true, "first") != r.Local() {
+	if err := r.MoveToDisk(); err == nil || wantServed(t, r, true, "first") != r.Local() {
 		t.Errorf("the data has moved: %v", err)
 	}
 }
@@ -86,7 +86,7 @@ func TestLostDataIsNotServedEmpty(t *testing.T) {
 	if err := r.Prepare(r.Local(), settings, settings.Versions); err == nil {
 		t.Error("etcd would start without its log")
 	}
-	must(t, r.Retire(time.Now()))
+	must(t, r.Retire(kept.Request{}))
 	fill(t, r.copying(), "partial")
 	if d, err := r.Open(true); err == nil {
 		t.Errorf("%s would be served", d)
@@ -116,6 +116,20 @@ func TestUpgrade(t *testing.T) {
 		if (recorded != settings) != c.upgrades || (backup == settings) != c.upgrades {
 			t.Errorf("%v: recorded %v, backup %v", c.own, recorded, backup)
 		}
+	}
+}
+
+func TestSecondUpgradeKeepsTheFirstBackup(t *testing.T) {
+	r := newRoot(t)
+	must(t, r.Prepare(r.Local(), settings, Versions{"v1.3.0", "v1.37.2"}))
+	fill(t, r.Local(), "second")
+	must(t, r.Prepare(r.Local(), settings, Versions{"v1.4.0", "v1.37.2"}))
+	entries, err := r.Kept().List()
+	if len(entries) != 1 {
+		t.Fatal(entries, err)
+	}
+	if got, err := os.ReadFile(filepath.Join(entries[0].Items[0].Location, wal)); string(got) != "first" {
+		t.Errorf("kept %q: %v", got, err)
 	}
 }
 

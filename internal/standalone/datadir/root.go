@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/kept"
 )
 
 // Root contains a host's own data directory and the mount point of the control plane's disk.
@@ -52,11 +53,11 @@ const rebuildHint = "if it is lost, run `quorate control-plane rebuild`"
 //
 // Retiring the local directory commits the move. Until then Open ignores the copy, and another attempt replaces it. Afterwards
 // Open cannot find the local directory. So at most one copy is ever served, wherever the power fails.
-func (r Root) MoveToDisk(now time.Time) error {
+func (r Root) MoveToDisk() error {
 	if r.OnDisk().Exists() || !r.Local().Exists() {
 		return nil
 	}
-	for _, step := range r.moveSteps(now) {
+	for _, step := range r.moveSteps() {
 		if err := step(); err != nil {
 			return fmt.Errorf("moving %s to the disk: %w", r.Local(), err)
 		}
@@ -64,7 +65,7 @@ func (r Root) MoveToDisk(now time.Time) error {
 	return nil
 }
 
-func (r Root) moveSteps(now time.Time) []func() error {
+func (r Root) moveSteps() []func() error {
 	return []func() error{
 		func() error { return errors.Join(os.RemoveAll(string(r.copied())), os.RemoveAll(string(r.copying()))) },
 		func() error { return copyTree(string(r.Local()), string(r.copying())) },
@@ -74,16 +75,30 @@ func (r Root) moveSteps(now time.Time) []func() error {
 			}
 			return rename(r.copying(), r.copied())
 		},
-		func() error { return r.Retire(now) },
+		func() error { return r.Retire(kept.Request{Reason: "the API's data moved to a disk"}) },
 	}
 }
 
-// Retire renames the local data directory, if there is one, so that it is kept but never served again.
-func (r Root) Retire(now time.Time) error {
+// AgentStateDir is the state directory of an installed host's agent.
+const AgentStateDir = "/var/lib/quorate"
+
+// Kept returns the store for the data that has been replaced.
+func (r Root) Kept() kept.Store {
+	store := kept.Store{Dir: r.Path("kept"), Owner: "quorate-system/control-plane"}
+	if r == Default {
+		store.StateDir = AgentStateDir
+	}
+	return store
+}
+
+// Retire sets the local data directory aside with one rename, if there is one, so that it is never served again.
+func (r Root) Retire(why kept.Request) error {
 	if !r.Local().Exists() {
 		return nil
 	}
-	return rename(r.Local(), Dir(r.Path(RetiredName(now))))
+	why.Paths = []string{string(r.Local())}
+	_, err := r.Kept().Move(why)
+	return err
 }
 
 // RetiredName names a directory for state that is no longer used.

@@ -5,6 +5,8 @@ import (
 	"os"
 
 	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/quorate/quorate/internal/kept"
 )
 
 // Versions are those of a package.
@@ -57,12 +59,27 @@ func (r Root) Prepare(d Dir, s Settings, own Versions) error {
 		return err
 	}
 	backup := r.Path("before-upgrade")
-	if err := os.RemoveAll(backup); err != nil {
-		return err
-	}
-	if err := copyTree(string(d), backup); err != nil {
+	if err := r.replaceWithCopy(Dir(backup), d); err != nil {
 		return fmt.Errorf("copying the data before its upgrade: %w", err)
 	}
 	s.Versions = own
 	return d.SetSettings(s)
+}
+
+// replaceWithCopy sets the earlier backup aside only when the new one is complete, so failed attempts add no entries.
+func (r Root) replaceWithCopy(backup, d Dir) error {
+	partial := backup + ".partial"
+	if err := os.RemoveAll(string(partial)); err != nil {
+		return err
+	}
+	if err := copyTree(string(d), string(partial)); err != nil {
+		return err
+	}
+	if backup.Exists() {
+		earlier := kept.Request{Paths: []string{string(backup)}, Reason: "the API's data was upgraded again"}
+		if _, err := r.Kept().Move(earlier); err != nil {
+			return err
+		}
+	}
+	return rename(partial, backup)
 }

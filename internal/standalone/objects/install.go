@@ -37,7 +37,7 @@ const (
 )
 
 // NewClient returns a client for Quorate's and Kubernetes' core kinds.
-func NewClient(cfg *rest.Config) (client.Client, error) {
+func NewClient(cfg *rest.Config) (client.WithWatch, error) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(v1alpha1.AddToScheme(scheme), corev1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme)); err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func NewClient(cfg *rest.Config) (client.Client, error) {
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS = -1
 	cfg.WarningHandlerWithContext = rest.NoWarnings{}
-	return client.New(cfg, client.Options{Scheme: scheme})
+	return client.NewWithWatch(cfg, client.Options{Scheme: scheme})
 }
 
 // Install applies this version's CRDs, roles, admission policies and webhook.

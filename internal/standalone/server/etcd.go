@@ -19,6 +19,7 @@ type etcdAlarm struct{ MemberID, Alarm string }
 type etcdReply struct {
 	Header  struct{ Revision string }
 	Alarms  []etcdAlarm
+	Kvs     []struct{ Value []byte }
 	Message string
 }
 
@@ -36,7 +37,7 @@ func (e etcdClient) call(ctx context.Context, method, body string) (reply etcdRe
 		return reply, err
 	}
 	defer response.Body.Close()
-	err = json.NewDecoder(io.LimitReader(response.Body, 1<<20)).Decode(&reply)
+	err = json.NewDecoder(io.LimitReader(response.Body, 4<<20)).Decode(&reply)
 	if response.StatusCode != http.StatusOK {
 		return reply, fmt.Errorf("etcd's %s returned %s: %s", method, response.Status, reply.Message)
 	}
@@ -57,12 +58,4 @@ func (e etcdClient) reclaim(ctx context.Context) error {
 	}
 	_, err = e.call(ctx, "maintenance/alarm", fmt.Sprintf(`{"action":"DEACTIVATE","alarm":"NOSPACE","memberID":%q}`, state.Alarms[full].MemberID))
 	return err
-}
-
-func (e etcdClient) listens(ctx context.Context) error {
-	conn, err := e.dial(ctx, "", "")
-	if err != nil {
-		return err
-	}
-	return conn.Close()
 }

@@ -19,6 +19,12 @@ const (
 	dataLock = "data.lock"
 	// groupLock is held by the group's process, also while it waits for dataLock.
 	groupLock = "group.lock"
+	// diskLock is held by the group's process if it was started for the data on a disk.
+	diskLock = "disk.lock"
+	// wantedLock is held by a command that waits for dataLock.
+	wantedLock = "wanted.lock"
+	// acceptLock is held by the command that accepts outdated data.
+	acceptLock = "accept.lock"
 )
 
 var (
@@ -48,12 +54,21 @@ func lockWithin(ctx context.Context, name string, timeout time.Duration) (unlock
 
 // LockData keeps the group's process from using the data. It fails with ErrRunning if a process uses it for longer than timeout.
 func LockData(ctx context.Context, timeout time.Duration) (unlock func(), err error) {
+	done, err := lockWithin(ctx, wantedLock, timeout)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
 	return lockWithin(ctx, dataLock, timeout)
 }
 
 // Serve is the group's process. It runs until ctx ends, and restarts in place when the package is upgraded.
 func (s *Server) Serve(ctx context.Context) error {
-	for _, name := range []string{groupLock, dataLock} {
+	locks := []string{groupLock, dataLock}
+	if s.OnDisk {
+		locks = []string{diskLock, groupLock, dataLock}
+	}
+	for _, name := range locks {
 		unlock, err := lock(ctx, name)
 		if err != nil {
 			return err
@@ -78,7 +93,9 @@ func (s *Server) Serve(ctx context.Context) error {
 func (s *Server) StandIn(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	err := s.run(ctx, sync.OnceFunc(func() { go stopWhen(ctx, 500*time.Millisecond, groupRuns, func() { stop(errHandedOver) }) }))
+	// A process from before a rebuild would open the old data on the disk, so the agent must replace it first.
+	takesOver := func() bool { return groupRuns() && (!s.Rebuilt || !held(diskLock)) }
+	err := s.run(ctx, sync.OnceFunc(func() { go stopWhen(ctx, 500*time.Millisecond, takesOver, func() { stop(errHandedOver) }) }))
 	if errors.Is(err, errHandedOver) {
 		return nil
 	}
@@ -93,8 +110,10 @@ func Wait(ctx context.Context) error {
 	return awaitReady(ctx)
 }
 
-func groupRuns() bool {
-	unlock, err := lockWithin(context.Background(), groupLock, 0)
+func groupRuns() bool { return held(groupLock) }
+
+func held(name string) bool {
+	unlock, err := lockWithin(context.Background(), name, 0)
 	if err == nil {
 		unlock()
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/standalone/datadir"
 	"github.com/quorate/quorate/internal/standalone/objects"
+	"github.com/quorate/quorate/internal/standalone/position"
 	"github.com/quorate/quorate/pkg/apiservers"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -32,10 +33,14 @@ type Server struct {
 	Node string
 	// OnDisk says that the group's disk is mounted. Local data then moves there.
 	OnDisk bool
+	// Rebuilt says that the local data replaces any on the disk.
+	Rebuilt bool
 	// Output receives the logs of all components.
 	Output *os.File
 	// Populate, if set, creates the cluster's objects. It runs after the CRDs are applied, and before the group is.
 	Populate func(context.Context) error
+	// Seen returns the newest state of the data that this host knows, also with an error. It is unused with Populate.
+	Seen func(context.Context) (position.Position, error)
 
 	log      *slog.Logger
 	dir      datadir.Dir
@@ -59,10 +64,10 @@ func (s *Server) run(ctx context.Context, onApplied func()) error {
 		s.log.Error("Restarting a component", "error", err)
 		return true
 	}
+	seen := s.readSeen(ctx)
 	etcd := etcdClient(filepath.Join(RunDir, etcdSocket))
 	defer s.start(s.etcd(), fatal)()
-	// The API server would back off for a second if it came first.
-	if err := await(ctx, etcd.listens); err != nil {
+	if err := s.checkCurrent(ctx, etcd, <-seen); err != nil {
 		return err
 	}
 	go s.every(ctx, 10*time.Second, "reclaim space in etcd", etcd.reclaim)
@@ -94,7 +99,7 @@ func (s *Server) prepare(ctx context.Context) (err error) {
 		if mounted, _ := mountinfo.Mounted(root.Mount()); !mounted {
 			return fmt.Errorf("the control plane's disk is not mounted on %s", root.Mount())
 		}
-		if err := root.MoveToDisk(time.Now()); err != nil {
+		if err := root.MoveToDisk(); err != nil {
 			s.log.Error("Failed to move the data to the disk; the API stays on this host", "error", err)
 		}
 	}

@@ -154,7 +154,7 @@ spec: {groupName: work, type: GenericApplication, genericApplication: {command: 
 	p.a.Eventually("grep -q 'etcd failed' /run/quorate/logs/*server.log")
 	p.refuses(p.b, rebuild, "node-a has the API's data and is up")
 	rebuildOn("node-a")
-	p.a.Run("test -e " + dataRoot + "/retired-*/etcd/member/snap/db")
+	p.a.Run("test -e " + dataRoot + "/kept/*/0-data/etcd/member/snap/db")
 
 	t.Log("the API's host is lost")
 	p.PowerCut("node-a")

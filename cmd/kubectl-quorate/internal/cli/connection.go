@@ -32,6 +32,9 @@ const standaloneDialTimeout = time.Second
 
 // ExplainOutage adds the next steps to the error of a request that did not reach the API server.
 func (env *Env) ExplainOutage(err error) error {
+	if refusal, refused := errors.AsType[apiservers.RefusalError](err); refused {
+		return refusal
+	}
 	if !env.standalone {
 		return fmt.Errorf("%w; while the API server is unreachable, run `quorate-agent status` on a host", err)
 	}

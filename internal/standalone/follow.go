@@ -1,0 +1,60 @@
+package standalone
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/internal/tick"
+)
+
+// followChanges keeps the latest save on the API's host current, so that a roll forward loses no Secret. It reports no
+// errors: the API may still be starting, and the timer's save reports those that last.
+func followChanges(ctx context.Context) {
+	for pause := time.Second; tick.Sleep(ctx, pause) == nil; {
+		pause = time.Second
+		if saveAndAwaitChange(ctx) != nil {
+			pause = 3 * time.Second
+		}
+	}
+}
+
+func saveAndAwaitChange(ctx context.Context) error {
+	api, err := connectWithTimeout(0)
+	if err != nil {
+		return err
+	}
+	defer api.servers.CloseAll()
+	var current saved
+	read := func(ctx context.Context) (_ saved, err error) {
+		ctx, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		current, err = api.collect(ctx)
+		return current, err
+	}
+	if err := hostSaves.update(ctx, read, false); err != nil {
+		return err
+	}
+	ctx, changed := context.WithCancel(ctx)
+	defer changed()
+	for _, kind := range savedKinds {
+		list := &unstructured.UnstructuredList{}
+		list.SetGroupVersionKind(kind)
+		since := &metav1.ListOptions{ResourceVersion: strconv.FormatInt(current.Position.Revision, 10)}
+		watch, err := api.Watch(ctx, list, &client.ListOptions{Raw: since})
+		if err != nil {
+			return err
+		}
+		defer watch.Stop()
+		go func() {
+			<-watch.ResultChan()
+			changed()
+		}()
+	}
+	<-ctx.Done()
+	return nil
+}
