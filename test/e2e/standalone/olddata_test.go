@@ -91,7 +91,8 @@ func TestHostOldData(t *testing.T) {
 	p.a.Run(acceptOld)
 	p.b.Eventually("! " + newWorkload)
 	p.a.Run("grep -q 8888 " + dataRoot + "/kept/*/0-newer-objects.json")
-	p.b.Run(`quorate control-plane save; grep -q '"newer"' ` + dataRoot + "/kept/*/0-saved.json")
+	// The API restarts once, because the rebuild has replaced its own Resource.
+	p.b.Eventually(`quorate control-plane save; grep -q '"newer"' ` + dataRoot + "/kept/*/0-saved.json")
 
 	t.Log("the accepted data starts again without a question")
 	p.powerCycle("node-a")
