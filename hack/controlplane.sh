@@ -69,8 +69,14 @@ use_packaged() {
   [ "${QUORATE_TOOLS:-}" != source ] && "link_packaged_$1"
 }
 
+# A kubelet from source must not be newer than the API server, nor etcdutl newer than etcd.
+match_source_builds() {
+  if [ -e "$BIN/controlplane/kubernetes" ] || [ -e "$BIN/controlplane/etcdutl" ]; then QUORATE_TOOLS=source; fi
+}
+
 [[ ${QUORATE_TOOLS:-} =~ ^(source)?$ ]] || fail "QUORATE_TOOLS=$QUORATE_TOOLS is not known: use QUORATE_TOOLS=source, or unset it"
 if [ "$*" = packaged ]; then
+  match_source_builds
   extra_programs=(kube-controller-manager)
   use_packaged controlplane "$ROOT/hack/controlplane" ./standalone "quorate-controlplane-$(go env GOARCH)" "$flags"
   exit
@@ -86,8 +92,7 @@ for part in "$@"; do
   esac
 done
 
-# A kubelet from source must not be newer than the API server, nor etcdutl newer than etcd.
-if [ -e "$BIN/controlplane/kubernetes" ] || [ -e "$BIN/controlplane/etcdutl" ]; then QUORATE_TOOLS=source; fi
+match_source_builds
 if use_packaged controlplane "$ROOT/hack/controlplane" . controlplane/controlplane "$flags"; then exit; fi
 build . controlplane etcd kube-apiserver kubectl
 [ ${#extra_programs[@]} -eq 0 ] || build ./kubelet kubernetes "${pod_programs[@]}"

@@ -12,5 +12,5 @@ build_nfpm
 if hack/controlplane.sh packaged; then packaged_control_plane="$BIN/controlplane"; fi
 mkdir -p "$directory"
 rm -f "$directory"/quorate{,-arbiter}_*.deb
-COMPRESSION=none build_standalone "${VERSION:-dev}" "$(go env GOHOSTARCH)" "${2:-$BIN/.build}" "$directory" deb
+COMPRESSION=none build_standalone "$VERSION" "$(go env GOHOSTARCH)" "${2:-$BIN/.build}" "$directory" deb
 say "the packages are in ${directory#"$ROOT"/}"
