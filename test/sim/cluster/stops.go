@@ -160,6 +160,10 @@ func (k *checker) justifies(reason model.Reason, g *v1alpha1.ResourceGroup, owne
 	switch reason {
 	case model.ReasonMove, model.ReasonDrain, model.ReasonDesiredOffline, model.ReasonDeleted, model.ReasonNotPossibleOwner:
 		return true // only an operator's edit causes these
+	case model.ReasonResetPending:
+		return slices.ContainsFunc(owner.agent.problems.List(), func(p v1alpha1.AgentProblem) bool {
+			return p.Reason == snapshot.ProblemResetPending
+		})
 	case model.ReasonAffinity:
 		return len(g.Spec.Affinity) > 0
 	case model.ReasonFailback:

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
-// newPair returns a primary with the table t, and one standby that is in sync.
-func newPair(t *testing.T) (a, b *node) {
+// newCreatedPair returns a primary with the table t in a database of normal size, and one standby that is in sync.
+func newCreatedPair(t *testing.T) (a, b *node) {
 	t.Helper()
 	a, b, _ = newCluster(t)
 	a.set(func() { a.goal.Create = true })
@@ -25,7 +25,7 @@ func (n *node) awaitReady() resourcetype.InstanceState {
 }
 
 func TestQueryOnTheStandbyDoesNotDelayAMove(t *testing.T) {
-	a, b := newPair(t)
+	a, b := newCreatedPair(t)
 	b.setParameter("max_standby_streaming_delay", "-1")
 	b.awaitValue("SHOW max_standby_streaming_delay", "-1")
 	a.exec("SELECT pg_create_physical_replication_slot('backup', true)")
@@ -61,7 +61,7 @@ func TestQueryOnTheStandbyDoesNotDelayAMove(t *testing.T) {
 
 // The servers share one host, so the test changes what the catalogues ask of it.
 func TestHostThatLacksWhatTheDataNeeds(t *testing.T) {
-	a, b := newPair(t)
+	a, b := newCreatedPair(t)
 	check := func(ready bool, want ...string) {
 		t.Helper()
 		a.exec("SET synchronous_commit = remote_apply", "INSERT INTO t VALUES ('')")

@@ -51,7 +51,7 @@ func (n *node) applyChange(major, rows string, others ...*node) {
 }
 
 func TestUninstalledVersionStopsNothing(t *testing.T) {
-	a, b := newPair(t)
+	a, b := newPair(t, oneDirectory)
 	const started = "SELECT pg_postmaster_start_time()"
 	before := a.exec(started)
 	each(func(n *node) { n.setVersion(version(t)+1, "/absent") }, a, b)
