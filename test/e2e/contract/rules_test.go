@@ -404,9 +404,16 @@ func (c *cell) breakEverywhere(settings ...string) (repair func()) {
 	}
 	c.patchGroup(fmt.Sprintf(`{"failover": {"threshold": %d}, "failback": {"policy": "Never"}}`, threshold))
 	repair = c.inject(c.broken, nodes...)
-	for _, node := range []string{standby, home} {
-		_, _ = c.try(node, c.outages[0]) // it fails where nothing runs
+	_, _ = c.try(standby, c.outages[0]) // it fails where nothing runs
+	// An unfit primary gives way to a standby that still reports itself fit, whatever the threshold.
+	if c.kind == v1alpha1.TypePostgreSQL {
+		c.await("the standby reports that it is broken", func() error {
+			status := c.status()
+			unfit := func(i v1alpha1.ResourceInstance) bool { return i.Node == standby && !i.Fit }
+			return unless(slices.ContainsFunc(status.Instances, unfit), status)
+		})
 	}
+	_, _ = c.try(home, c.outages[0])
 	c.await("the resource fails", c.notOnline)
 	return repair
 }
