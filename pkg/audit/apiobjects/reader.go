@@ -131,8 +131,9 @@ func (r *Reader) groups(ctx context.Context, o *snapshot.Objects) error {
 // mayHaveRun is false for a resource that the manager has refused from the start, or has not seen yet. No agent starts
 // either, and what it names may rightly belong to another resource.
 func mayHaveRun(r *v1alpha1.Resource) bool {
-	unseen := r.Status.Accepted == nil && r.Status.State == "" && len(r.Status.Conditions) == 0
-	return !unseen && !snapshot.LeftOut(r)
+	accepted := r.Status.Accepted != nil || snapshot.Usable(r)
+	reported := r.Status.State != "" || len(r.Status.Members) > 0
+	return (accepted || reported) && !snapshot.LeftOut(r)
 }
 
 // reporter finds out whether the reporter is heard, by changes of its Lease, and by its age at the first look.

@@ -141,3 +141,20 @@ func TestNodesMayDecide(t *testing.T) {
 		t.Errorf("%+v, %v when a node goes by a journal, and no reporter has had the time to take the Lease", o, err)
 	}
 }
+
+// The resource of a group that has never been placed is refused without being left out.
+func TestRefusedResourceIsAuditedOnlyIfItMayHaveRun(t *testing.T) {
+	verdict := func(status metav1.ConditionStatus) []metav1.Condition {
+		return []metav1.Condition{{Type: v1alpha1.ConditionAccepted, Status: status}}
+	}
+	for name, status := range map[string]v1alpha1.ResourceStatus{
+		"refused":         {Conditions: verdict(metav1.ConditionFalse)},
+		"accepted":        {Conditions: verdict(metav1.ConditionTrue)},
+		"accepted before": {Conditions: verdict(metav1.ConditionFalse), Accepted: &v1alpha1.AcceptedResource{}},
+		"reported":        {Conditions: verdict(metav1.ConditionFalse), State: v1alpha1.ResourceOffline},
+	} {
+		if got := mayHaveRun(&v1alpha1.Resource{Status: status}); got != (name != "refused") {
+			t.Errorf("%s: audited is %t", name, got)
+		}
+	}
+}
