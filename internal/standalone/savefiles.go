@@ -36,7 +36,7 @@ func (f saveFiles) newest() (saved, error) {
 	periodic, err := savedFile.Read(f.periodic())
 	if latest, latestErr := savedFile.Read(f.latest); latestErr == nil {
 		if err != nil || periodic.Position.Before(latest.Position) {
-			return latest, nil
+			return latest, nil //nolint:nilerr // one readable copy is enough
 		}
 	}
 	return periodic, err

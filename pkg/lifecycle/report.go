@@ -167,6 +167,11 @@ func (m *Machine) waitsFor(r *resource) (Reason, string) {
 			}
 		}
 	}
+	return m.waitsForStops(r)
+}
+
+// waitsForStops says which earlier run of the resource has to end before its start.
+func (m *Machine) waitsForStops(r *resource) (Reason, string) {
 	if r.ProofEpoch != m.epoch() {
 		owners := make([]string, 0, len(m.saved.Desired.Unproven))
 		for _, o := range m.saved.Desired.Unproven {

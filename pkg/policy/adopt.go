@@ -75,14 +75,16 @@ func (p *planner) adoptStep() {
 			continue
 		}
 		node, known := p.byID[r.ID]
+		runnerLives := known && p.alive(ownerOf(r))
+		ownerLives := g.owner >= 0 && p.ownerLives(g)
 		switch {
-		case r.Running == g.Assignment.Epoch && g.owner >= 0 && p.ownerLives(g) && p.ownerRuns(g):
+		case r.Running == g.Assignment.Epoch && ownerLives && p.ownerRuns(g):
 			p.raiseEpoch(g, fmt.Sprintf("%s runs the group at the same epoch %d", r.Node, r.Running))
-		case known && p.alive(ownerOf(r)) && declined(g.Group, r):
+		case runnerLives && declined(g.Group, r):
 			p.keepWithOwner(g, &p.nodes[node])
-		case known && p.alive(ownerOf(r)):
+		case runnerLives:
 			p.adopt(g, &p.nodes[node], r)
-		case g.owner >= 0 && p.ownerLives(g):
+		case ownerLives:
 			p.raiseEpoch(g, fmt.Sprintf("%s, which is down, ran the group at epoch %d", r.Node, r.Running))
 		default:
 			p.recordLost(g, r)

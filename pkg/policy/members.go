@@ -284,6 +284,11 @@ func (b *membership) lost(m *model.GroupMember) {
 	b.keep(m)
 }
 
+// admits reports whether a node may become a new member.
+func (b *membership) admits(n *nodeState) bool {
+	return b.blocked == "" && b.p.mayTake(b.g, n) && !b.hasBetterThan(n)
+}
+
 // offer gives the group to a node that may take it and does not have it.
 func (b *membership) offer(n *nodeState) {
 	p, g := b.p, b.g
@@ -301,7 +306,7 @@ func (b *membership) offer(n *nodeState) {
 			return
 		}
 		b.raise(&m, model.ReasonAdopted)
-	case b.blocked == "" && p.mayTake(g, n) && !b.hasBetterThan(n):
+	case b.admits(n):
 		reason := model.ReasonMemberAdded
 		if len(g.Members) == 0 {
 			reason = model.ReasonFirstPlacement

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Annotation, on the Cluster, replaces its creation time as the History once an operator has accepted older data.
+// Annotation replaces the Cluster's creation time as the History once an operator has accepted older data.
 const Annotation = "quorate.io/data-history"
 
 // Position is a state of the data. The zero Position is before all others.

@@ -36,9 +36,8 @@ func (i *instance) join(ctx context.Context, state resourcetype.InstanceState, s
 		needed := i.diagnose(status, src)
 		if needed == nil || needed.fork == 0 {
 			if conflict, err := i.conflictsWith(ctx, status, src); err != nil {
-				// That is no failure of this instance, which may have to succeed the primary.
 				i.note(reasonNotStreaming, "comparing the WAL with the primary's: "+err.Error())
-				return state, nil
+				return state, nil //nolint:nilerr // no failure of this instance, which may have to succeed the primary
 			} else if conflict {
 				needed = &repair{conflict: true}
 			}

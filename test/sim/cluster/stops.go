@@ -172,10 +172,11 @@ func (k *checker) justifies(reason model.Reason, g *v1alpha1.ResourceGroup, owne
 		return k.causes.failedAt[ended{owner.id, g.Name}] > 0
 	case model.ReasonDiskNotVisible:
 		return k.c.counts["hang"]+k.c.counts["storagepause"]+k.c.counts["iohang"] > 0
+	default:
+		// With two histories another host may have the group, and S1 comes first (O6, J18).
+		hasEntries := owner.kept() != nil && len(owner.kept().Journal) > 0
+		return hasEntries || k.c.api.restores > 0 || k.c.counts["autonomous"] > 0
 	}
-	// With two histories another host may have the group, and S1 comes first (O6, J18).
-	hasEntries := owner.kept() != nil && len(owner.kept().Journal) > 0
-	return hasEntries || k.c.api.restores > 0 || k.c.counts["autonomous"] > 0
 }
 
 // kills checks a process that its host ends although the group is still assigned there.

@@ -19,16 +19,21 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
+// ownIdentity returns "" unless the group exists and belongs to this cluster.
+func (rec *Reconciler) ownIdentity(g *v1alpha1.ResourceGroup) string {
+	if g == nil || g.Spec.ClusterName != rec.cfg.Cluster {
+		return ""
+	}
+	return g.Identity()
+}
+
 // reconcileGroup does what the group's assignment asks of this node.
 func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, key kube.Key) error {
 	g, err := w.Group(key)
 	if err != nil {
 		return err
 	}
-	uid := ""
-	if g != nil && g.Spec.ClusterName == rec.cfg.Cluster {
-		uid = g.Identity()
-	}
+	uid := rec.ownIdentity(g)
 	if err := rec.forgetOthers(ctx, w, key, uid); err != nil || uid == "" {
 		rec.forgetHandOver(key)
 		return err

@@ -10,14 +10,18 @@ import (
 	"github.com/quorate/quorate/pkg/replica"
 )
 
+func (j *Journal) openCopyReader() {
+	if j.loop.reader == nil && j.loop.saved.Copy != nil && j.loop.saved.Copy.Cluster != nil {
+		j.loop.reader = apicache.NewCopyReader(j.loop.saved.Copy.Objects(j.cfg.Cluster), j.cfg.Server)
+	}
+}
+
 // setSource puts into force what the machine says now: all of it is on disk.
 func (j *Journal) setSource(changed bool) {
 	m, s := j.loop.machine, j.loop.last
 	o := &assignment.Source{View: s.View, Autonomy: j.loop.config.Decides, UseAPI: m.ObeysAPI(), Pending: m.Pending(), AllReported: m.Told(), Status: j.agentStatus()}
 	if o.Pending {
-		if j.loop.reader == nil && j.loop.saved.Copy != nil && j.loop.saved.Copy.Cluster != nil {
-			j.loop.reader = apicache.NewCopyReader(j.loop.saved.Copy.Objects(j.cfg.Cluster), j.cfg.Server)
-		}
+		j.openCopyReader()
 		o.Journal, o.Session, o.Decided = j.loop.reader, m.String(), assignment.Decisions(j.loop.saved.Journal)
 	}
 	if m.Informed() {

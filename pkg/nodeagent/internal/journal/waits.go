@@ -98,12 +98,7 @@ func (j *Journal) diskFails() bool {
 // watchManager names the members that keep a group down because they cannot follow the manager (R17): they do not reach the API
 // server, or cannot enter the view. Only the reporter does this. It returns when to call it again.
 func (j *Journal) watchManager(ctx context.Context, s *state.Snapshot) time.Duration {
-	var cutOff []*membership.PeerStatus
-	for i := range s.Peers {
-		if p := &s.Peers[i]; s.Reporting() && s.View.Has(p.ID) && (p.Behind || !p.ReachesAPI) {
-			cutOff = append(cutOff, p)
-		}
-	}
+	cutOff := cutOffMembers(s)
 	now := j.cfg.Clock.Now()
 	switch {
 	case len(cutOff) == 0 || j.loop.machine.Pending() && len(j.loop.machine.Journal()) > 0: // the API lacks the hosts' decisions
@@ -200,4 +195,15 @@ func awaitsRollCall(g *v1alpha1.ResourceGroup) bool {
 
 func showsJournal(n *v1alpha1.Node) bool {
 	return n.Status.Agent != nil && n.Status.Agent.Journal != nil && n.Status.Agent.Journal.Pending
+}
+
+// cutOffMembers returns, on the reporter, the members that cannot follow the manager.
+func cutOffMembers(s *state.Snapshot) []*membership.PeerStatus {
+	var cutOff []*membership.PeerStatus
+	for i := range s.Peers {
+		if p := &s.Peers[i]; s.Reporting() && s.View.Has(p.ID) && (p.Behind || !p.ReachesAPI) {
+			cutOff = append(cutOff, p)
+		}
+	}
+	return cutOff
 }

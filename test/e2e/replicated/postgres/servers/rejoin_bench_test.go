@@ -20,7 +20,7 @@ func cgroupRoot(t testing.TB) string {
 	}
 	mounts, err := mountinfo.GetMounts(mountinfo.FSTypeFilter("cgroup2"))
 	must(t, err)
-	root, err := os.MkdirTemp(mounts[0].Mountpoint, "quorate-test-")
+	root, err := os.MkdirTemp(mounts[0].Mountpoint, "quorate-test-") //nolint:usetesting // this creates a cgroup
 	must(t, err)
 	t.Cleanup(func() { must(t, cgroup.At(root).Kill(context.Background())) })
 	return root
