@@ -14,9 +14,9 @@ server_tests() {
 }
 
 # next_postgresql installs a newer major version for the upgrade tests, which skip without it. Debian has only one.
-# It is outside the tool cache, because the user postgres has to read it.
+# It is outside the tool cache, because the user postgres has to read it, also on the hosts of a lab.
 next_postgresql() {
-  local prefix=/var/cache/quorate-postgresql-18
+  local prefix=/usr/local/lib/quorate-postgresql-18
   [ -z "${QUORATE_POSTGRESQL_NEXT_BIN:-}" ] && command -v micromamba >/dev/null || return 0
   [ -x "$prefix/bin/pg_upgrade" ] ||
     "${as_root[@]}" "$(command -v micromamba)" create --yes --quiet --prefix "$prefix" \
