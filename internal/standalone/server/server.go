@@ -66,6 +66,10 @@ func (s *Server) run(ctx context.Context, onApplied func()) error {
 	}
 	seen := s.readSeen(ctx)
 	etcd := etcdClient(filepath.Join(RunDir, etcdSocket))
+	// A killed etcd leaves its socket behind, and version 3.4 does not replace it.
+	if err := os.RemoveAll(string(etcd)); err != nil {
+		return err
+	}
 	defer s.start(s.etcd(), fatal)()
 	if err := s.checkCurrent(ctx, etcd, <-seen); err != nil {
 		return err
