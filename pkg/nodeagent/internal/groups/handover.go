@@ -89,11 +89,11 @@ func (in *inbox) put(h handOver) {
 
 // has reports whether the other host has sent its message for exactly this hand-over. It drops any other message about the group, so
 // that a release cannot wait here for a restore to bring its withdrawal back.
-func (in *inbox) has(key kube.Key, h handOver) bool {
+func (in *inbox) has(key kube.Key, h handOver, release bool) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	got, found := in.messages[key]
-	if found && (got == h || !enforced(ruleExactRelease)) {
+	if found && (got == h || release && !enforced(ruleExactRelease)) {
 		return true
 	}
 	delete(in.messages, key)
@@ -117,7 +117,7 @@ func (rec *Reconciler) HandingOver() bool { return rec.handingOver.Load() }
 // duringHandOver returns the assignment that this node must apply in place of a, or nil for none yet.
 func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment, s *state.Snapshot) *v1alpha1.Assignment {
 	key, h := kube.KeyOf(g), handOverOf(g, a)
-	heard := rec.inbox.has(key, h)
+	heard := rec.inbox.has(key, h, s.Self == h.To)
 	if h.UID == "" || s.Self != h.From && s.Self != h.To {
 		delete(rec.loop.handOvers, key)
 		return a
@@ -281,5 +281,5 @@ func (rec *Reconciler) scheduleHandOvers() {
 // forgetHandOver drops what is kept for a group that no longer exists.
 func (rec *Reconciler) forgetHandOver(key kube.Key) {
 	delete(rec.loop.handOvers, key)
-	rec.inbox.has(key, handOver{})
+	rec.inbox.has(key, handOver{}, false)
 }
