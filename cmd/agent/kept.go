@@ -117,7 +117,7 @@ func printKept(out io.Writer, entries []keptEntry) error {
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "ID\tOWNER\tSIZE\tKEPT UNTIL\tDATA\tREASON")
+	_, _ = fmt.Fprintln(table, "ID\tOWNER\tSIZE\tKEPT\tDATA\tREASON")
 	for _, e := range entries {
 		size := "-"
 		var paths []string
@@ -131,7 +131,7 @@ func printKept(out io.Writer, entries []keptEntry) error {
 		if e.State == kept.Moving {
 			e.Reason += " (interrupted)"
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n",
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\tuntil %s\t%s\t%s\n",
 			e.ID, printable.Line(e.Owner), size, keptUntil(e.Entry),
 			printable.Line(strings.Join(paths, ",")), printable.Line(e.Reason))
 	}

@@ -35,7 +35,7 @@ func TestKeptCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	os.WriteFile(path, []byte("new"), 0o600)
-	run("list", entry.ID+"  demo/db")
+	run("list", entry.ID+"  demo/db  0.0 MiB  until verified")
 	run("list -o json --store "+store.Dir, `"reason": "a repair"`)
 	run("lst", "error: unknown command")
 	run("restore", "error: name one id")
