@@ -146,7 +146,11 @@ func (m *Machine) names(source string, id model.NodeID, now time.Duration) bool 
 	if w.Stranded {
 		return w.since[id]+w.Patience <= now && m.othersAct()
 	}
-	if isMembershipChange(source) && m.spares(id, now) {
+	// A member that is behind gives no vote in this view, yet the record that it blocks still counts on it (R5). One
+	// more failure could then end the quorum, and it would be too late to exclude that member.
+	p := m.peer(id)
+	endangersQuorum := source == voteChange && p != nil && m.behind(p)
+	if isMembershipChange(source) && !endangersQuorum && m.spares(id, now) {
 		return false
 	}
 	return m.overdue(w.since[id], w.Patience, now)
