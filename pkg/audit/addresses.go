@@ -78,7 +78,7 @@ func answersElsewhere(s *scene) []suspicion {
 		all = append(all, s.suspect("S1", resourceObject(r), fmt.Sprint("elsewhere ", a.MACs[0], g.assigned.Epoch),
 			fmt.Sprintf("address %s is claimed by %s (%s), which does not own it", a.IP, a.MACs[0], s.who(a.MACs[0])),
 			"Remove the address from that machine; the group is "+g.owner(),
-			s.answered(a), s.fromAPI("group %s is %s", g.key, g.owner())).within(s.stopGrace()))
+			s.answered(a), s.fromAPI("group %s is %s", g.key, g.owner())).within(s.ownerGrace(g, s.stopGrace())))
 	})
 	return all
 }

@@ -187,6 +187,12 @@ func TestViolations(t *testing.T) {
 				w.disks["/array/1"].Keys, w.disks["/array/1"].Holder = []reservation.Key{k}, k
 			}, invariant: "S2", object: "Resource demo/shop-disk", message: "held by node 2", after: time.Second,
 		},
+		"the disk held at an epoch that the API never gets": {
+			plant: func(w *world) {
+				k := key(w.t, 2, 600)
+				w.disks["/array/1"].Keys, w.disks["/array/1"].Holder = []reservation.Key{k}, k
+			}, invariant: "S2", object: "Resource demo/shop-disk", message: "held by node 2", after: 9 * time.Second,
+		},
 		"the wrong type of reservation": {
 			plant:     func(w *world) { w.disks["/array/1"].Type = 1 },
 			invariant: "S2", object: "Resource demo/shop-disk", message: "type 1 instead of 5", after: time.Second,

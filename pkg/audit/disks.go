@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/reservation"
@@ -105,6 +106,24 @@ func (s *scene) isOwners(g *groupScene, k reservation.Key) bool {
 	return s.ours(k) && k.Node() == g.assigned.ID && k.Epoch() == g.assigned.Epoch
 }
 
+// catchUpGrace is how long an API server that has just returned may lack the hosts' decisions.
+func (s *scene) catchUpGrace() time.Duration { return 5 * s.options.Motion }
+
+// ownerGrace is the grace for a difference from the owner that the API names. It is longer than usual if a disk shows
+// that the API's assignment is outdated. Rules that compare hosts with each other do not use it.
+func (s *scene) ownerGrace(g *groupScene, usual time.Duration) time.Duration {
+	for _, r := range g.resources {
+		if snapshot.Disk(r) == "" {
+			continue
+		}
+		d := s.disk(snapshot.Disk(r))
+		if d != nil && s.ours(d.Status.Holder) && d.Status.Holder.Epoch() > g.assigned.LastEpoch() {
+			return max(usual, s.catchUpGrace())
+		}
+	}
+	return usual
+}
+
 // holderWrong: while a disk is Online, its reservation is the owner's, at the assignment's epoch, of type 5 (O15, O16, S2).
 func holderWrong(s *scene) []suspicion {
 	var all []suspicion
@@ -119,7 +138,8 @@ func holderWrong(s *scene) []suspicion {
 				fmt.Sprintf("it is Online on %s at epoch %d, but its disk is held by %s", g.assigned.Node, g.assigned.Epoch, describe(holder)),
 				fmt.Sprintf("Check the agent of %s, which takes the disk offline when it detects the loss; "+
 					"find out which host took the reservation", g.assigned.Node),
-				d.evidence("held by %s", describe(holder)), s.fromAPI("%s", g.owner())))
+				d.evidence("held by %s", describe(holder)), s.fromAPI("%s", g.owner())).
+				within(s.ownerGrace(g, s.options.Motion)))
 		case d.Status.Type != reservation.WriteExclusiveRegistrantsOnly:
 			all = append(all, s.suspect("S2", resourceObject(r), fmt.Sprint("type ", d.Status.Type, g.assigned.Epoch),
 				fmt.Sprintf("its disk is reserved with type %d instead of %d", d.Status.Type, reservation.WriteExclusiveRegistrantsOnly),
@@ -163,7 +183,7 @@ func epochAhead(s *scene) []suspicion {
 			all = append(all, s.suspect("S5", resourceObject(r), fmt.Sprint("ahead ", k, g.assigned.Epoch),
 				fmt.Sprintf("its disk has epoch %d, but the group's epoch is only %d", k.Epoch(), g.assigned.Epoch),
 				"After an API server restore the epoch catches up within seconds; if it does not, check status.agent.groups of the Nodes",
-				d.evidence("registered: %s", describe(k)), s.fromAPI("%s", g.owner())).within(5*s.options.Motion))
+				d.evidence("registered: %s", describe(k)), s.fromAPI("%s", g.owner())).within(s.catchUpGrace()))
 		}
 	})
 	return all

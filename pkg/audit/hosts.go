@@ -118,6 +118,9 @@ func (s *scene) left(g *groupScene, r *v1alpha1.Resource, h *Host, facts []strin
 			}
 		}
 	}
+	if invariant == "S9" {
+		grace = s.ownerGrace(g, grace)
+	}
 	found := s.suspect(invariant, resourceObject(r), discriminator, message,
 		fmt.Sprintf("Remove it on %s by hand, once `quorate-agent audit --local` there shows that it is unused", h.Node), evidence...).within(grace)
 	if invariant == "S9" && g.releasing(h.Node) {
