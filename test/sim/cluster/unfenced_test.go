@@ -18,6 +18,12 @@ var (
 
 // hangUnfenced freezes n3, the owner of g0, while its fence device does not answer. g1 runs on n1.
 func (s *stage) hangUnfenced(first func()) {
+	s.hangUnnoticed(first)
+	s.pass(4 * time.Second)
+}
+
+// hangUnnoticed returns before the other hosts have detected the loss.
+func (s *stage) hangUnnoticed(first func()) {
 	s.opts.Fencing = true
 	s.requireFencing()
 	s.pass(time.Second)
@@ -31,7 +37,6 @@ func (s *stage) hangUnfenced(first func()) {
 	first()
 	s.deviceSilentUntil = forGood
 	s.n(3).freeze()
-	s.pass(4 * time.Second)
 }
 
 // applyProcess creates the waiting process in a group, and returns its name.
@@ -161,6 +166,21 @@ func TestNoEditEndsTheWaitForFencing(t *testing.T) {
 				s.hangUnfenced(func() {})
 				s.require(s.runsBesideHung("g0-ip"), "O13", "the guarded address has not failed over")
 				s.requireWaitUntilOff(edit(s))
+			})
+		}
+	}
+}
+
+func TestNoEditBeforeDetectionAvoidsTheWait(t *testing.T) {
+	for _, name := range []string{
+		"group deleted and applied again", "namespace and Node deleted", "finalizers removed",
+		"moved out of an erased group", "made to depend on an address", "Node's finalizer removed",
+	} {
+		for _, autonomy := range []bool{false, true} {
+			layout := Layout{nodes: 3, autonomy: autonomy, groups: []groupShape{{address: true}, {}}}
+			playOnce(t, fmt.Sprint(name, "/autonomy=", autonomy), layout, func(s *stage) {
+				s.hangUnnoticed(func() {})
+				s.requireWaitUntilOff(editsDuringFencing[name](s))
 			})
 		}
 	}

@@ -76,7 +76,7 @@ func (f *Fencer) trackLost(w *apicache.Reader, s *state.Snapshot, off []model.Me
 			h.UnfencedHost = lifecycle.UnfencedHost{Owner: h.Owner}
 		} else {
 			// Later, a deleted group may be one that was safe and has failed over.
-			h.examine(o, reported[id] == h.Owner || fresh && h.ranDeletedGroup(o))
+			h.examine(o, reported[id] == h.Owner || fresh && h.ranDeletedGroup(o), fresh)
 		}
 		after = append(after, h)
 	}

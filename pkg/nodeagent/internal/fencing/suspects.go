@@ -30,9 +30,13 @@ func (h *lostHost) blocking() bool { return h.Unsafe && !h.Stopped }
 func (h *lostHost) awaitsPower() bool { return h.blocking() && h.Node.OnlyPower }
 
 // examine adds what the objects show. erased says that the host has had an unsafe resource which they may not show.
-func (h *lostHost) examine(o *snapshot.Objects, erased bool) {
+// fresh says that this is the first look at them since the loss.
+func (h *lostHost) examine(o *snapshot.Objects, erased, fresh bool) {
 	byGroup := o.ResourcesByGroup()
 	suspects := h.suspects(o, byGroup)
+	if fresh {
+		suspects = append(suspects, h.editedUnseen(o, byGroup)...)
+	}
 	if !h.Unsafe && !erased && len(suspects) == 0 {
 		return
 	}
@@ -86,6 +90,32 @@ func (h *lostHost) suspects(o *snapshot.Objects, byGroup map[model.GroupKey][]*v
 	return suspects
 }
 
+// editedUnseen returns the resources whose edits the host has not confirmed. It may have hung before the edit, and then
+// runs an earlier spec, which need not depend on the disk or address that the present one names.
+func (h *lostHost) editedUnseen(
+	o *snapshot.Objects, byGroup map[model.GroupKey][]*v1alpha1.Resource,
+) (edited []*v1alpha1.Resource) {
+	for _, g := range o.Groups {
+		if !h.mayRun(g) {
+			continue
+		}
+		for _, r := range byGroup[snapshot.Key(g)] {
+			fencesItself := r.Spec.IPAddress != nil || snapshot.Disk(r) != ""
+			seen := r.Status.ObservedGeneration
+			unconfirmed := seen > 0 && seen < snapshot.InEffect(r).Generation
+			if unconfirmed && !fencesItself && h.reportedLast(r) {
+				edited = append(edited, r)
+			}
+		}
+	}
+	return edited
+}
+
+// reportedLast reports whether no other owner has written the resource's status since this host.
+func (h *lostHost) reportedLast(r *v1alpha1.Resource) bool {
+	return r.Status.Node == h.Owner.Node || r.Status.Reason == v1alpha1.ResourceReasonOwnerDown
+}
+
 // mayRun reports whether the host is the owner or an unproven owner of a failover group that an operator can edit.
 func (h *lostHost) mayRun(g *v1alpha1.ResourceGroup) bool {
 	if snapshot.Balanced(g) || snapshot.IsControlPlane(g) {
@@ -125,8 +155,7 @@ func (h *lostHost) predatesEdits(o *snapshot.Objects) func(*v1alpha1.Resource) b
 		listsHost[snapshot.Key(g)] = h.mayRun(g)
 	}
 	return func(r *v1alpha1.Resource) bool {
-		lastOnHost := r.Status.Node == h.Owner.Node || r.Status.Reason == v1alpha1.ResourceReasonOwnerDown
-		taken := snapshot.Moving(r) || lastOnHost && !listsHost[snapshot.GroupKeyOf(r)]
+		taken := snapshot.Moving(r) || h.reportedLast(r) && !listsHost[snapshot.GroupKeyOf(r)]
 		ran := r.Status.Provisioned || r.Status.State == v1alpha1.ResourceOnline
 		return ran && !taken && !waitsForProof(r)
 	}
