@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/internal/sharedwriters"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -23,7 +24,9 @@ type Monitor struct {
 	opts   Options
 	ctx    context.Context
 	cancel context.CancelCauseFunc
-	work   sync.WaitGroup
+	// preempts is shared by the writers on all disks.
+	preempts sharedwriters.Unfinished
+	work     sync.WaitGroup
 	// isolations ask after the networks of what is online.
 	isolations isolations
 	exclusions exclusions
@@ -62,6 +65,10 @@ func New(opts Options) (*Monitor, error) {
 		opts.RunDir = opts.Store.RunDir()
 	}
 	m := &Monitor{opts: opts, groups: map[string]*group{}, changed: make(chan struct{}), viewChanged: make(chan struct{})}
+	var err error
+	if m.preempts, err = sharedwriters.OpenUnfinished(opts.RunDir, opts.StateDir); err != nil {
+		opts.Log.Error(err, "Failed to read which preempts were unfinished before the reboot")
+	}
 	m.facts.Self = model.Member{ID: opts.Node, Generation: opts.Generation}
 	m.ctx, m.cancel = context.WithCancelCause(context.Background())
 	return m, nil

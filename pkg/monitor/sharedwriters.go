@@ -3,7 +3,6 @@ package monitor
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -39,7 +38,7 @@ func (g *group) writer(r *resource) *sharedwriters.Member {
 		r.writer = &sharedwriters.Member{
 			Key: key, Cluster: g.monitor.opts.Peers, MayAct: inst.MayStart,
 			WithDevice: func(f func(reservation.Device) error) error { return sharer.WithDevice(inst, f) },
-			Unfinished: sharedwriters.UnfinishedDir(filepath.Join(inst.RunDir, "preempts")),
+			Unfinished: g.monitor.preempts,
 			Preempted:  func(k reservation.Key) { inst.Log.Info("Preempted a writer", "writer", k.String(), "nodeID", k.Node()) },
 		}
 	}

@@ -36,6 +36,8 @@ type Options struct {
 	// Variables are the values of the variables of a spec (a v1alpha1.ResourceSpec as JSON) that come from Secrets of the namespace, for
 	// Online. Nil means that there are none.
 	Variables func(ctx context.Context, namespace string, spec json.RawMessage) (map[string]string, error)
+	// StateDir keeps the record of unfinished preempts across a reboot. It may be empty.
+	StateDir string
 	// UsedDirectories supplies the field of that name in resourcetype.Instance. It may be nil.
 	UsedDirectories func(uid string) []string
 	// Checkpointer saves and restores the resources' checkpoints. Nil means that they are ignored.

@@ -189,7 +189,7 @@ func (a *agent) initMonitor(now func() time.Duration) error {
 		Variables: a.secrets.Variables, Isolated: a.reach.Isolated, OnChange: a.groupReported, NodeName: a.opts.Node,
 		Cluster: a.opts.Cluster, BootID: a.bootID, CgroupRoot: a.opts.CgroupRoot, RunDir: a.opts.RunDir, Log: log,
 		GuardsAddresses: a.guards.Get().Addresses, Checkpointer: a.checkpoints, Promoter: a.promotions, Peers: a.writerPeers(),
-		UsedDirectories: a.history.UsedDirectories,
+		UsedDirectories: a.history.UsedDirectories, StateDir: a.opts.StateDir,
 	}
 	if s := a.enroller.Settings(); s != nil {
 		options.Node, options.ClusterID = s.Self, s.ClusterID
