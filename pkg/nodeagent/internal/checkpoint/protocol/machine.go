@@ -109,6 +109,9 @@ func (m *Machine) Receive(now time.Duration, from model.NodeID, msg Message) err
 		if err == nil && m.replica.Head == msg.Head {
 			m.markSynced()
 			m.persist()
+			if m.withholdsAck() {
+				return nil
+			}
 		}
 		m.send(from, Message{Kind: Ack, Volatile: m.replica.Volatile})
 		return err

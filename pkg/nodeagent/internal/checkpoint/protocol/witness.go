@@ -61,6 +61,16 @@ func (m *Machine) awaitsRemoval() bool {
 	return mayExist && slices.ContainsFunc(c.Record.Voters, absent)
 }
 
+// withholdsAck removes an outdated deposit, and reports whether it is still there. An owner that does not hold the
+// witness cannot see the deposit, so the holder's acknowledgement must wait instead. The owner repeats its offer.
+func (m *Machine) withholdsAck() bool {
+	if m.cluster.pair() || !m.awaitsRemoval() {
+		return false
+	}
+	m.deposit()
+	return true
+}
+
 // usesWitness reports whether the node must keep the deposit current. It must once there is one, even before it has seen the
 // functional level, because the other node relies on it.
 func (m *Machine) usesWitness() bool {

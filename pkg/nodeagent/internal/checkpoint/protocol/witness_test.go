@@ -118,6 +118,41 @@ func TestThirdNodeDuringTheFirstDeposit(t *testing.T) {
 	}
 }
 
+func TestThirdNodeSavesBesideADeposit(t *testing.T) {
+	old := &Deposit{Head: Head{Version: Version{View: 1, Epoch: 1, Seq: 1}}, Record: 1, Alone: true}
+	witness := &steppedWitness{stored: old, written: old}
+	machines := map[model.NodeID]*Machine{}
+	for _, id := range []model.NodeID{2, 3} {
+		machines[id] = New(&host{}, Replica{})
+		machines[id].Observe(Cluster{
+			Self: model.Member{ID: id, Generation: 1}, View: model.ViewID{Number: 3, Coordinator: 2}, Deposits: true,
+			Members: []model.NodeID{2, 3}, Nodes: []model.NodeID{1, 2, 3},
+			Record: &quorum.Record{Number: 1, Voters: []model.NodeID{1, 2}, Witness: 1},
+		})
+	}
+	machines[2].SetWitness(witness)
+	owner := machines[3]
+	owner.Adopt(2)
+	if err := owner.Save(0, "new", []byte("new")); err != nil {
+		t.Fatal(err)
+	}
+	for writes, want := range []bool{false, true} {
+		now := time.Duration(writes) * time.Second
+		owner.Tick(now)
+		for _, from := range []model.NodeID{3, 2, 3, 2} {
+			for _, e := range machines[from].Outbox() {
+				if err := machines[e.To].Receive(now, from, e.Message); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		if owner.Safe() != want {
+			t.Errorf("after %d writes to the witness, safe is %t", writes, !want)
+		}
+		witness.stored = witness.written
+	}
+}
+
 // heldWitness is a witness that the node holds, and whose writes are immediate.
 type heldWitness struct{ deposit *Deposit }
 
