@@ -2,6 +2,7 @@ package status
 
 import (
 	"math"
+	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
@@ -25,7 +26,19 @@ func failuresLeftByDisks(o *snapshot.Objects, view *model.View) int32 {
 		return math.MaxInt32
 	case votes.record.WitnessOnly:
 		return int32(max(0, len(view.Members)-len(unwritable)-1))
+	case mayAwaitRecord(o, view, votes):
+		return 0
 	}
 	dependable := func(id model.NodeID) bool { return view.Has(id) && !unwritable[id] }
 	return int32(max(0, votes.record.FailuresLeft(dependable, votes.WitnessHeld)))
+}
+
+// mayAwaitRecord reports whether the votes may be changing. Quorum then also needs a majority under the tentative
+// record, which no status shows. A record has the number of its view, so none is newer than one of the present view.
+func mayAwaitRecord(o *snapshot.Objects, view *model.View, votes Votes) bool {
+	dynamic := o.Quorum == nil || o.Quorum.Spec.DynamicVotes == nil || *o.Quorum.Spec.DynamicVotes
+	changesVote := func(n *v1alpha1.Node) bool {
+		return snapshot.MayVote(n) != votes.record.HasVoter(model.NodeID(n.Status.ID))
+	}
+	return view.ID.Number > votes.record.Number && (dynamic || slices.ContainsFunc(o.Nodes, changesVote))
 }
