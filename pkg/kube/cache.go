@@ -39,8 +39,9 @@ func NewCache(config *rest.Config, changed func(before, after Object), indexes [
 		if err != nil {
 			return nil, err
 		}
-		lists := cache.ToListWatcherWithWatchListSemantics(
-			cache.NewListWatchFromClient(client.groups[k.group], k.resource, "", fields.Everything()), client.groups[k.group])
+		source := cache.NewListWatchFromClient(client.groups[k.group], k.resource, "", fields.Everything())
+		source.WatchFuncWithContext = renewing(source.WatchFuncWithContext, silenceFor(o))
+		lists := cache.ToListWatcherWithWatchListSemantics(source, client.groups[k.group])
 		informer := cache.NewSharedIndexInformer(lists, o, 0, cache.Indexers{})
 		c.informers[reflect.TypeOf(o)] = informer
 		if err := informer.SetTransform(withoutManagers); err != nil {

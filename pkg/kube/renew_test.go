@@ -1,0 +1,98 @@
+package kube
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/rest"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+)
+
+// stallingProxy swallows the rest of all responses that are open when stalled is set.
+type stallingProxy struct {
+	next    http.RoundTripper
+	stalled *atomic.Bool
+}
+
+func (p stallingProxy) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := p.next.RoundTrip(request)
+	if err == nil && !p.stalled.Load() {
+		response.Body = stallingBody{response.Body, p.stalled}
+	}
+	return response, err
+}
+
+type stallingBody struct {
+	io.ReadCloser
+	stalled *atomic.Bool
+}
+
+func (b stallingBody) Read(p []byte) (int, error) {
+	for {
+		n, err := b.ReadCloser.Read(p)
+		if err != nil || !b.stalled.Load() {
+			return n, err
+		}
+	}
+}
+
+func TestCacheRecoversFromAStalledWatch(t *testing.T) {
+	var stalled atomic.Bool
+	config := rest.CopyConfig(server.Config)
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return stallingProxy{next, &stalled} })
+	seen := make(chan string, 16)
+	cache, err := NewCache(config, func(_, after Object) { seen <- after.GetName() }, nil, &v1alpha1.ResourceGroup{})
+	must(t, err)
+	go cache.Run(t.Context())
+	cache.Complete(t.Context())
+	for _, name := range []string{"before-the-stall", "after-the-stall"} {
+		group := &v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+		group.Spec.ClusterName = "main"
+		must(t, client(t).Create(t.Context(), group))
+		for got := ""; got != name; {
+			select {
+			case got = <-seen:
+			case <-time.After(time.Minute):
+				t.Fatalf("the cache never got %s", name)
+			}
+		}
+		stalled.Store(true)
+	}
+}
+
+func TestWorkingWatchOutlastsItsRenewal(t *testing.T) {
+	for name, refusal := range map[string]error{"slow server": nil, "overloaded server": errors.New("429")} {
+		synctest.Test(t, func(t *testing.T) {
+			old, repeating := watch.NewRaceFreeFake(), watch.NewRaceFreeFake()
+			opened := 0
+			w, err := renewing(func(context.Context, metav1.ListOptions) (watch.Interface, error) {
+				if opened++; opened == 1 {
+					return old, nil
+				}
+				time.Sleep(2 * time.Second)
+				return repeating, refusal
+			}, urgentSilence)(t.Context(), metav1.ListOptions{ResourceVersion: "1"})
+			must(t, err)
+			defer w.Stop()
+			time.Sleep(urgentSilence + time.Second)
+			for _, version := range []string{"2", "3"} {
+				object := &v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{ResourceVersion: version}}
+				old.Modify(object)
+				repeating.Modify(object)
+				if got := <-w.ResultChan(); got.Object != object {
+					t.Fatalf("%s: got %v, want version %s", name, got, version)
+				}
+				time.Sleep(2 * time.Second)
+			}
+		})
+	}
+}
