@@ -146,7 +146,7 @@ func (s Store) addItems(entry *Entry, r Request) error {
 			return err
 		}
 		dir := s.Dir
-		if r.Beside && mountOf(filepath.Dir(path)) != mountOf(s.Dir) {
+		if r.Beside && MountOf(filepath.Dir(path)) != MountOf(s.Dir) {
 			dir = filepath.Join(filepath.Dir(path), BesideDir)
 		}
 		name := fmt.Sprintf("%d-%.50s", len(entry.Items), string([]rune(filepath.Base(path))))

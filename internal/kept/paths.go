@@ -45,9 +45,9 @@ func checkUnmounted(path string, itself bool) error {
 	return err
 }
 
-// mountOf returns the mount point of a directory. A rename cannot leave it, even within one file system.
-func mountOf(dir string) string {
-	dir = resolve(dir)
+// MountOf returns the mount point of a directory. A rename cannot leave it, even within one file system.
+func MountOf(dir string) string {
+	dir = Resolve(dir)
 	mounts, _ := mountinfo.GetMounts(mountinfo.ParentsFilter(dir))
 	longest := "/"
 	for _, mount := range mounts {
@@ -91,7 +91,8 @@ func contains(dir, path string) bool {
 	return path == dir || strings.HasPrefix(path, dir+"/")
 }
 
-func resolve(path string) string {
+// Resolve follows the links in a path, if it exists.
+func Resolve(path string) string {
 	if resolved, err := filepath.EvalSymlinks(path); err == nil {
 		return resolved
 	}
@@ -99,7 +100,7 @@ func resolve(path string) string {
 }
 
 func resolveParent(path string) string {
-	return filepath.Join(resolve(filepath.Dir(path)), filepath.Base(path))
+	return filepath.Join(Resolve(filepath.Dir(path)), filepath.Base(path))
 }
 
 func ownerOf(info fs.FileInfo) (uid, gid int) {

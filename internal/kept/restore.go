@@ -121,7 +121,7 @@ func redirect(items []Item, root, target string) string {
 	if !filepath.IsAbs(target) {
 		return target
 	}
-	for _, path := range []string{filepath.Clean(target), resolve(target)} {
+	for _, path := range []string{filepath.Clean(target), Resolve(target)} {
 		for _, item := range items {
 			if contains(item.Path, path) || contains(path, item.Path) {
 				return filepath.Join(root, path)

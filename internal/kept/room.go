@@ -3,6 +3,8 @@ package kept
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -27,7 +29,23 @@ func CheckRoom(dir string, bytes int64) error {
 	}
 	// The message leaves out the free space, which would change a status at each attempt.
 	if needed := bytes + min(total/reservedShare, reservedMultiple*bytes); free < needed {
-		return fmt.Errorf("%w: %s needs %d MiB free; %s", ErrNoRoom, mountOf(dir), needed>>20+1, roomAdvice)
+		return fmt.Errorf("%w: %s needs %d MiB free; %s", ErrNoRoom, MountOf(dir), needed>>20+1, roomAdvice)
+	}
+	return nil
+}
+
+// Needs has the bytes that a copy takes on each file system, by mount point.
+type Needs map[string]int64
+
+// Add counts bytes that will be written below a directory.
+func (n Needs) Add(dir string, bytes int64) { n[MountOf(dir)] += bytes }
+
+// Check is CheckRoom for each file system.
+func (n Needs) Check() error {
+	for _, mount := range slices.Sorted(maps.Keys(n)) {
+		if err := CheckRoom(mount, n[mount]); err != nil {
+			return err
+		}
 	}
 	return nil
 }

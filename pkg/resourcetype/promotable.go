@@ -68,6 +68,8 @@ type Goal struct {
 	Frozen bool
 	// StateDir is a directory for this resource on this host, readable only by root, that survives a reboot.
 	StateDir string
+	// AgentStateDir is the directory above it that remains when the resource is deleted.
+	AgentStateDir string
 	// Call sends a request of at most 1 MiB to Serve on another node, over an encrypted and authenticated connection.
 	Call func(ctx context.Context, node string, request []byte) ([]byte, error)
 	// Wake asks for an early Reconcile. Any goroutine may call it.

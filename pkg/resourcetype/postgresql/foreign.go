@@ -112,7 +112,7 @@ func (s *server) isLinkedInto(name string) bool {
 	dir := s.spec.DataDirectory
 	links, _ := filepath.Glob(filepath.Join(dir, tablespaceDir, "*"))
 	return slices.ContainsFunc(append(links, filepath.Join(dir, walDir)), func(link string) bool {
-		return strings.HasPrefix(resolved(link)+"/", filepath.Join(dir, name)+"/")
+		return strings.HasPrefix(kept.Resolve(link)+"/", filepath.Join(dir, name)+"/")
 	})
 }
 

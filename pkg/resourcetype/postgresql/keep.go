@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/pkg/resourcetype"
-	"github.com/quorate/quorate/pkg/runstate"
 )
 
 const (
@@ -25,12 +24,7 @@ const (
 )
 
 func (s *server) keptStore(goal *resourcetype.Goal) kept.Store {
-	store := kept.Store{Dir: s.workPath(keptDir), Owner: s.inst.Resource.String()}
-	// Goal.StateDir is instances/UID/type in the agent's state directory.
-	if instances := filepath.Dir(filepath.Dir(goal.StateDir)); filepath.Base(instances) == runstate.InstancesDir {
-		store.StateDir = filepath.Dir(instances)
-	}
-	return store
+	return kept.Store{Dir: s.workPath(keptDir), Owner: s.inst.Resource.String(), StateDir: goal.AgentStateDir}
 }
 
 // movesWhole reports whether a volume's directory is set aside, rather than the entries in it. That leaves nothing in

@@ -2,15 +2,13 @@ package postgresql
 
 import (
 	"errors"
-	"io/fs"
 	"path/filepath"
-	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/lineage"
-	"github.com/quorate/quorate/internal/reservedfile"
 )
 
 const (
@@ -34,11 +32,10 @@ func forgetStored(r *hostRecord) { r.Stored, r.Standby = lineage.Point{}, false 
 // ledger holds the hostRecord for all goroutines. Its I/O runs in the background, because the state directory may
 // hang. A record that is lost or old only proves less.
 type ledger struct {
-	loading         sync.Once
-	mu              sync.Mutex
-	path            string
-	saving          bool
-	current, stored hostRecord
+	loading sync.Once
+	// path is set once the file has been read.
+	path  atomic.Pointer[string]
+	value durable.Behind[hostRecord]
 }
 
 // load must precede the other methods.
@@ -47,24 +44,15 @@ func (l *ledger) load(s *server, stateDir string) {
 		return
 	}
 	l.loading.Do(func() {
-		path, log := filepath.Join(stateDir, hostRecordFile), s.inst.Log
+		path := filepath.Join(stateDir, hostRecordFile)
 		loaded := make(chan struct{})
 		go func() {
 			defer close(loaded)
-			var record hostRecord
-			raw, err := reservedfile.Read(path)
-			if err == nil {
-				err = fileformat.Unmarshal(raw, hostRecordFormat, &record)
+			record := readEvidence[hostRecord](s, path, hostRecordFormat)
+			if l.value.Get().DataDirectory == "" {
+				l.value.Load(record)
 			}
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				log.Error(err, "Failed to read the record of the copy; relying on the other instances", "file", path)
-			}
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.path, l.stored = path, record
-			if l.current.DataDirectory == "" {
-				l.current = record
-			}
+			l.path.Store(&path)
 		}()
 		select {
 		case <-loaded:
@@ -74,44 +62,24 @@ func (l *ledger) load(s *server, stateDir string) {
 }
 
 func (l *ledger) read(s *server) hostRecord {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.current.DataDirectory != s.spec.DataDirectory {
-		return hostRecord{}
+	if record := l.value.Get(); record.DataDirectory == s.spec.DataDirectory {
+		return record
 	}
-	return l.current
+	return hostRecord{}
 }
 
 func (l *ledger) update(s *server, change func(*hostRecord)) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.current.DataDirectory != s.spec.DataDirectory {
-		l.current = hostRecord{DataDirectory: s.spec.DataDirectory}
-	}
-	change(&l.current)
-	if l.path != "" && !l.saving && !reflect.DeepEqual(l.current, l.stored) {
-		l.saving = true
-		go l.save(s)
-	}
-}
-
-// save writes until the file is current. After a failure, the next update tries again.
-func (l *ledger) save(s *server) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for !reflect.DeepEqual(l.current, l.stored) {
-		next, path := l.current, l.path
-		l.mu.Unlock()
-		raw, err := fileformat.Marshal(hostRecordFormat, next)
-		if err == nil {
-			err = reservedfile.WriteSync(path, raw)
+	write := func(r hostRecord) error {
+		path := l.path.Load()
+		if path == nil {
+			return errors.New("the record has not been read yet")
 		}
-		l.mu.Lock()
-		if err != nil {
-			s.inst.Log.V(1).Info("Failed to save the record of the copy; retrying", "error", err)
-			break
-		}
-		l.stored = next
+		return writeEvidence(s, *path, hostRecordFormat, r)
 	}
-	l.saving = false
+	l.value.Update(func(r *hostRecord) {
+		if r.DataDirectory != s.spec.DataDirectory {
+			*r = hostRecord{DataDirectory: s.spec.DataDirectory}
+		}
+		change(r)
+	}, write)
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
 	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/internal/reservedfile"
@@ -36,9 +37,9 @@ func forgetWrites(n *notes) { n.Acknowledged, n.Unmanaged = lineage.Point{}, fal
 // notebook holds the notes for all goroutines. It saves them in the background, because a slow disk must not delay a failover. Notes
 // that a power cut has set back only prove less, and have more segments archived again.
 type notebook struct {
-	mu              sync.Mutex
-	loaded, saving  bool
-	current, stored notes
+	mu     sync.Mutex
+	loaded bool
+	value  durable.Behind[notes]
 	// reached is how far the running server has replayed or flushed its WAL, or 0. It is not saved.
 	reached atomic.Uint64
 }
@@ -46,62 +47,51 @@ type notebook struct {
 func (b *notebook) read(s *server) notes {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.loaded {
-		return b.current
+	if !b.loaded {
+		b.value.Load(readEvidence[notes](s, s.workPath(notesFile), notesFormat))
+		b.loaded = true
 	}
-	raw, err := reservedfile.Read(s.workPath(notesFile))
-	if err == nil {
-		err = fileformat.Unmarshal(raw, notesFormat, &b.stored)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.inst.Log.Error(err, "Failed to read the notes about the data; relying on the other instances", "file", s.workPath(notesFile))
-	}
-	b.current, b.loaded = b.stored, true
-	return b.current
+	return b.value.Get()
 }
 
 // reload is for a work directory that may have been replaced with its volume.
 func (b *notebook) reload() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.saving {
-		b.loaded, b.stored = false, notes{}
+	if !b.value.Saving() {
+		b.loaded = false
 	}
 }
 
 func (b *notebook) update(s *server, change func(*notes)) {
 	b.read(s)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	change(&b.current)
-	if b.current != b.stored && !b.saving {
-		b.saving = true
-		go b.save(s)
-	}
-}
-
-// save writes until the file is current. After a failure, the next update tries again.
-func (b *notebook) save(s *server) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for b.current != b.stored {
-		next := b.current
-		b.mu.Unlock()
-		err := s.writeNotes(&next)
-		b.mu.Lock()
-		if err != nil {
-			s.inst.Log.V(1).Info("Failed to save the notes about the data; retrying", "error", err)
-			break
+	b.value.Update(change, func(n notes) error {
+		if err := s.checkPath(); err != nil {
+			return err
 		}
-		b.stored = next
-	}
-	b.saving = false
+		return writeEvidence(s, s.workPath(notesFile), notesFormat, n)
+	})
 }
 
-func (s *server) writeNotes(n *notes) error {
-	raw, err := fileformat.Marshal(notesFormat, n)
-	if err := errors.Join(err, s.checkPath()); err != nil {
-		return err
+// readEvidence logs its error, because a record that is missing only proves less.
+func readEvidence[T notes | hostRecord](s *server, path string, format int) (record T) {
+	raw, err := reservedfile.Read(path)
+	if err == nil {
+		err = fileformat.Unmarshal(raw, format, &record)
 	}
-	return reservedfile.WriteSync(s.workPath(notesFile), raw)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.inst.Log.Error(err, "Failed to read the notes about the data; relying on the other instances", "file", path)
+	}
+	return record
+}
+
+func writeEvidence[T notes | hostRecord](s *server, path string, format int, record T) error {
+	raw, err := fileformat.Marshal(format, record)
+	if err == nil {
+		err = reservedfile.WriteSync(path, raw)
+	}
+	if err != nil {
+		s.inst.Log.V(1).Info("Failed to save the notes about the data; retrying", "file", path, "error", err)
+	}
+	return err
 }

@@ -181,7 +181,7 @@ func (s *server) fetchWAL(ctx context.Context, goal *resourcetype.Goal, w *walFi
 			return errNoWAL
 		}
 		if name := w.history.SegmentAt(at, w.segmentSize); name != keptSegment && w.wouldErase(chunk.Data, at) {
-			path := filepath.Join(resolved(filepath.Join(s.spec.DataDirectory, walDir)), name)
+			path := filepath.Join(kept.Resolve(filepath.Join(s.spec.DataDirectory, walDir)), name)
 			request := kept.Request{Paths: []string{path}, Reason: "before WAL was copied from " + node}
 			if _, err := s.keptStore(goal).Copy(ctx, request); err != nil {
 				return err

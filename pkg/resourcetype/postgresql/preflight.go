@@ -99,7 +99,7 @@ func (j *copyJob) chooseVolumes() error {
 	for _, source := range j.layout.Volumes {
 		v := findVolume(known, source.Link)
 		if v.Path == "" {
-			v = volume{Link: source.Link, Path: resolved(filepath.Join(j.spec.DataDirectory, source.Relative))}
+			v = volume{Link: source.Link, Path: kept.Resolve(filepath.Join(j.spec.DataDirectory, source.Relative))}
 		}
 		err := checkVolume(v.Path)
 		wasOurs := slices.ContainsFunc(known, func(other volume) bool { return other.Path == v.Path })
@@ -126,18 +126,14 @@ func (j *copyJob) checkRoom() error {
 	if err := errors.Join(j.makeWorkDir(), j.removeStage(newCopy, j.targets...)); err != nil {
 		return err
 	}
-	needed := map[string]int64{mountPointOf(j.workPath("")): j.layout.Bytes}
+	needed := kept.Needs{}
+	needed.Add(j.workPath(""), j.layout.Bytes)
 	for _, source := range j.layout.Volumes {
 		if v := findVolume(j.targets, source.Link); v.Path != "" {
-			needed[mountPointOf(v.Path)] += source.Bytes
+			needed.Add(v.Path, source.Bytes)
 		}
 	}
-	for mount, bytes := range needed {
-		if err := kept.CheckRoom(mount, bytes); err != nil {
-			return err
-		}
-	}
-	return nil
+	return needed.Check()
 }
 
 // volumeArguments make pg_basebackup write to the staging directories.

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/proc"
 )
 
@@ -43,7 +44,7 @@ func (j *restoreJob) stageWAL(ctx context.Context) error {
 	if v.Path == "" {
 		return nil
 	}
-	fetched := resolved(filepath.Join(dir, walDir))
+	fetched := kept.Resolve(filepath.Join(dir, walDir))
 	if fetched != v.Path && fetched != v.staged(restoredCopy) {
 		if _, err := j.staged.runTool(ctx, "/bin/cp", "-RT", fetched, v.staged(restoredCopy)); err != nil {
 			return err

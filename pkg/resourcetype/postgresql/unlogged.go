@@ -164,7 +164,11 @@ func (s *server) releaseUnlogged() error {
 	if err := s.revealUnlogged(); err != nil {
 		return err
 	}
-	return errors.Join(removeIfPresent(s.workPath(unloggedIndex)), os.RemoveAll(s.workPath(unloggedStore)))
+	store := s.workPath(unloggedStore)
+	if !exists(store) {
+		return nil
+	}
+	return errors.Join(removeIfPresent(s.workPath(unloggedIndex)), forks.Release(s.spec.DataDirectory, store))
 }
 
 // watchUnlogged keeps the names of a primary's unreplicated data up to date for explain.

@@ -38,16 +38,11 @@ func checkVersion(inst *resourcetype.Instance, text string) error {
 	if err := checkInstalled(target.spec); err != nil {
 		return err
 	}
-	needed := map[string]int64{}
+	needed := kept.Needs{}
 	for _, path := range s.dataPaths(s.usableVolumes()) {
-		needed[mountPointOf(path)] += kept.Size(path)
+		needed.Add(path, kept.Size(path))
 	}
-	for mount, bytes := range needed {
-		if err := kept.CheckRoom(mount, bytes); err != nil {
-			return err
-		}
-	}
-	return nil
+	return needed.Check()
 }
 
 // checkHosts refuses a change of version after which a standby could not rejoin. Older agents refuse the request.

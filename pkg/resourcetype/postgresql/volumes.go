@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -49,20 +50,6 @@ func isMountPoint(path string) bool {
 	return mounted
 }
 
-func mountPointOf(path string) string {
-	for path != "/" && !isMountPoint(path) {
-		path = filepath.Dir(path)
-	}
-	return path
-}
-
-func resolved(path string) string {
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		return target
-	}
-	return filepath.Clean(path)
-}
-
 // namesIn returns nothing for a directory that cannot be read.
 func namesIn(dir string) (names []string) {
 	entries, _ := os.ReadDir(dir)
@@ -87,7 +74,7 @@ func linkedVolumes(dir string) []volume {
 		if !filepath.IsAbs(target) {
 			target = filepath.Join(dir, filepath.Dir(link), target)
 		}
-		if target = resolved(target); !strings.HasPrefix(target, dir+"/") {
+		if target = kept.Resolve(target); !strings.HasPrefix(target, dir+"/") {
 			volumes = append(volumes, volume{Link: link, Path: target, Identity: identityOf(target)})
 		}
 	}
@@ -248,7 +235,7 @@ func (i *instance) watchVolumes() error {
 func (s *server) recordVolumes(l *ledger, volumes []volume) {
 	volumes = slices.Clone(volumes)
 	for n, v := range volumes {
-		volumes[n].Identity, volumes[n].Mount = identityOf(v.Path), mountPointOf(v.Path)
+		volumes[n].Identity, volumes[n].Mount = identityOf(v.Path), kept.MountOf(v.Path)
 	}
 	l.update(s, func(r *hostRecord) { r.Volumes = volumes })
 }

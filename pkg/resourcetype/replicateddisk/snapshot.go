@@ -28,12 +28,11 @@ const (
 	noSnapshotsNote = "The device is not an LVM volume, so a resynchronisation takes no snapshot and cannot be undone."
 )
 
-// snapshots is outside Goal.StateDir (STATE/instances/UID/type), which is deleted with the Resource.
+// snapshots is outside Goal.StateDir, which is deleted with the Resource.
 func (d *disk) snapshots() kept.Store {
-	state := filepath.Join(d.goal.StateDir, "../../..")
 	return kept.Store{
-		Dir:      filepath.Join(state, snapshotRecords, d.inst.Resource.UID),
-		StateDir: state,
+		Dir:      filepath.Join(d.goal.AgentStateDir, snapshotRecords, d.inst.Resource.UID),
+		StateDir: d.goal.AgentStateDir,
 		Owner:    d.inst.Resource.Namespace + "/" + d.inst.Resource.Name,
 	}
 }

@@ -42,7 +42,8 @@ func (w *worker) target(g roles.Goal) *target {
 			Primary: g.Primary, Promoted: g.Promoted, Create: g.Create, Forced: g.Forced, MayRewind: g.MayRewind, Discard: d.Discard,
 			PrepareRestore: d.Restore, ApplyRestore: g.ApplyRestore, Restored: g.Restored,
 			Frozen: d.Config.Frozen, StateDir: filepath.Join(w.stateDir(), "type"), Call: w.callPeer,
-			Wake: func() { w.tell(func() { w.machine.Wake() }) },
+			AgentStateDir: w.service.cfg.StateDir,
+			Wake:          func() { w.tell(func() { w.machine.Wake() }) },
 		},
 	}
 	settings := cmp.Or(cfg.Snapshot().Settings, &state.Settings{})

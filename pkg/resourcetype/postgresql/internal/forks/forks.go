@@ -1,6 +1,6 @@
 // Package forks handles the files of unlogged relations. PostgreSQL recognizes such a relation by its init fork: recovery begins by
-// deleting the other forks, and ends by copying the init fork to the main one (reinit.c). No operation follows a link out of the data
-// directory, whose content the user postgres controls.
+// deleting the other forks, and ends by copying the init fork to the main one (reinit.c). The user postgres controls the data
+// directory, so the only links that are followed are those to that user's tablespaces.
 package forks
 
 import (
@@ -21,6 +21,8 @@ type database struct {
 	oid   string
 	dir   *os.File
 	names []string
+	// tablespace is its OID, or empty for the default one.
+	tablespace string
 }
 
 func (d database) fd() int { return int(d.dir.Fd()) }
@@ -60,16 +62,21 @@ func visit(root *os.Root, path string, f func(database) error) error {
 	return f(database{oid: filepath.Base(path), dir: dir, names: names})
 }
 
+// eachDatabase visits a database once for each tablespace that it uses.
 func eachDatabase(data string, f func(database) error) error {
 	root, err := os.OpenRoot(data)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = root.Close() }()
-	return visit(root, "base", func(base database) (err error) {
-		for _, oid := range base.names {
+	return errors.Join(eachBelow(root, "base", f), eachInTablespaces(root, f))
+}
+
+func eachBelow(root *os.Root, path string, f func(database) error) error {
+	return visit(root, path, func(parent database) (err error) {
+		for _, oid := range parent.names {
 			if isNumber(oid) {
-				err = errors.Join(err, visit(root, "base/"+oid, f))
+				err = errors.Join(err, visit(root, path+"/"+oid, f))
 			}
 		}
 		return err
@@ -84,61 +91,58 @@ func Databases(data string) (oids []string, err error) {
 		}
 		return nil
 	})
-	return append(oids, inTablespaces(data)...), err
+	return oids, err
 }
 
-// inTablespaces is Databases for the relations in tablespaces. It only reads names, so it may follow links.
-func inTablespaces(data string) (oids []string) {
-	dirs, _ := filepath.Glob(filepath.Join(data, "pg_tblspc/*/PG_*/*"))
-	for _, dir := range dirs {
-		if found, _ := filepath.Glob(filepath.Join(dir, "*_init")); len(found) > 0 && isNumber(filepath.Base(dir)) {
-			oids = append(oids, filepath.Base(dir))
-		}
-	}
-	return oids
-}
-
-// Save creates a hard link in store for each file that recovery would delete, and returns the names of the links.
+// Save creates a hard link for each file that recovery would delete, and returns the names of the links.
 func Save(data, store string) (links []string, err error) {
-	if len(inTablespaces(data)) > 0 { // saving only the others could separate a table from its index
-		return nil, errors.New("some are in a tablespace")
-	}
 	err = eachDatabase(data, func(d database) error {
 		unlogged := d.unlogged()
 		for _, name := range d.names {
 			if !unlogged[relationOf(name)] || isInit(name) {
 				continue
 			}
-			link := d.oid + "-" + name
-			if err := unix.Linkat(d.fd(), name, unix.AT_FDCWD, filepath.Join(store, link), 0); err != nil {
-				return fmt.Errorf("linking base/%s/%s: %w", d.oid, name, err)
+			dir, saved := d.savedAt(store, name)
+			_ = unix.Unlinkat(dir, saved, 0) // a power cut can bring back a released link
+			if err := unix.Linkat(d.fd(), name, dir, saved, 0); err != nil {
+				return fmt.Errorf("linking %s/%s: %w", d.dir.Name(), name, err)
 			}
-			links = append(links, link)
+			links = append(links, d.linkPrefix()+name)
 		}
-		return nil
+		if d.tablespace == "" {
+			return nil
+		}
+		return d.dir.Sync()
 	})
 	return links, err
 }
 
 // Restore links the saved files back. It replaces only files of unlogged relations.
 func Restore(data, store string, links []string) error {
-	return eachDatabase(data, func(d database) error {
+	missing := len(links)
+	err := eachDatabase(data, func(d database) error {
 		unlogged := d.unlogged()
 		for _, link := range links {
-			name, here := strings.CutPrefix(link, d.oid+"-")
+			name, here := strings.CutPrefix(link, d.linkPrefix())
 			if !here {
 				continue
 			}
 			if !unlogged[relationOf(name)] {
-				return fmt.Errorf("base/%s/%s no longer belongs to an unlogged relation", d.oid, name)
+				return fmt.Errorf("%s/%s no longer belongs to an unlogged relation", d.dir.Name(), name)
 			}
 			_ = unix.Unlinkat(d.fd(), name, 0) // if it remains, the link fails
-			if err := unix.Linkat(unix.AT_FDCWD, filepath.Join(store, link), d.fd(), name, 0); err != nil {
-				return fmt.Errorf("linking base/%s/%s: %w", d.oid, name, err)
+			dir, saved := d.savedAt(store, name)
+			if err := unix.Linkat(dir, saved, d.fd(), name, 0); err != nil {
+				return fmt.Errorf("linking %s/%s: %w", d.dir.Name(), name, err)
 			}
+			missing--
 		}
 		return nil
 	})
+	if err == nil && missing > 0 { // keeping only the others could separate a table from its index
+		return fmt.Errorf("the directories of %d saved files are missing", missing)
+	}
+	return err
 }
 
 // HideInit renames the init forks, so that recovery leaves their relations alone.
@@ -153,7 +157,7 @@ func renameInit(data, from, to string) error {
 		for _, name := range d.names {
 			if fork, ok := strings.CutPrefix(name, from); ok && isInit(fork) {
 				if err := unix.Renameat(d.fd(), name, d.fd(), to+fork); err != nil {
-					return fmt.Errorf("renaming base/%s/%s: %w", d.oid, name, err)
+					return fmt.Errorf("renaming %s/%s: %w", d.dir.Name(), name, err)
 				}
 				changed = true
 			}

@@ -193,6 +193,7 @@ func (n *node) call() (*postgresql.Type, *resourcetype.Instance, resourcetype.Go
 	}
 	goal := n.goal
 	goal.StateDir = n.stateDir()
+	goal.AgentStateDir = filepath.Join(n.dir, "state")
 	for _, p := range n.cluster.nodes {
 		goal.Peers = append(goal.Peers, resourcetype.Peer{
 			Name: p.name, Address: netip.MustParseAddr("127.0.0.1"), Up: true, Required: slices.Contains(n.required, p.name),

@@ -25,6 +25,7 @@ type earlierAgent struct {
 	Instance                          *resourcetype.Instance
 	Peers                             []resourcetype.Peer
 	Primary, PrepareRestore, StateDir string
+	AgentStateDir                     string
 	Create                            bool
 	// Description is the primary's answer to every request.
 	Description []byte
@@ -41,7 +42,8 @@ func playEarlierAgent(t *testing.T) {
 	must(t, json.Unmarshal([]byte(input), &agent))
 	goal := resourcetype.Goal{
 		Peers: agent.Peers, Primary: agent.Primary, PrepareRestore: agent.PrepareRestore, Create: agent.Create, MayRewind: true,
-		StateDir: agent.StateDir, Wake: func() {}, Call: func(context.Context, string, []byte) ([]byte, error) { return agent.Description, nil },
+		AgentStateDir: agent.AgentStateDir,
+		StateDir:      agent.StateDir, Wake: func() {}, Call: func(context.Context, string, []byte) ([]byte, error) { return agent.Description, nil },
 	}
 	kind := postgresql.New()
 	if agent.Create {
@@ -80,7 +82,7 @@ func (n *node) killAgentAtGate(primary *node, change func(*resourcetype.Goal)) {
 		n.set(func() { change(&n.goal) })
 		_, inst, goal := n.call()
 		agent := earlierAgent{
-			Instance: inst, Peers: goal.Peers, StateDir: goal.StateDir,
+			Instance: inst, Peers: goal.Peers, StateDir: goal.StateDir, AgentStateDir: goal.AgentStateDir,
 			Primary: goal.Primary, PrepareRestore: goal.PrepareRestore, Create: goal.Create,
 		}
 		if primary != nil {

@@ -65,3 +65,22 @@ func TestUnloggedTables(t *testing.T) {
 		t.Error("the saved files remain")
 	}
 }
+
+func TestUnloggedTablesInATablespace(t *testing.T) {
+	a, b := newPair(t, ownVolumes)
+	const count = "SELECT count(*) FROM u JOIN w USING (n)"
+	a.exec("CREATE UNLOGGED TABLE u (n int PRIMARY KEY) TABLESPACE space", "CREATE UNLOGGED TABLE w (n int)",
+		"INSERT INTO u SELECT generate_series(1, 100)", "INSERT INTO w TABLE u")
+	a.demote()
+	a.promote(b)
+	a.admit(b)
+	if got := a.exec(count); got != "100" {
+		t.Errorf("%s rows after a clean stop, want 100", got)
+	}
+	a.handOver(b)
+	b.handOver(a)
+	if got := a.exec(count); got != "0" {
+		t.Errorf("%s old rows came back after another node was the primary", got)
+	}
+	a.sh("! find " + a.dir + "/space -name 'pgsql_tmp.quorate.*' | grep .")
+}
