@@ -15,7 +15,7 @@ func TestControlPlaneStartsOnARestrictedNode(t *testing.T) {
 	}{
 		"drained":             {func(s *model.Snapshot) { s.Nodes[0].Availability = model.Drained }, true},
 		"paused":              {func(s *model.Snapshot) { s.Nodes[0].Availability = model.Paused }, true},
-		"quarantined":         {func(s *model.Snapshot) { s.Nodes[0].Quarantined = true }, true},
+		"also quarantined":    {func(s *model.Snapshot) { s.Nodes[0].Quarantined, s.Nodes[0].Maintenance = true, true }, true},
 		"node maintenance":    {func(s *model.Snapshot) { s.Nodes[0].Maintenance = true }, true},
 		"cluster maintenance": {func(s *model.Snapshot) { s.Cluster.Maintenance = true }, true},
 		"unusable new disk":   {func(s *model.Snapshot) { s.Groups[0].Promotable, s.Groups[1].Promotable = true, true }, true},

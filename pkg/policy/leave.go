@@ -129,6 +129,9 @@ func (p *planner) failOver(g *groupState, r *model.OwnerReport) {
 	n, candidates := p.find(g, search{occasion: resourceFailed, from: g.owner, exclude: g.owner, reason: model.ReasonResourceFailed})
 	p.noteCandidates(g.Key, candidates)
 	if n == nil {
+		n = p.despiteQuarantine(g, g.owner)
+	}
+	if n == nil {
 		since := r.FailedAt
 		if since.IsZero() {
 			since = g.Assignment.Time

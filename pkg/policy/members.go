@@ -286,7 +286,8 @@ func (b *membership) lost(m *model.GroupMember) {
 
 // admits reports whether a node may become a new member.
 func (b *membership) admits(n *nodeState) bool {
-	return b.blocked == "" && b.p.mayTake(b.g, n) && !b.hasBetterThan(n)
+	usable := b.blocked == "" && (b.p.mayTake(b.g, n) || b.needsQuarantined(n))
+	return usable && !b.hasBetterThan(n)
 }
 
 // offer gives the group to a node that may take it and does not have it.

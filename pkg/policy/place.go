@@ -38,9 +38,7 @@ func (p *planner) place(g *groupState) {
 	s, d := p.searchFor(g)
 	first, candidates := p.find(g, s)
 	p.noteCandidates(g.Key, candidates)
-	if first == nil {
-		first = p.lastResort(g)
-	}
+	first = p.orRestricted(g, s, first, candidates)
 	if first == nil {
 		if !p.makeRoom(g, s) {
 			reason, message := nobody(candidates)
@@ -245,6 +243,8 @@ func (p *planner) whyNode(g *groupState, n *nodeState, s search) string {
 	switch rule := p.decisiveRule(); {
 	case g.Assignment.Target == n.Name:
 		return "the previous owner has released the group; " + n.Name + " was chosen when the move began"
+	case p.onlyQuarantined(g, n):
+		return n.Name + " is quarantined, but no other node can run the group"
 	case len(p.scratch.order) == 0:
 		return "no node is eligible, and the control plane must run, so it starts on " + n.Name
 	case rule != "":

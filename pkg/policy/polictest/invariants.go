@@ -72,7 +72,7 @@ func shuffled(s *model.Snapshot, seed uint64) *model.Snapshot {
 
 // violations checks a plan against the invariants.
 func violations(s *model.Snapshot, r policy.Result) []string {
-	var wrong []string
+	wrong := quarantines(s, r)
 	seen := map[model.GroupKey]bool{}
 	for _, d := range r.Decisions {
 		g := groupOf(s, d.Group)
@@ -220,11 +220,37 @@ func checkPlacing(s *model.Snapshot, g *model.Group, node string, report reporte
 	if g.Deleting || !g.DesiredOnline || g.Invalid != "" || g.Maintenance || s.Cluster.Maintenance {
 		report("intent", "the group is not to be started")
 	}
+	serves := func(m model.GroupMember) bool {
+		generation, member := s.View.Generation(m.ID)
+		return member && generation == m.Generation && !m.Withdrawn
+	}
 	for i := range s.Nodes {
-		if n := &s.Nodes[i]; n.Name == node && (n.Availability != model.Available || n.Quarantined || n.Incompatible || n.Maintenance || !n.Connected) {
+		if n := &s.Nodes[i]; n.Name == node && (n.Availability != model.Available || n.Incompatible || n.Maintenance || !n.Connected) {
 			report("A22", "%s may take no group", node)
 		}
+		if n := &s.Nodes[i]; n.Name == node && n.Quarantined && slices.ContainsFunc(g.Members, serves) {
+			report("A43", "%s is quarantined, and the group has another member", node)
+		}
 	}
+}
+
+// quarantines is A43: a group goes to a quarantined node only if no node is eligible, except the one that it fails on.
+func quarantines(s *model.Snapshot, r policy.Result) (wrong []string) {
+	for _, d := range r.Decisions {
+		isTarget := func(n model.Node) bool { return n.Quarantined && n.Name == d.Assignment.Node }
+		if d.Kind != policy.Assign || again(d) || !slices.ContainsFunc(s.Nodes, isTarget) {
+			continue
+		}
+		candidates := r.Groups[d.Group].Candidates.All()
+		better := func(c policy.Candidate) bool {
+			failedThere := c.Node == d.From && d.Unplanned
+			return len(c.Reasons) == 0 && !failedThere
+		}
+		if len(candidates) == 0 || slices.ContainsFunc(candidates, better) {
+			wrong = append(wrong, "A43: "+d.Group.String()+" is needlessly put on the quarantined "+d.Assignment.Node)
+		}
+	}
+	return wrong
 }
 
 // conflicts is S7 for required anti-affinity: no two groups of a class are put on one node.
