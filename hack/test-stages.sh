@@ -241,10 +241,14 @@ SWARMS='^Test(Edits|LastingFaults|Operations|Harmless|Remedies)$'
 
 stage_sim_edits() { go_test -run "$SWARMS" ./test/sim/cluster -sim.seeds 2500; }
 
-stage_explore() {
+stage_explore_strength() {
   go_test -run '^TestExplore$' ./pkg/nodeagent/internal/promotion/roles -explore.stride 1
   go_test -tags "$MUTANT_TAGS" -run '^TestSearchStrength$' ./test/sim/cluster
-  go_test -run '^TestExplore$' ./test/sim/cluster -explore.stride 1 -explore.pairs "${PAIRS:-10m}"
+}
+
+# explore:I:PAIRS runs the Ith half of the schedules with one fault, and then pairs of faults for that long.
+stage_explore() {
+  go_test -run '^TestExplore$' ./test/sim/cluster -explore.stride 2 -explore.offset $(($1 - 1)) -explore.pairs "$2"
 }
 
 # sim-cluster:I runs the Ith block of 2,500 seeds.

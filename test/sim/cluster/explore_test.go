@@ -18,6 +18,7 @@ import (
 
 var (
 	strideFlag    = flag.Int("explore.stride", 97, "run every Nth schedule of one fault; 1 runs all")
+	offsetFlag    = flag.Int("explore.offset", 0, "skip this many schedules before the first stride")
 	pairsFlag     = flag.Duration("explore.pairs", 0, "time to spend on schedules of two faults")
 	operationFlag = flag.String("explore.operation", "", "search only the operations whose names begin like this")
 	onlyFlag      = flag.String("explore.only", "", "run the one schedule that a failure has printed")
@@ -310,7 +311,10 @@ func TestExplore(t *testing.T) {
 	}
 	singles := singleFaults(t)
 	stride := max(1, *strideFlag)
-	count := search(t, func(i int) (schedule, bool) { return singles[i*stride%len(singles)], i*stride < len(singles) })
+	count := search(t, func(i int) (schedule, bool) {
+		at := *offsetFlag + i*stride
+		return singles[at%len(singles)], at < len(singles)
+	})
 	t.Logf("%d of %d schedules with one fault", count, len(singles))
 
 	const maxGap = 60
