@@ -111,13 +111,29 @@ func (k *checker) excludes(n *node) {
 	}
 	switch {
 	case len(stopped) == 0 || n.older:
-	case len(gained) == 0 && !k.within(newsDelay, k.causes.blockedAt):
+	case len(gained) == 0 && !k.within(newsDelay, k.causes.blockedAt) && !k.misledByOlder(n, stopped):
 		k.c.Fail("S14: %s excludes itself and stops %v, although nothing waits that the others could serve", n.name, stopped)
 	case len(lost) > 0 && len(lost) >= len(gained):
 		k.c.Fail("S14: %s excludes itself for the sake of %v, although no other host may run %v", n.name, gained, lost)
 	case !k.within(faultMemory, k.causes.unequalAt):
 		k.c.Fail("S14: %s excludes itself and stops %v, although the other hosts are no healthier", n.name, stopped)
 	}
+}
+
+// misledByOlder reports whether a reporter of the last release names the host for a group whose start the API lacks.
+// That reporter reads no relayed report, and the host cannot tell its complaint from one about a group that is down.
+func (k *checker) misledByOlder(n *node, served []string) bool {
+	object, _ := k.c.api.objects[ref{"Node", n.name}].(*v1alpha1.Node)
+	unreported := func(name string) bool {
+		g := k.c.api.group(name)
+		if g == nil || object == nil {
+			return false
+		}
+		report := snapshot.AgentReport(object, g.Identity())
+		return report == nil || report.Epoch == 0
+	}
+	olderReporter := func(o *node) bool { return o.older && o.agent != nil && o.agent.snapshot.Reporting() }
+	return n.apiCut && slices.ContainsFunc(k.c.nodes, olderReporter) && slices.ContainsFunc(served, unreported)
 }
 
 // noteReady takes each message of a hand-over, even if it is lost.
