@@ -67,18 +67,19 @@ func TestUnloggedTables(t *testing.T) {
 }
 
 func TestUnloggedTablesInATablespace(t *testing.T) {
-	a, b := newPair(t, ownVolumes)
+	nodes := newSmall(t, 3, ownVolumes)
+	a, b, c := nodes[0], nodes[1], nodes[2]
 	const count = "SELECT count(*) FROM u JOIN w USING (n)"
 	a.exec("CREATE UNLOGGED TABLE u (n int PRIMARY KEY) TABLESPACE space", "CREATE UNLOGGED TABLE w (n int)",
 		"INSERT INTO u SELECT generate_series(1, 100)", "INSERT INTO w TABLE u")
 	a.demote()
-	a.promote(b)
-	a.admit(b)
+	a.promote(b, c)
+	a.admit(b, c)
 	if got := a.exec(count); got != "100" {
 		t.Errorf("%s rows after a clean stop, want 100", got)
 	}
-	a.handOver(b)
-	b.handOver(a)
+	a.handOver(b, c)
+	b.handOver(a, c)
 	if got := a.exec(count); got != "0" {
 		t.Errorf("%s old rows came back after another node was the primary", got)
 	}
