@@ -18,7 +18,8 @@ cited() { tests_in ./test/e2e | grep -Fxf <(grep -oE '\bTest\w+' docs/guarantees
 
 stage_lab_short() {
   # shellcheck disable=SC2046 # one argument per test
-  only ./test/e2e $(cited | grep -vFxf <(printf '%s\n' "${FAILOVER_TESTS[@]}")) TestBadInput
+  only ./test/e2e $(cited | grep -vFxf <(printf '%s\n' "${FAILOVER_TESTS[@]}")) TestBadInput \
+    TestRecreatedGroupWaitsForFencing
   only ./test/e2e/twonode TestSplitInTheMiddle
   only ./test/e2e/stale TestQuorumLostWithoutManager
 }
