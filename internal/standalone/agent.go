@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/proc"
-	"github.com/quorate/quorate/internal/standalone/datadir"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/standalone/objects"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -23,7 +23,7 @@ import (
 
 const (
 	agentDefaults = "/etc/default/quorate-agent"
-	agentStateDir = datadir.AgentStateDir
+	agentStateDir = typespec.AgentStateDir
 	agentRunDir   = "/run/quorate"
 	agentUnit     = "quorate-agent.service"
 	saveTimer     = "quorate-save.timer"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/internal/typespec"
 )
 
 // Root contains a host's own data directory and the mount point of the control plane's disk.
@@ -79,14 +80,11 @@ func (r Root) moveSteps() []func() error {
 	}
 }
 
-// AgentStateDir is the state directory of an installed host's agent.
-const AgentStateDir = "/var/lib/quorate"
-
 // Kept returns the store for the data that has been replaced.
 func (r Root) Kept() kept.Store {
 	store := kept.Store{Dir: r.Path("kept"), Owner: "quorate-system/control-plane"}
 	if r == Default {
-		store.StateDir = AgentStateDir
+		store.StateDir = typespec.AgentStateDir
 	}
 	return store
 }
