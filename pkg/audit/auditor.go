@@ -64,6 +64,7 @@ type Auditor struct {
 type standing struct {
 	first time.Time
 	looks int
+	grace time.Duration
 }
 
 // New returns an auditor that has seen nothing.
@@ -131,6 +132,12 @@ func (a *Auditor) weigh(l *Look, s suspicion) (Finding, bool) {
 		p = &standing{first: l.Ended}
 		a.pending[s.key] = p
 	}
+	// A look reads its sources one after another, so at the end of a long stop it can find the excuse gone and the
+	// resource still there. The shorter grace therefore needs its own looks.
+	if s.grace < p.grace {
+		p.looks = 0
+	}
+	p.grace = s.grace
 	p.looks++
 	if known := a.found[s.key]; known != nil {
 		known.LastSeen, known.Looks = l.Ended, known.Looks+1
