@@ -249,7 +249,8 @@ stage_explore_strength() {
 
 # explore:I:PAIRS runs the Ith half of the schedules with one fault, and then pairs of faults for that long.
 stage_explore() {
-  go_test -run '^TestExplore$' ./test/sim/cluster -explore.stride 2 -explore.offset $(($1 - 1)) -explore.pairs "$2"
+  go_test -run '^TestExplore$' ./test/sim/cluster -sim.keep-going \
+    -explore.stride 2 -explore.offset $(($1 - 1)) -explore.pairs "$2"
 }
 
 # sim-cluster:I runs the Ith block of 2,500 seeds.

@@ -249,3 +249,10 @@ func TestDeclinedHandOverStaysDeclined(t *testing.T) {
 		s.require(s.check.serving("g0") == s.n(3), "O49", "the owner has released a group after it declined")
 	}).test(t)
 }
+
+// A restored group waits until another host has stopped its namesake. Its owner's exclusion would not shorten that.
+func TestNoExclusionWhileANamesakeStops(t *testing.T) {
+	if err := parseSchedule("restore3:4,26").run(); err != nil {
+		t.Error(err)
+	}
+}

@@ -136,6 +136,11 @@ func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.Pee
 	if n == nil || n.Spec.Maintenance || !autonomy.WantsOwner(g) {
 		return false
 	}
+	for id, report := range known.reports {
+		if id != p.ID && showsNamesake(report, g) {
+			return false // the group waits for that stop, with or without this member (O11)
+		}
+	}
 	if holdsUpDecision(o, g, n, p, known.view) {
 		return true
 	}
@@ -162,9 +167,9 @@ func holdsUpDecision(o *snapshot.Objects, g *v1alpha1.ResourceGroup, n *v1alpha1
 		return false
 	}
 	_, answered := snapshot.RollCallAnswer(n.Status.Agent, o.Cluster.Status.RollCall)
-	owesAnswer := !answered && (stale || awaitsRollCall(g)) // O24
-	owesReplay := p.Behind && showsJournal(n)               // J8
-	return owesAnswer || owesReplay || showsNamesake(n, g)  // O11
+	owesAnswer := !answered && (stale || awaitsRollCall(g))             // O24
+	owesReplay := p.Behind && showsJournal(n)                           // J8
+	return owesAnswer || owesReplay || showsNamesake(n.Status.Agent, g) // O11
 }
 
 // outdated reports whether a group is not online, and its assignment is older than a node knows, as after a restore.
@@ -183,8 +188,8 @@ func outdated(o *snapshot.Objects, g *v1alpha1.ResourceGroup) bool {
 	return known > g.Status.Assignment.Epoch && running <= g.Status.Assignment.Epoch
 }
 
-func showsNamesake(n *v1alpha1.Node, g *v1alpha1.ResourceGroup) bool {
-	return n.Status.Agent != nil && slices.ContainsFunc(n.Status.Agent.Groups, func(o v1alpha1.AgentGroup) bool {
+func showsNamesake(agent *v1alpha1.AgentStatus, g *v1alpha1.ResourceGroup) bool {
+	return agent != nil && slices.ContainsFunc(agent.Groups, func(o v1alpha1.AgentGroup) bool {
 		return o.Epoch > 0 && o.Namespace == g.Namespace && o.Name == g.Name && o.UID != g.Identity()
 	})
 }
