@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
@@ -94,5 +95,20 @@ func TestWorkingWatchOutlastsItsRenewal(t *testing.T) {
 				time.Sleep(2 * time.Second)
 			}
 		})
+	}
+}
+
+// A write to another kind leaves the server's cache of this kind behind etcd.
+func TestWatchBeginsAfterUnrelatedWrites(t *testing.T) {
+	c := client(t)
+	group := &v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "watched"}}
+	group.Spec.ClusterName = "main"
+	must(t, c.Create(t.Context(), group))
+	must(t, c.Create(t.Context(), &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "other"}}))
+	w, err := c.Watch(t.Context(), group, "metadata.name=watched")
+	must(t, err)
+	defer w.Stop()
+	if event := <-w.ResultChan(); event.Type != watch.Added {
+		t.Errorf("the watch began with %v", event)
 	}
 }

@@ -15,5 +15,8 @@ func (c *Client) Watch(ctx context.Context, of Object, fieldSelector string) (wa
 	if err != nil {
 		return nil, err
 	}
-	return request.VersionedParams(&metav1.ListOptions{Watch: true, FieldSelector: fieldSelector}, metav1.ParameterCodec).Watch(ctx)
+	// Without a version, the server waits for its cache to reach etcd's revision. With an etcd that sends no progress
+	// on request, such as Debian 12's, that times out.
+	options := &metav1.ListOptions{Watch: true, FieldSelector: fieldSelector, ResourceVersion: "0"}
+	return request.VersionedParams(options, metav1.ParameterCodec).Watch(ctx)
 }
