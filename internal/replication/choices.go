@@ -91,6 +91,8 @@ func (s Set) Loss(i *v1alpha1.ResourceInstance) string {
 		text = "adopts its data, and loses any writes that only other nodes have"
 	case LacksWrites(i): // the gap may begin before OutOfSyncSince
 		text = "loses the writes that are missing from its data, which may have been acknowledged"
+	case i.Reason == v1alpha1.InstanceReasonDiverged: // kept data that was put back is much older than OutOfSyncSince
+		text = "loses all writes that the other copies have taken since they diverged from it, however long ago"
 	case i.OutOfSyncSince != nil:
 		text = "loses the writes acknowledged since " + i.OutOfSyncSince.UTC().Format(time.RFC3339)
 	case i.ManualFailover && i.InSync:
