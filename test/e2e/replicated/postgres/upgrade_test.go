@@ -34,6 +34,8 @@ func TestMajorUpgrade(t *testing.T) {
 		patch(next)
 		s.statusSays("is 18: run kubectl quorate upgrade-database")
 	})
+	// The two versions come from different sources. 15.20 gives columns an option that 18.6 does not know.
+	s.sql(s.primary, "UPDATE pg_attribute SET attoptions = NULL WHERE attoptions IS NOT NULL")
 	t.Log(s.quorate("upgrade-database", pg.Resource, "--accept-data-loss", "--timeout=5m"))
 	s.verify()
 	wantVersion("18")

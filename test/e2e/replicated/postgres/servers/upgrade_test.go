@@ -26,6 +26,10 @@ func (n *node) setVersion(version int32, dir string) {
 
 func (n *node) prepareChange(change restore.Change, phase v1alpha1.RestorePhase, text string) {
 	n.t.Helper()
+	if change == restore.Upgrade {
+		// The two versions come from different sources. 15.20 gives columns an option that 18.6 does not know.
+		n.exec("UPDATE pg_attribute SET attoptions = NULL WHERE attoptions IS NOT NULL")
+	}
 	status := n.prepareRestore(restore.Request{Change: change})
 	if n.t.Log(status.Message); status.Phase != phase || !strings.Contains(status.Message, text) {
 		n.t.Fatalf("got %+v, want %s with %q", status, phase, text)
