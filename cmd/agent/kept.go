@@ -180,11 +180,10 @@ func keptRestoreCommand(flags *keptFlags) *cobra.Command {
 }
 
 func copyKept(cmd *cobra.Command, e keptEntry, to string) error {
-	to, err := filepath.Abs(to)
-	if err != nil {
-		return err
+	if !filepath.IsAbs(to) { // quorate-on-host runs in the host's root directory
+		return fmt.Errorf("--to %q is not an absolute path: give one, such as /var/tmp/rescue", to)
 	}
-	copies, err := e.store.RestoreTo(cmd.Context(), e.ID, to)
+	copies, err := e.store.RestoreTo(cmd.Context(), e.ID, filepath.Clean(to))
 	if err != nil {
 		return err
 	}

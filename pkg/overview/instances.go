@@ -160,6 +160,10 @@ func instanceFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked
 	case i.DataID != "" && (i.Reason == v1alpha1.InstanceReasonDiverged || i.Reason == v1alpha1.InstanceReasonForeignData):
 		// Other instances also have a dataID, such as one with a bad parameter or link. Their data is not the problem.
 		f.Next = discardStep(r, i)
+	case i.Reason == "DataDamaged" && i.DataID != "" && i.Role != v1alpha1.RolePrimary:
+		f.Next = "check the disk of " + i.Node + "; " + discardStep(r, i)
+	case i.Reason == "RepairBlocked", i.Reason == "SpecNotApplied":
+		f.Next = "make the change that the message names; " + f.Next
 	case i.Reason == v1alpha1.InstanceReasonRecordNotStored:
 		f.Next = "check TCP between all nodes on heartbeat.port, and that their state directories are writable; repair the faulty host, or power it off"
 	case i.Reason == v1alpha1.InstanceReasonUnreplicatedData:
@@ -185,7 +189,12 @@ func discardStep(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) string {
 		return fmt.Sprintf("the primary may be the copy that has lost data: compare both, then keep this one with "+
 			"`kubectl quorate promote %s --node %s -n %s`, or replace it with %s", r.Name, i.Node, r.Namespace, command)
 	}
-	return fmt.Sprintf("the data is kept; copy what you need from %s, then discard it with %s", i.Node, command)
+	step := fmt.Sprintf("the data is kept; copy what you need from %s, then discard it with %s", i.Node, command)
+	if i.Reason == v1alpha1.InstanceReasonDiverged && r.Spec.PostgreSQL != nil {
+		step += fmt.Sprintf("; to return to this copy instead, see `kubectl quorate promote %s --node %s -n %s`",
+			r.Name, i.Node, r.Namespace)
+	}
+	return step
 }
 
 // InstanceNote describes the progress or the problem of an instance; it is empty for one that is simply in sync.

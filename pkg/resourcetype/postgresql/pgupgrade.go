@@ -42,6 +42,8 @@ const initdbQuery = `SELECT pg_encoding_to_char(encoding), datcollate, datctype,
 var (
 	// passedStep is a line of pg_upgrade that explains no failure.
 	passedStep = regexp.MustCompile(`(?m)^(.* ok|-+|Performing .*|Failure, exiting| *"?/.*)$`)
+	// initdbAdvice is about the staged database, which is created again at each attempt.
+	initdbAdvice = regexp.MustCompile(`If pg_upgrade fails after this point.*? continuing\. ?`)
 	// fileAdvice points to files that are deleted. upgradeFindings takes its place.
 	fileAdvice  = regexp.MustCompile(` ?(\*failure\* )?(Consult the last few lines|A list of ).*`)
 	loggedCause = regexp.MustCompile(`(?m)(ERROR|FATAL): .*|unrecognized configuration parameter \S+`)
@@ -98,6 +100,7 @@ func (j *restoreJob) runUpgrade(ctx context.Context, onOutput func(string), flag
 	if _, failed := errors.AsType[*toolError](err); failed {
 		text := strings.Join(strings.Fields(passedStep.ReplaceAllString(output, "")), " ")
 		text = fileAdvice.ReplaceAllString(text, "")
+		text = initdbAdvice.ReplaceAllString(text, "")
 		err = fmt.Errorf("pg_upgrade failed: %.550s %s", text, s.upgradeFindings())
 	}
 	return errors.Join(err, s.job().Forget())

@@ -46,6 +46,7 @@ func (s *server) acceptPrograms(ctx context.Context) error {
 			return fmt.Errorf("checking postgreSQL.binDirectory: %w", err)
 		}
 		if !strings.Contains(output, fmt.Sprintf("(PostgreSQL) %d", wanted.Version)) {
+			output = strings.TrimSpace(output)
 			return fmt.Errorf("%s has %.80q, not version %d: correct postgreSQL.binDirectory", wanted.Directory, output, wanted.Version)
 		}
 	}

@@ -169,7 +169,7 @@ func (i *instance) applyRestore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := i.installRestore(ctx, beforeRestore, notes{Archived: start, Restore: status.ID}); err != nil {
+	if err := i.installRestore(ctx, i.beforeRestore(), notes{Archived: start, Restore: status.ID}); err != nil {
 		return err
 	}
 	job.report(v1alpha1.RestoreApplied, status.Message)
@@ -186,11 +186,14 @@ func (i *instance) installRestore(ctx context.Context, replaced kept.Request, fr
 }
 
 // beforeRestore never expires: no verification can show that the writes after the target time are unwanted.
-var beforeRestore = kept.Request{Reason: "before a restore or a change of version", Hold: true}
+func (s *server) beforeRestore() kept.Request {
+	reason := fmt.Sprintf("version %d, before a restore or a change of version", s.spec.Version)
+	return kept.Request{Reason: reason, Hold: true}
+}
 
 // followRestore replaces a standby's data with that of a restored primary.
 func (i *instance) followRestore(ctx context.Context, state resourcetype.InstanceState, src *source) (resourcetype.InstanceState, error) {
-	if err := i.vacate(ctx, beforeRestore); err != nil {
+	if err := i.vacate(ctx, i.beforeRestore()); err != nil {
 		return state, err
 	}
 	return i.beginCopyJob(state, src, repair{why: "the primary was restored or upgraded"})

@@ -133,6 +133,7 @@ func (i *instance) finishVerification(err error) {
 	}
 	i.notes.update(i.server, func(n *notes) { n.Damage = damage })
 	if job.requested {
+		i.inst.Log.Info("Finished the requested verification", "passed", found == nil)
 		_ = os.Remove(i.workPath(verifyMark)) // at worst, it requests another one
 	}
 }

@@ -37,7 +37,7 @@ func UpgradeDatabase(
 		p.args += " --rollback"
 		p.Note = "the database runs until the kept data is copied; its group then starts on " + node
 		p.Loses = []string{"rolling back " + t.name() + " undoes all commits since its upgrade"}
-		done = "Set postgreSQL.version back, and take a new base backup."
+		done = "Set postgreSQL.version and any binDirectory back, and take a new base backup."
 	}
 	t.requestRestore(p, wanted, user, done, now)
 	return p, nil
