@@ -79,7 +79,9 @@ func (m *memory) describeCopy(s *server, w *walFiles, end timeline.LSN) lineage.
 		own.Stored = m.ledger.read(s).Stored
 	}
 	own.Unmanaged = noted.Unmanaged || !s.running() && m.ranUnmanaged(s)
-	lostHistory := w.control.timeline > w.history.Timeline
+	// pg_resetwal continues the last checkpoint's timeline, even if a promotion has left that since.
+	leftHistory := w.control.timeline < w.history.TimelineAt(w.control.checkpoint)
+	lostHistory := leftHistory || w.control.timeline > w.history.Timeline
 	own.Broken = lostHistory || w.resetSince(own.Stored) || w.resetSince(own.Acknowledged) || s.wasPutBack()
 	return own
 }

@@ -172,12 +172,14 @@ func (w *walFiles) end(replayed timeline.LSN) wal.Extent {
 	return w.scan(from, timeline.Forever)
 }
 
-// continuesAfter reports whether the data has a complete record that begins at fork or later, even behind damaged ones.
+// continuesAfter reports whether the data has a complete record that ends after fork, even behind damaged ones.
 func (w *walFiles) continuesAfter(fork, replayed timeline.LSN) bool {
 	if w.control.checkpoint >= fork || replayed > fork { // the segment with the fork may be recycled
 		return true
 	}
-	return w.scan(fork, fork+1).End > fork
+	// If the other log has different records before the fork, the fork can be in the middle of one of these.
+	before := max(w.segmentStart(fork-1)+tailLength, fork-fork%wal.PageSize) - tailLength
+	return w.scan(fork, fork+1).End > fork || w.scan(before, fork+1).End > fork
 }
 
 // wouldErase reports whether writing data would change any byte that is not zero and may be WAL.

@@ -42,11 +42,16 @@ func TestGeneratedFaults(t *testing.T) {
 	t.Parallel()
 	first := setting(t, "QUORATE_FAULT_SEED", 1)
 	for n := range setting(t, "QUORATE_FAULT_CASES", 4) {
-		t.Run(strconv.Itoa(first+n), func(t *testing.T) {
-			s := &scenario{T: t, random: rand.New(rand.NewPCG(uint64(first+n), 1)), acknowledged: map[string]bool{}}
-			s.run()
-		})
+		t.Run(strconv.Itoa(first+n), func(t *testing.T) { runGenerated(t, uint64(first+n)) })
 	}
+}
+
+func TestResetBeforeThePromotionsCheckpoint(t *testing.T) { runGenerated(t, 262) }
+func TestForkInTheMiddleOfARecord(t *testing.T)           { runGenerated(t, 307) }
+
+func runGenerated(t *testing.T, seed uint64) {
+	s := &scenario{T: t, random: rand.New(rand.NewPCG(seed, 1)), acknowledged: map[string]bool{}}
+	s.run()
 }
 
 // scenario plays the cluster, a client, and an operator who reinitializes every copy that asks for a decision.
