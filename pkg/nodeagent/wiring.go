@@ -93,7 +93,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 		Clock: systemClock{}, Membership: a.member, Lease: a.lease, Guardian: guardian, Monitor: &a.monitor, Enroller: a.enroller,
 		Assignments: &a.gate, Observer: &groupsObserver{a: a}, SendHandOver: handOvers.Send, Linked: a.links.Linked,
 		Objects: a.cachedObjects, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: resetHost,
-		Unfenced: a.fencer.Unfenced,
+		Unfenced: a.fencer.Unfenced, OnEditApplied: a.publisher.ResourceChanged,
 	})
 	a.initBlackout(now)
 	a.initCheckpoints(now)

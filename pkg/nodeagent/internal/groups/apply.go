@@ -176,7 +176,19 @@ func (rec *Reconciler) apply(d monitor.GroupDesired, key kube.Key, generations m
 		Key: key, Epoch: d.Epoch, Run: d.Run, Digest: content, Desired: d, Generations: generations,
 	}
 	rec.shared.mu.Unlock()
+	rec.announceEdits(&d, before.Generations, generations)
 	return nil
+}
+
+// announceEdits has observedGeneration published. An edit that needs no restart changes nothing in the monitor's report.
+func (rec *Reconciler) announceEdits(d *monitor.GroupDesired, before, after map[string]int64) {
+	for i := range d.Resources {
+		r := d.Resources[i].Resource
+		edited := before[r.UID] != 0 && before[r.UID] != after[r.UID]
+		if edited && rec.cfg.OnEditApplied != nil {
+			rec.cfg.OnEditApplied(kube.Key{Namespace: d.Group.Namespace, Name: r.Name})
+		}
+	}
 }
 
 // forgetOthers stops groups of that name with another uid: the object is gone, or was made again. The server is asked first, since

@@ -8,6 +8,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
@@ -39,6 +40,8 @@ type Config struct {
 	JournalAnnounced func() bool
 	// Proofs returns the node generations whose hosts were powered off, or confirmed to be off.
 	Proofs func(context.Context) (fenced, confirmed map[model.Member]bool, err error)
+	// OnEditApplied is called for each resource whose new generation the monitor has taken. It may be nil.
+	OnEditApplied func(kube.Key)
 	// Unfenced returns the lost hosts that block resources in any group, and their settings (O66). nil means none.
 	Unfenced func(off []model.Member) ([]lifecycle.UnfencedHost, []state.NodeSettings, error)
 	// SendHandOver queues a message for ReceiveHandOver on another node, and must not block. nil leaves all moves to the manager.
