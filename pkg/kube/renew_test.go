@@ -104,7 +104,8 @@ func TestWatchBeginsAfterUnrelatedWrites(t *testing.T) {
 	group := &v1alpha1.ResourceGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "watched"}}
 	group.Spec.ClusterName = "main"
 	must(t, c.Create(t.Context(), group))
-	must(t, c.Create(t.Context(), &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "other"}}))
+	other := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "other"}}
+	must(t, c.Create(t.Context(), other))
 	w, err := c.Watch(t.Context(), group, "metadata.name=watched")
 	must(t, err)
 	defer w.Stop()

@@ -36,9 +36,8 @@ func failuresLeftByDisks(o *snapshot.Objects, view *model.View) int32 {
 // mayAwaitRecord reports whether the votes may be changing. Quorum then also needs a majority under the tentative
 // record, which no status shows. A record has the number of its view, so none is newer than one of the present view.
 func mayAwaitRecord(o *snapshot.Objects, view *model.View, votes Votes) bool {
-	dynamic := o.Quorum == nil || o.Quorum.Spec.DynamicVotes == nil || *o.Quorum.Spec.DynamicVotes
 	changesVote := func(n *v1alpha1.Node) bool {
 		return snapshot.MayVote(n) != votes.record.HasVoter(model.NodeID(n.Status.ID))
 	}
-	return view.ID.Number > votes.record.Number && (dynamic || slices.ContainsFunc(o.Nodes, changesVote))
+	return view.ID.Number > votes.record.Number && (dynamicVotes(o) || slices.ContainsFunc(o.Nodes, changesVote))
 }

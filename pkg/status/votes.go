@@ -92,7 +92,7 @@ func failuresLeft(o *snapshot.Objects, view *model.View) int32 {
 		return 0
 	case votes.record.WitnessOnly:
 		return max(0, int32(len(view.Members))-1)
-	case o.Quorum == nil || o.Quorum.Spec.DynamicVotes == nil || *o.Quorum.Spec.DynamicVotes:
+	case dynamicVotes(o):
 		last := int32(2)
 		if votes.WitnessHeld {
 			last = 1
@@ -104,4 +104,8 @@ func failuresLeft(o *snapshot.Objects, view *model.View) int32 {
 		return max(0, int32(len(voting))-last)
 	}
 	return max(0, votes.Present-votes.Required)
+}
+
+func dynamicVotes(o *snapshot.Objects) bool {
+	return o.Quorum == nil || o.Quorum.Spec.DynamicVotes == nil || *o.Quorum.Spec.DynamicVotes
 }

@@ -23,7 +23,9 @@ func TestRecreatedGroupWaitsForFencing(t *testing.T) {
 	c.Patch(c.Node("node-b"),
 		`{"spec":{"fencing":[{"level":1,"driver":"fence_lab","parameters":[{"name":"plug","value":"node-b"}]}]}}`)
 	c.Defer(func(c *e2etest.Test) { c.Patch(c.Node("node-b"), `{"spec":{"fencing":null}}`) })
-	waits := func(r *v1alpha1.Resource) bool { return r.Status.Node == "node-b" && r.Status.Reason == "WaitingForProof" }
+	waits := func(r *v1alpha1.Resource) bool {
+		return r.Status.Node == "node-b" && r.Status.Reason == "WaitingForProof"
+	}
 
 	c.Must(c.Freeze(c.Ctx, "node-c"))
 	c.AwaitResource("lonely-app", "it waits on node-b", waits)
@@ -38,7 +40,7 @@ func TestRecreatedGroupWaitsForFencing(t *testing.T) {
 	c.Host("node-b").Run("! pgrep -f '^/usr/bin/sleep 86400'")
 
 	c.PowerCut("node-c")
-	c.Host("node-a").Run("/opt/quorate/bin/quorate-agent fence confirm --node node-c --generation last --reason unplugged")
+	c.Host("node-a").Run("/opt/quorate/bin/quorate-agent fence confirm --node node-c --generation last --reason off")
 	c.AwaitOnline("lonely", "node-b")
 	c.Rejoin("node-c")
 }

@@ -100,7 +100,7 @@ func (j *restoreJob) prepareRollback(ctx context.Context) error {
 	data := j.live.spec.DataDirectory
 	at := slices.IndexFunc(entries, func(e kept.Entry) bool { return e.Key == upgradeKey && e.State == kept.Complete })
 	if at < 0 {
-		return errors.New("this node keeps no data from before an upgrade: if another node has run one, name it with --node")
+		return errors.New("this node keeps no data from before an upgrade: if another ran one, name it with --node")
 	}
 	old := locationOf(entries[at], data)
 	version, volumes := versionIn(old), linkedVolumes(old)

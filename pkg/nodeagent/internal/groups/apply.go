@@ -180,7 +180,7 @@ func (rec *Reconciler) apply(d monitor.GroupDesired, key kube.Key, generations m
 	return nil
 }
 
-// announceEdits has observedGeneration published. An edit that needs no restart changes nothing in the monitor's report.
+// announceEdits has observedGeneration published. An edit without a restart causes no report from the monitor.
 func (rec *Reconciler) announceEdits(d *monitor.GroupDesired, before, after map[string]int64) {
 	for i := range d.Resources {
 		r := d.Resources[i].Resource

@@ -1,6 +1,6 @@
 // Package forks handles the files of unlogged relations. PostgreSQL recognizes such a relation by its init fork: recovery begins by
-// deleting the other forks, and ends by copying the init fork to the main one (reinit.c). The user postgres controls the data
-// directory, so the only links that are followed are those to that user's tablespaces.
+// deleting the other forks, and ends by copying the init fork to the main one (reinit.c). The user postgres controls
+// the data directory, so the only links that are followed are those to that user's tablespaces.
 package forks
 
 import (

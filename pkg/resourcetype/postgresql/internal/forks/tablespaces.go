@@ -32,8 +32,7 @@ func (d database) savedAt(store, name string) (dir int, path string) {
 	return unix.AT_FDCWD, filepath.Join(store, d.linkPrefix()+name)
 }
 
-// Release deletes the links that Save has created. Those in a tablespace that it cannot reach only take up space, and
-// a later call deletes them.
+// Release deletes the links that Save has created. Those in a tablespace that it cannot reach only take up space.
 func Release(data, store string) error {
 	_ = eachDatabase(data, func(d database) (err error) {
 		for _, name := range d.names {
@@ -47,7 +46,10 @@ func Release(data, store string) error {
 }
 
 func eachInTablespaces(data *os.Root, f func(database) error) error {
-	err := visit(data, tablespaceDir, func(links database) (err error) {
+	if _, err := data.Stat(tablespaceDir); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return visit(data, tablespaceDir, func(links database) (err error) {
 		for _, oid := range links.names {
 			if isNumber(oid) {
 				err = errors.Join(err, eachInTablespace(data, oid, f))
@@ -55,10 +57,6 @@ func eachInTablespaces(data *os.Root, f func(database) error) error {
 		}
 		return err
 	})
-	if _, statErr := data.Stat(tablespaceDir); errors.Is(statErr, fs.ErrNotExist) {
-		return nil
-	}
-	return err
 }
 
 // eachInTablespace skips a volume that is not in its place. No server is started without it.

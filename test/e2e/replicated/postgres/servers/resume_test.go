@@ -42,8 +42,8 @@ func playEarlierAgent(t *testing.T) {
 	must(t, json.Unmarshal([]byte(input), &agent))
 	goal := resourcetype.Goal{
 		Peers: agent.Peers, Primary: agent.Primary, PrepareRestore: agent.PrepareRestore, Create: agent.Create, MayRewind: true,
-		AgentStateDir: agent.AgentStateDir,
-		StateDir:      agent.StateDir, Wake: func() {}, Call: func(context.Context, string, []byte) ([]byte, error) { return agent.Description, nil },
+		AgentStateDir: agent.AgentStateDir, StateDir: agent.StateDir, Wake: func() {},
+		Call: func(context.Context, string, []byte) ([]byte, error) { return agent.Description, nil },
 	}
 	kind := postgresql.New()
 	if agent.Create {
