@@ -40,7 +40,8 @@ func TestKeptCommand(t *testing.T) {
 	run("lst", "error: unknown command")
 	run("restore", "error: name one id")
 	run("restore ../..", "error: this host keeps nothing")
-	run("restore "+entry.ID+" --to=", "exists: name a new path")
+	run("restore "+entry.ID+" --to=", "is not an absolute path")
+	run("restore "+entry.ID+" --to "+path, "exists: name a new path")
 	run("restore "+entry.ID+" --to "+path+"2", "Copied")
 	run("restore "+entry.ID, "Kept the present data")
 	for _, name := range []string{path, path + "2"} {
