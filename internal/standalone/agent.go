@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/proc"
-	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/standalone/objects"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
