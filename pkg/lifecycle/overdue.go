@@ -35,11 +35,21 @@ func (m *Machine) fenceAt(r *resource) (time.Duration, bool) {
 	return at, at < forever
 }
 
+// fenceLikelyAt is when a stuck resource is reason enough to drain the host (O67). The next attempt to stop it often
+// succeeds, and a drain interrupts every other group. Most of the time until the reset is left for the drain.
+func (r *resource) fenceLikelyAt(fenceAt time.Duration) time.Duration {
+	since := r.stuckSince()
+	return since + min((fenceAt-since)/3, terminateTimeout)
+}
+
 // reportStuck tells what does not stop, and what of it has not stopped by its bound.
 func (m *Machine) reportStuck(report *Report, r *resource) {
 	at, fences := m.fenceAt(r)
 	if r.stuck != "" || fences {
 		report.Stuck = append(report.Stuck, fmt.Sprintf("%s: %s", r.spec.Name, r.whyStuck()))
+	}
+	if fences && m.now >= r.fenceLikelyAt(at) {
+		report.FenceLikely = true
 	}
 	switch {
 	case !fences:

@@ -26,6 +26,10 @@ func TestOverdueStop(t *testing.T) {
 		if r.FenceAt < w.now+4*time.Minute || r.FenceAt > w.now+5*time.Minute || len(r.Overdue) != 0 {
 			w.failf("after a second: fence at %s, overdue %v", r.FenceAt, r.Overdue)
 		}
+		w.run(10 * time.Second)
+		if later := w.m.Report(); r.FenceLikely || !later.FenceLikely {
+			w.failf("O67: a reset is likely after 1 s: %v, after 11 s: %v", r.FenceLikely, later.FenceLikely)
+		}
 		w.run(time.Minute)
 		w.restart()
 		w.run(r.FenceAt - w.now - time.Second)

@@ -295,6 +295,7 @@ func (m *Machine) plan() {
 		}
 		if at, fences := m.fenceAt(r); fences {
 			m.at(at)
+			m.at(r.fenceLikelyAt(at))
 		}
 		m.at(r.RestartAt)
 		m.at(r.retryAt)

@@ -396,4 +396,6 @@ type Report struct {
 	Overdue   []Overdue
 	State     model.GroupState
 	Resources []ResourceReport
+	// FenceLikely says that something has been stuck for so long that the host should prepare for FenceAt (O67).
+	FenceLikely bool
 }

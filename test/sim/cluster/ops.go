@@ -34,12 +34,16 @@ func (g *group) launch(act lifecycle.Action) {
 		g: g, spec: g.spec(act.UID), epoch: g.machine.Epoch(), life: g.agent.facts.Self.Generation,
 		unfinished: g.agent.node.records[g.uid].resources[act.UID].Phase == lifecycle.PhaseOnlining,
 	}
+	began := g.agent.node.now()
 	t := g.agent.spawn(func(t *thread) {
 		o.thread = t
 		result := lifecycle.Result{UID: act.UID, Serial: act.Serial}
 		err := o.run(act, &result)
 		if t.killed {
 			return
+		}
+		if timeout := o.spec.Timing.Pending; timeout > 0 && g.agent.node.now()-began >= timeout {
+			g.noteFailure() // a success after pendingTimeout comes too late
 		}
 		g.agent.after(10*time.Microsecond, func() { g.finish(act, result, err) })
 	})

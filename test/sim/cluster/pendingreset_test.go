@@ -11,11 +11,12 @@ import (
 )
 
 // announceReset reports a failed stop on the node, as its monitor would.
-func (s *stage) announceReset(n *node, canReset bool) {
+func (s *stage) announceReset(n *node, canReset, lasts bool) {
 	n.agent.stuck = agentsim.NewStuckWatcher(agentsim.StuckConfig{Problems: n.agent.problems, CanReset: canReset})
 	var report monitor.GroupReport
 	report.Stuck = []string{"other: a forced stop has failed"}
 	report.FenceAt = forGood
+	report.FenceLikely = lasts
 	n.agent.stuck.Observe(&report)
 }
 
@@ -28,14 +29,17 @@ func TestHostDueForResetIsDrained(t *testing.T) {
 				r.Generation++
 			})
 			pinned := s.n(3).runs("g1-app")
-			s.announceReset(s.n(3), false)
+			s.announceReset(s.n(3), false, true)
 			s.pass(3 * time.Second)
 			s.require(s.n(3).runs("g0-app") != nil, "O67", "a host that cannot reset itself was drained")
+			s.announceReset(s.n(3), true, false)
+			s.pass(3 * time.Second)
+			s.require(s.n(3).runs("g0-app") != nil, "O67", "one failed attempt to stop has drained the host")
 			if withoutAPI {
 				apiDown(s.Cluster, Fault{For: forGood})
 				s.pass(3 * time.Second)
 			}
-			s.announceReset(s.n(3), true)
+			s.announceReset(s.n(3), true, true)
 			s.await("g0 on n2", func() bool { return s.n(2).runs("g0-app") != nil })
 			s.pass(3 * time.Second)
 			s.require(s.n(3).runs("g1-app") == pinned, "O67", "a group without another node was stopped")

@@ -33,17 +33,30 @@ type stopCauses struct {
 	unequalAt time.Duration
 	// failedAt is when an operation or a health check of a group last failed on a node.
 	failedAt map[ended]time.Duration
+	// resetDueAt is when each node last announced a reset.
+	resetDueAt map[model.NodeID]time.Duration
 	// ready has the hand-overs for which the successor was ready.
 	ready map[groupEpoch]bool
 }
 
 func newStopCauses() stopCauses {
-	return stopCauses{downAt: map[string]time.Duration{}, failedAt: map[ended]time.Duration{}, ready: map[groupEpoch]bool{}}
+	return stopCauses{
+		downAt:     map[string]time.Duration{},
+		failedAt:   map[ended]time.Duration{},
+		resetDueAt: map[model.NodeID]time.Duration{},
+		ready:      map[groupEpoch]bool{},
+	}
 }
 
 func (g *group) noteFailure() {
 	n := g.agent.node
 	n.c.check.causes.failedAt[ended{n.id, g.name}] = n.c.Now()
+}
+
+func (k *checker) noteResetDue(a *agent) {
+	if snapshot.HasProblem(&v1alpha1.AgentStatus{Problems: a.problems.List()}, snapshot.ProblemResetPending) {
+		k.causes.resetDueAt[a.node.id] = k.c.Now()
+	}
 }
 
 func (k *checker) within(d, at time.Duration) bool { return at > 0 && k.c.Now()-at <= d }
@@ -177,9 +190,8 @@ func (k *checker) justifies(reason model.Reason, g *v1alpha1.ResourceGroup, owne
 	case model.ReasonMove, model.ReasonDrain, model.ReasonDesiredOffline, model.ReasonDeleted, model.ReasonNotPossibleOwner:
 		return true // only an operator's edit causes these
 	case model.ReasonResetPending:
-		return slices.ContainsFunc(owner.agent.problems.List(), func(p v1alpha1.AgentProblem) bool {
-			return p.Reason == snapshot.ProblemResetPending
-		})
+		k.noteResetDue(owner.agent)
+		return k.within(newsDelay, k.causes.resetDueAt[owner.id])
 	case model.ReasonAffinity:
 		return len(g.Spec.Affinity) > 0
 	case model.ReasonFailback:

@@ -82,6 +82,7 @@ func (a *agent) membershipChanged() {
 
 func (a *agent) groupReported(r monitor.GroupReport) {
 	a.publisher.GroupReported(r)
+	a.node.c.check.noteResetDue(a) // before this report can end it
 	a.stuck.Observe(&r)
 	if r.Gone || r.Running == 0 {
 		a.reconciler.WakeUp()

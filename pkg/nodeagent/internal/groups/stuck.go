@@ -36,6 +36,8 @@ type StuckWatcher struct {
 	// told are the problems, ordered says that the reset was called for, by group uid.
 	told    map[string][]v1alpha1.AgentProblem
 	ordered map[string]bool
+	// likely has the groups for which the host is drained.
+	likely map[string]bool
 }
 
 // NewStuckWatcher returns a watcher that has seen no reports.
@@ -47,6 +49,11 @@ func (w *StuckWatcher) Observe(r *monitor.GroupReport) {
 	w.mu.Lock()
 	if w.told == nil {
 		w.told, w.ordered = map[string][]v1alpha1.AgentProblem{}, map[string]bool{}
+		w.likely = map[string]bool{}
+	}
+	delete(w.likely, r.Group.UID)
+	if r.FenceLikely || len(left) > 0 {
+		w.likely[r.Group.UID] = true
 	}
 	order := len(left) > 0 && !w.ordered[r.Group.UID]
 	w.ordered[r.Group.UID], w.told[r.Group.UID] = len(left) > 0, list
@@ -58,7 +65,7 @@ func (w *StuckWatcher) Observe(r *monitor.GroupReport) {
 	for _, uid := range slices.Sorted(maps.Keys(w.told)) {
 		all = append(all, w.told[uid]...)
 	}
-	if len(all) > 0 && w.cfg.CanReset {
+	if len(w.likely) > 0 && w.cfg.CanReset {
 		all = append(all, v1alpha1.AgentProblem{
 			Reason:  snapshot.ProblemResetPending,
 			Message: "the host is due for a reset, so each group that can run on another node moves there",
