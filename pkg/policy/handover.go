@@ -44,11 +44,14 @@ func (p *planner) continueHandOver(g *groupState) {
 	switch {
 	case !p.alive(next) && p.mayStay(g, *former) && enforced(RuleStay):
 		p.undoHandOver(g, &p.nodes[p.byID[former.ID]])
+	case !p.alive(next) && p.awaitsOwner(g, false) && enforced(RuleStay):
+		why := next.Node + " has left the view; waiting for " + former.Node + " to end the hand-over"
+		p.note(g.Key, model.ReasonWaitingForStop, why)
 	case !exists || !p.alive(next) || p.proven(g.Group, next):
 		p.cancelHandOver(g, next.Node+" has left the view or given the group up")
 	case p.proven(g.Group, *former):
 		p.confirmHandOver(g, &p.nodes[target])
-	case p.awaitsOwner(g, &p.nodes[target]):
+	case p.awaitsOwner(g, !p.nodes[target].Connected):
 		p.note(g.Key, model.ReasonWaitingForStop, p.stoppingText(g, former))
 	case g.Move != nil:
 		p.cancelHandOver(g, "an operator requested another move")
@@ -63,14 +66,14 @@ func (p *planner) continueHandOver(g *groupState) {
 
 // awaitsOwner reports whether a cancellation must wait until the owner has released the group or declined. It would stop
 // the group, and then need an answer from a successor that may not be listening.
-func (p *planner) awaitsOwner(g *groupState, target *nodeState) bool {
+func (p *planner) awaitsOwner(g *groupState, successorCutOff bool) bool {
 	former := g.Assignment.Unproven[0]
 	i, exists := p.byID[former.ID]
 	mayDecline := exists && p.alive(former) && p.nodes[i].Connected
 	stopping := slices.ContainsFunc(g.Reports, func(r model.OwnerReport) bool {
 		return r.ID == former.ID && r.Floor >= g.Assignment.Epoch
 	})
-	return mayDecline && (!stopping || !target.Connected)
+	return mayDecline && (!stopping || successorCutOff)
 }
 
 // declined reports whether a report shows that the owner has declined the hand-over (O49).

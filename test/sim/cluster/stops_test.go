@@ -256,3 +256,26 @@ func TestNoExclusionWhileANamesakeStops(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A host that has missed a failover takes the group for down. That must not cost its new owner, whose disk hangs.
+func TestNoExclusionOnOutdatedObjects(t *testing.T) {
+	for name, schedule := range map[string]string{
+		"stalled watch": "busy-replay3:76,5,18,12",
+		"no API access": "busy-failover3:9,21,16,12",
+	} {
+		if err := parseSchedule(schedule).run(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestDrainedOwnerKeepsGroupForLostSuccessor(t *testing.T) {
+	spreadOut(onePerHost(2, false), func(s *stage) {
+		s.inject("powerout", s.n(2))
+		availability(s.Cluster, Fault{Node: 1, For: forGood}, v1alpha1.AvailabilityDrained)
+		before := s.n(1).runs("g0-app")
+		s.pass(30 * time.Second)
+		s.require(s.n(1).runs("g0-app") == before, "O49", "the group has stopped although no host can take it")
+		s.require(s.api.group("g0").Status.Assignment.Node == "n1", "O49", "the hand-over has not ended")
+	}).test(t)
+}

@@ -61,7 +61,7 @@ func (j *Journal) whoShouldLeave(ctx context.Context, s *state.Snapshot, awaited
 			known.reports[id] = report.Agent
 		}
 	}
-	down := known.down()
+	down := j.confirmedDown(ctx, s, known)
 	helps := func(leaving ...model.NodeID) bool {
 		return j.loop.machine.HoldsRequest() || known.gain(down, leaving...) > 0 || known.requestWaits(leaving...)
 	}

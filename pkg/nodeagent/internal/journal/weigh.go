@@ -7,8 +7,10 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -44,9 +46,10 @@ func (j *Journal) Weigh(ctx context.Context) time.Duration {
 	}
 	known, own := j.situation(ctx, s)
 	if known == nil {
+		j.cfg.OnWait.Report("served groups", membership.Wait{Serving: judgedByOthers(s)})
 		return weighInterval
 	}
-	down := known.down()
+	down := j.confirmedDown(ctx, s, known)
 	served := groupSet{}
 	for _, g := range known.objects.Groups {
 		switch here, _ := known.reportOf(s.Self.ID, g); {
@@ -60,7 +63,7 @@ func (j *Journal) Weigh(ctx context.Context) time.Duration {
 	}
 	j.cfg.OnWait.Report("served groups", membership.Wait{
 		Indispensable: len(served) > 0 && enforced(ruleCost) && j.indispensable(s, known, served, down),
-		Serving:       worthKeeping(known, down),
+		Serving:       append(worthKeeping(known, down), judgedByOthers(s)...),
 	})
 	return weighInterval
 }
@@ -95,6 +98,42 @@ func worthKeeping(known *situation, down groupSet) []model.NodeID {
 		}
 	}
 	return serving
+}
+
+// judgedByOthers returns the members whose exclusion a node without API access leaves to a peer that has it.
+// This node's objects may lack the last failovers.
+func judgedByOthers(s *state.Snapshot) (ids []model.NodeID) {
+	for _, m := range s.Proposal {
+		canJudge := func(p membership.PeerStatus) bool { return p.ID != m.ID && p.ReachesAPI && !p.Silent && !p.Behind }
+		if !s.ReachesAPI && slices.ContainsFunc(s.Peers, canJudge) {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+// confirmedDown returns the groups that are down, except those that only seem so because a watch has stalled.
+func (j *Journal) confirmedDown(ctx context.Context, s *state.Snapshot, known *situation) groupSet {
+	down := known.down()
+	if !s.ReachesAPI {
+		return down
+	}
+	ctx, cancel := context.WithTimeout(ctx, apicache.DirectTimeout)
+	defer cancel()
+	for _, g := range known.objects.Groups {
+		if !down[g.Identity()] {
+			continue
+		}
+		var current v1alpha1.ResourceGroup
+		if err := j.cfg.Server.Get(ctx, kube.KeyOf(g), &current); err != nil {
+			break
+		}
+		newer := replica.EpochOf(&current) > replica.EpochOf(g)
+		if newer && len(known.holders(&current)) > 0 {
+			delete(down, g.Identity())
+		}
+	}
+	return down
 }
 
 // situation gathers what this node knows, and also returns its own report. Both are nil if it has no objects or no
