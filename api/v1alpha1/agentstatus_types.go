@@ -41,7 +41,7 @@ type AgentStatus struct {
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Incarnation int64 `json:"incarnation,omitempty"`
-	// rollCall is TOKEN/VIEW: the last status.rollCall of the Cluster that the agent has seen with quorum, and its view number then.
+	// rollCall begins with TOKEN/VIEW: the Cluster's last status.rollCall that the agent saw with quorum, and its view.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	RollCall string `json:"rollCall,omitempty"`

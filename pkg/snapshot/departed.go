@@ -23,7 +23,7 @@ func Told(r *v1alpha1.Resource, departed []v1alpha1.DepartedResource) bool {
 // NoteDeparted returns the group's list of departed resources: those on their way are added, those that are back are left out. The oldest
 // of those that have arrived elsewhere make room: a node's view of them is not that old.
 func NoteDeparted(before []v1alpha1.DepartedResource, leaving, present []*v1alpha1.Resource) []v1alpha1.DepartedResource {
-	if len(before) == 0 && len(leaving) == 0 {
+	if len(before) == 0 && len(leaving) == 0 && !slices.ContainsFunc(present, returned) {
 		return before
 	}
 	var list []v1alpha1.DepartedResource
@@ -31,6 +31,11 @@ func NoteDeparted(before []v1alpha1.DepartedResource, leaving, present []*v1alph
 		is := func(r *v1alpha1.Resource) bool { return r.Identity() == d.UID }
 		if !slices.ContainsFunc(leaving, is) && !slices.ContainsFunc(present, is) {
 			list = append(list, d)
+		}
+	}
+	for _, r := range present {
+		if returned(r) { // listed with the generation that the restore has erased
+			list = append(list, v1alpha1.DepartedResource{UID: r.Identity(), Generation: r.Generation + 1})
 		}
 	}
 	if len(leaving) > v1alpha1.MaxDeparted {
@@ -41,6 +46,12 @@ func NoteDeparted(before []v1alpha1.DepartedResource, leaving, present []*v1alph
 		list = append(list, v1alpha1.DepartedResource{UID: r.Identity(), Generation: r.Generation})
 	}
 	return list
+}
+
+// returned reports whether another group holds the resource although no edit explains that, as after a restore.
+// An owner of its own group may have missed the holder's report (O47).
+func returned(r *v1alpha1.Resource) bool {
+	return HeldByOther(r) && r.Status.ObservedGeneration >= r.Generation
 }
 
 // Leaving has the resources that were moved and that no owner of their new group has had yet, by their old group.
@@ -65,7 +76,7 @@ func newlyDeparted(g *v1alpha1.ResourceGroup, leaving []*v1alpha1.Resource) stri
 		return ""
 	}
 	for _, r := range leaving[:min(len(leaving), v1alpha1.MaxDeparted)] {
-		if !slices.ContainsFunc(g.Status.Departed, func(d v1alpha1.DepartedResource) bool { return d.UID == r.Identity() }) {
+		if !Told(r, g.Status.Departed) { // also after a change of its destination
 			return r.Name
 		}
 	}

@@ -25,7 +25,7 @@ type AgentStatusApplyConfiguration struct {
 	Generation *int64 `json:"generation,omitempty"`
 	// incarnation identifies the agent process in heartbeats. It increases each time the agent starts.
 	Incarnation *int64 `json:"incarnation,omitempty"`
-	// rollCall is TOKEN/VIEW: the last status.rollCall of the Cluster that the agent has seen with quorum, and its view number then.
+	// rollCall begins with TOKEN/VIEW: the Cluster's last status.rollCall that the agent saw with quorum, and its view.
 	RollCall *string `json:"rollCall,omitempty"`
 	// recordNumber is the number of the vote record that the agent has persisted; 0 for none.
 	RecordNumber *int64 `json:"recordNumber,omitempty"`

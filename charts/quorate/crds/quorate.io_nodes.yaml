@@ -1347,9 +1347,9 @@ spec:
                     minimum: 0
                     type: integer
                   rollCall:
-                    description: 'rollCall is TOKEN/VIEW: the last status.rollCall
-                      of the Cluster that the agent has seen with quorum, and its
-                      view number then.'
+                    description: 'rollCall begins with TOKEN/VIEW: the Cluster''s
+                      last status.rollCall that the agent saw with quorum, and its
+                      view.'
                     maxLength: 64
                     type: string
                   scheduling:

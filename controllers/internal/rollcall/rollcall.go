@@ -118,7 +118,9 @@ func (c *Call) follow(o *snapshot.Objects) {
 	for id, generation := range c.awaited {
 		n := o.NodeByID(id)
 		present, member := members[id]
-		if _, answered := c.answer(n); answered && !runsNamesake(o, n) || exempt(n) || member && present != generation {
+		_, answered := c.answer(n)
+		complete := answered && !runsNamesake(o, n) && o.ShowsHolder(n.Status.Agent)
+		if complete || exempt(n) || member && present != generation {
 			delete(c.awaited, id)
 		} else if !member {
 			delete(c.awaited, id)

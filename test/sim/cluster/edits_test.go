@@ -22,20 +22,57 @@ func playOnce(t *testing.T, name string, layout Layout, script func(*stage)) {
 // TestRestoreUndoesRegroup restores a snapshot from before a resource changed its group.
 func TestRestoreUndoesRegroup(t *testing.T) {
 	for _, autonomy := range []bool{true, false} {
-		playOnce(t, fmt.Sprint("autonomy=", autonomy), Layout{nodes: 3, autonomy: autonomy, groups: []groupShape{{}, {}}}, func(s *stage) {
-			s.makeNomad()
-			s.moveTo(s.nodes[0])
-			s.pass(2 * time.Second)
-			s.api.takeBackup()
-			regroup(s.Cluster, Fault{Other: 1})
-			s.await("the resource on n3", func() bool { return s.nodes[2].runs(nomad) != nil })
-			s.pass(2 * time.Second)
-			apiCut(s.Cluster, Fault{Node: 3, For: 5 * time.Second})
-			restore(s.Cluster, Fault{For: 3 * time.Second})
-			s.await("the resource back on n1", func() bool { return s.nodes[0].runs(nomad) != nil })
-			s.pass(2 * time.Second)
-		})
+		layout := Layout{nodes: 3, autonomy: autonomy, groups: []groupShape{{}, {}}}
+		playOnce(t, fmt.Sprint("autonomy=", autonomy), layout, regroupedAndRestored(0))
+		playOnce(t, fmt.Sprint("late watch, autonomy=", autonomy), layout, regroupedAndRestored(4*time.Second))
 	}
+}
+
+func regroupedAndRestored(resourceLag time.Duration) func(*stage) {
+	return func(s *stage) {
+		s.makeNomad()
+		s.moveTo(s.nodes[0])
+		s.pass(2 * time.Second)
+		s.api.takeBackup()
+		regroup(s.Cluster, Fault{Other: 1})
+		s.await("the resource on n3", func() bool { return s.nodes[2].runs(nomad) != nil })
+		s.pass(2 * time.Second)
+		s.n(3).slowStops = resourceLag > 0
+		apiCut(s.Cluster, Fault{Node: 3, For: 5 * time.Second})
+		restore(s.Cluster, Fault{For: 3 * time.Second})
+		s.pass(4500 * time.Millisecond)
+		s.n(1).cache.lastOf["Resource"] = s.Now() + resourceLag
+		s.await("the resource back on n1", func() bool { return s.nodes[0].runs(nomad) != nil })
+		s.pass(2 * time.Second)
+	}
+}
+
+// TestFailoverAfterUndoneRegroup gives the resource's former group to a node that has missed the report of the holder.
+func TestFailoverAfterUndoneRegroup(t *testing.T) {
+	t.Run("the manager has the report", failoverAfterUndoneRegroup(0).test)
+	t.Run("the manager lacks it too", failoverAfterUndoneRegroup(3*time.Second).test)
+}
+
+func failoverAfterUndoneRegroup(managerLag time.Duration) scenario {
+	return spreadOut(Layout{nodes: 3, groups: []groupShape{{}, {}, {}}}, func(s *stage) {
+		s.makeNomad()
+		s.pause(s.n(3))
+		s.pass(2 * time.Second)
+		s.api.takeBackup()
+		regroup(s.Cluster, Fault{Other: 2})
+		s.await("the resource on n3", func() bool { return s.n(3).runs(nomad) != nil })
+		s.pass(2 * time.Second)
+		s.n(3).slowStops = true
+		s.inject("powerout", s.n(1))
+		apiCut(s.Cluster, Fault{Node: 3, For: 5 * time.Second})
+		restore(s.Cluster, Fault{For: 3 * time.Second})
+		s.pass(4500 * time.Millisecond)
+		s.n(2).cache.lastOf["Resource"] = s.Now() + 4*time.Second
+		for _, m := range s.managers {
+			m.cache.lastOf["Resource"] = s.Now() + managerLag
+		}
+		s.await("the resource on n2", func() bool { return s.n(2).runs(nomad) != nil })
+	})
 }
 
 // TestRestoreDuringRegroup lets the old group release the resource again, at an epoch that its holder cannot overwrite.
@@ -60,6 +97,47 @@ func TestRestoreDuringRegroup(t *testing.T) {
 		s.pass(15 * time.Second)
 		s.moveTo(s.n(2))
 		s.require(s.n(3).runs(nomad) == before, "S8", "the restore has stopped the resource")
+	})
+}
+
+// TestRestoreDuringFirstOfTwoRegroups restores a move from g0 to g1, after the resource has gone on to g2.
+func TestRestoreDuringFirstOfTwoRegroups(t *testing.T) {
+	for _, arrives := range []bool{false, true} {
+		for _, lagging := range []int{0, 1, 2} {
+			name := fmt.Sprint("arrives=", arrives, " lagging=", lagging)
+			t.Run(name, regroupedTwiceAndRestored(arrives, lagging).test)
+		}
+	}
+}
+
+// regroupedTwiceAndRestored delays one node's watch of Resources, so that it misses the report of the holder.
+func regroupedTwiceAndRestored(arrives bool, lagging int) scenario {
+	return spreadOut(Layout{nodes: 3, groups: []groupShape{{}, {}, {}}}, func(s *stage) {
+		awaitOn := func(n *node) {
+			s.await("the resource on "+n.name, func() bool { return n.runs(nomad) != nil })
+			s.pass(time.Second)
+		}
+		s.makeNomad()
+		awaitOn(s.n(1))
+		s.n(1).slowStops = true
+		regroup(s.Cluster, Fault{Other: 1})
+		s.awaitOperation(s.n(1))
+		s.pass(200 * time.Millisecond)
+		s.api.takeBackup()
+		if arrives {
+			awaitOn(s.n(2))
+		}
+		regroup(s.Cluster, Fault{Other: 2})
+		awaitOn(s.n(3))
+		s.n(3).slowStops = true
+		apiCut(s.Cluster, Fault{Node: 3, For: 6 * time.Second})
+		restore(s.Cluster, Fault{For: 3 * time.Second})
+		s.pass(5 * time.Second)
+		if lagging > 0 {
+			s.n(lagging).cache.lastOf["Resource"] = s.Now() + 5*time.Second
+		}
+		s.pass(5 * time.Second)
+		awaitOn(s.n(2))
 	})
 }
 

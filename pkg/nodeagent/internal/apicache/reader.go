@@ -150,6 +150,25 @@ func (w *Reader) FreshResource(ctx context.Context, key kube.Key) (*v1alpha1.Res
 	return fresh(ctx, w, key, &v1alpha1.Resource{})
 }
 
+// FreshGroup reads a ResourceGroup from the API server.
+func (w *Reader) FreshGroup(ctx context.Context, key kube.Key) (*v1alpha1.ResourceGroup, error) {
+	return fresh(ctx, w, key, &v1alpha1.ResourceGroup{})
+}
+
+// ConfirmHolder returns an error unless the API server agrees with the cache about who holds a resource (O47).
+// Each kind has its own watch, so a new assignment can overtake the report of a holder.
+func (w *Reader) ConfirmHolder(ctx context.Context, cached *v1alpha1.Resource) error {
+	current, err := w.FreshResource(ctx, kube.KeyOf(cached))
+	if err != nil {
+		return err
+	}
+	sameGroup := current != nil && current.Status.GroupName == cached.Status.GroupName
+	if !sameGroup || snapshot.Released(&current.Status) != snapshot.Released(&cached.Status) {
+		return fmt.Errorf("the cached Resource %s is outdated", kube.KeyOf(cached))
+	}
+	return nil
+}
+
 // Describes reports whether the Cluster is the one that a host with these settings belongs to. Any Cluster will do for a host that has
 // not joined one. An API server that has lost its objects does not describe it, even if it has new ones with the same names (O31).
 func (w *Reader) Describes(s *state.Settings) bool {
@@ -162,7 +181,7 @@ func (w *Reader) Describes(s *state.Settings) bool {
 
 // GroupDeleted asks the API server whether the group with this UID is really gone (O11).
 func (w *Reader) GroupDeleted(ctx context.Context, key kube.Key, uid string) (bool, error) {
-	g, err := fresh(ctx, w, key, &v1alpha1.ResourceGroup{})
+	g, err := w.FreshGroup(ctx, key)
 	if err != nil {
 		return false, err
 	}

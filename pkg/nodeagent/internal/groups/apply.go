@@ -59,7 +59,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 			rec.WakeUp()
 			return nil
 		}
-		return rec.runGroup(w, g, a, before)
+		return rec.runGroup(ctx, w, g, a, before)
 	case lifecycle.VerdictStop:
 		return rec.apply(withdrawnOf(g, a), key, nil)
 	case lifecycle.VerdictOld:
@@ -74,7 +74,9 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 }
 
 // runGroup runs the group here, as far as the manager has accepted what its resources ask for.
-func (rec *Reconciler) runGroup(w *apicache.Reader, g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment, before state.Applied) error {
+func (rec *Reconciler) runGroup(
+	ctx context.Context, w *apicache.Reader, g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment, before state.Applied,
+) error {
 	around, err := rec.contextOf(w, g)
 	if err != nil || around == nil {
 		return err
@@ -90,7 +92,7 @@ func (rec *Reconciler) runGroup(w *apicache.Reader, g *v1alpha1.ResourceGroup, a
 		d.Epoch, d.View = epoch, withdrawnOf(g, a).View
 		return rec.apply(d, key, before.Generations)
 	}
-	rec.withholdReturning(w, g, around)
+	rec.withholdContested(ctx, w, g, around, &before)
 	if around.checkpoints, err = checkpointsOf(w, g, around); err != nil {
 		return err
 	}

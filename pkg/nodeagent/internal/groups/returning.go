@@ -1,15 +1,15 @@
 package groups
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/kube"
-	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
-	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -17,24 +17,48 @@ import (
 // returningRetry is how often a group with a withheld resource is reconciled.
 const returningRetry = 500 * time.Millisecond
 
-// withholdReturning leaves out the resources that a restore has given back to a running group (O47). Their statuses name
-// this group, which does not have them. Another node may still run them, and says so before it answers the roll call.
-func (rec *Reconciler) withholdReturning(w *apicache.Reader, g *v1alpha1.ResourceGroup, around *groupContext) {
-	if rec.loop.running[g.Identity()] == 0 || around.cluster.Status.FunctionalLevel < version.Level3 {
+// withholdContested leaves out the resources that are new to the group here, and that another node may still run after a
+// restore (O47). Such a node writes the resource's status before it answers the roll call.
+func (rec *Reconciler) withholdContested(
+	ctx context.Context, w *apicache.Reader, g *v1alpha1.ResourceGroup, around *groupContext, before *state.Applied,
+) {
+	if around.cluster.Status.FunctionalLevel < version.Level3 {
 		return
 	}
-	reports := rec.cfg.Monitor.Named(g.Namespace, g.Name)
-	returning := func(r *v1alpha1.Resource) bool {
-		return r.Status.GroupName == g.Name && !slices.ContainsFunc(reports, func(report monitor.GroupReport) bool {
-			return slices.ContainsFunc(report.Resources, func(here lifecycle.ResourceReport) bool { return here.UID == r.Identity() })
-		})
+	running := rec.loop.running[g.Identity()] != 0
+	present := map[string]bool{}
+	if running || before.Run {
+		present = rec.resourcesHere(g, before)
 	}
-	if !slices.ContainsFunc(around.resources, returning) || rec.rollCallComplete(w, around.cluster) {
-		return
+	withheld := false
+	around.resources = slices.DeleteFunc(around.resources, func(r *v1alpha1.Resource) bool {
+		returning := running && r.Status.GroupName == g.Name
+		arriving := snapshot.Moving(r) && snapshot.Released(&r.Status) && !w.FromJournal
+		if present[r.Identity()] || !returning && !arriving {
+			return false
+		}
+		// After one failure, no further read delays the other groups.
+		withheld = withheld || returning && !rec.rollCallComplete(w, around.cluster) || w.ConfirmHolder(ctx, r) != nil
+		return withheld
+	})
+	if withheld {
+		rec.requeue(false, map[kube.Key]bool{kube.KeyOf(g): true})
+		rec.requeueAfter(returningRetry)
 	}
-	around.resources = slices.DeleteFunc(around.resources, returning)
-	rec.requeue(false, map[kube.Key]bool{kube.KeyOf(g): true})
-	rec.requeueAfter(returningRetry)
+}
+
+// resourcesHere returns the UIDs of the group's resources that the monitor reports, or has just been given.
+func (rec *Reconciler) resourcesHere(g *v1alpha1.ResourceGroup, before *state.Applied) map[string]bool {
+	present := map[string]bool{}
+	for i := range before.Desired.Resources {
+		present[before.Desired.Resources[i].Resource.UID] = true
+	}
+	for _, report := range rec.cfg.Monitor.Named(g.Namespace, g.Name) {
+		for i := range report.Resources {
+			present[report.Resources[i].UID] = true
+		}
+	}
+	return present
 }
 
 // rollCallComplete reports whether all members have answered the roll call, and a node that left instead has had the time to stop.

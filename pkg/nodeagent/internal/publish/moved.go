@@ -1,12 +1,15 @@
 package publish
 
 import (
+	"context"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/monitor"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -34,6 +37,20 @@ func (p *Publisher) letGo(r *v1alpha1.Resource) *v1alpha1.ResourceStatus {
 		Provisioned:        r.Status.Provisioned,
 		LastTransitionTime: &metav1.MicroTime{Time: p.now().Truncate(time.Microsecond)},
 	}
+}
+
+// releaseRetry is how often a release that must wait is tried again.
+const releaseRetry = 500 * time.Millisecond
+
+// mayRelease reports whether the API server has the old group's epoch, and shows no other holder (O47).
+//
+// A restore can bring back a change of group after the resource has gone to a third group. The restored assignment is
+// then outdated. Policy replaces it only after the roll call, which the holder answers only once the status names it.
+// So the order of the two reads matters.
+func mayRelease(ctx context.Context, w *apicache.Reader, r *v1alpha1.Resource, epoch int64) bool {
+	old, err := w.FreshGroup(ctx, kube.Key{Namespace: r.Namespace, Name: r.Status.GroupName})
+	outdated := old != nil && int64(snapshot.Assignment(old.Status.Assignment).Epoch) < epoch
+	return err == nil && !outdated && w.ConfirmHolder(ctx, r) == nil
 }
 
 // without is the report of the resource's old group, if it runs here and nothing of the resource is here; else nil.

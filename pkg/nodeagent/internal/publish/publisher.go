@@ -240,7 +240,8 @@ func (p *Publisher) writeNode(ctx context.Context) error {
 	if err := p.remember(w, o, status); err != nil {
 		return err
 	}
-	if status.RollCall, err = p.rollCall.update(w, o.Snapshot, begun, func() bool { return p.holdersShown(w, o) }); err != nil {
+	holders := func() ([]*v1alpha1.Resource, bool) { return p.holdersShown(w, o) }
+	if status.RollCall, err = p.rollCall.update(w, o.Snapshot, begun, holders); err != nil {
 		return err
 	}
 	if p.isWritten(node, status) {

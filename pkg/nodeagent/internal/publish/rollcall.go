@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // rollCall answers the leading manager's roll call (O24). The zero value is ready for use.
@@ -29,7 +30,9 @@ func (r *rollCall) isNew(c *v1alpha1.Cluster) bool {
 
 // update returns the value for status.agent.rollCall. The manager takes an answer as proof of two things. The report is complete,
 // so begun must have been true before the groups' reports were collected. And no view has excluded this node, so it must be acting.
-func (r *rollCall) update(w *apicache.Reader, s *state.Snapshot, begun bool, complete func() bool) (string, error) {
+func (r *rollCall) update(
+	w *apicache.Reader, s *state.Snapshot, begun bool, holdersShown func() ([]*v1alpha1.Resource, bool),
+) (string, error) {
 	if !begun || !s.Acting || s.View == nil || s.Settings == nil {
 		return r.answer, nil
 	}
@@ -37,15 +40,22 @@ func (r *rollCall) update(w *apicache.Reader, s *state.Snapshot, begun bool, com
 	if err != nil {
 		return "", err
 	}
-	if cluster != nil && cluster.Status.RollCall != "" && cluster.Status.RollCall != r.token && complete() {
+	if cluster == nil || cluster.Status.RollCall == "" || cluster.Status.RollCall == r.token {
+		return r.answer, nil
+	}
+	if foreign, shown := holdersShown(); shown {
 		r.token, r.answer = cluster.Status.RollCall, snapshot.AnswerRollCall(cluster.Status.RollCall, s.View.ID.Number)
+		if cluster.Status.FunctionalLevel >= version.Level4 {
+			r.answer = snapshot.WithHolderVersion(r.answer, foreign)
+		}
 	}
 	return r.answer, nil
 }
 
 // holdersShown reports whether a new roll call may be answered. After a restore, the API may show a resource of this node in its
 // former group. That group's owner starts it after the roll call, unless its status has named this holder by then (O47).
-func (p *Publisher) holdersShown(w *apicache.Reader, o *Observation) bool {
+// foreign are the resources that this node holds although their specs name another group.
+func (p *Publisher) holdersShown(w *apicache.Reader, o *Observation) (foreign []*v1alpha1.Resource, shown bool) {
 	for i := range o.Reports {
 		report := &o.Reports[i]
 		g, err := w.Group(kube.Key{Namespace: report.Group.Namespace, Name: report.Group.Name})
@@ -60,11 +70,14 @@ func (p *Publisher) holdersShown(w *apicache.Reader, o *Observation) bool {
 			}
 			if !shownIn(r, report) {
 				p.nodes.AddAfter(p.cfg.NodeName, passingDelay)
-				return false
+				return nil, false
+			}
+			if snapshot.HeldByOther(r) {
+				foreign = append(foreign, r)
 			}
 		}
 	}
-	return true
+	return foreign, true
 }
 
 // shownIn reports whether the resource's status names the group, or releases the resource to it at an epoch that this node cannot overwrite.
