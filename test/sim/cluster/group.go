@@ -126,6 +126,9 @@ func (g *group) act(act lifecycle.Action) {
 	case lifecycle.OpCancel:
 		if t := g.ops[act.Serial]; t != nil {
 			t.cancelled = true
+			if g.agent.node.now() >= t.timesOutAt {
+				g.noteFailure()
+			}
 		}
 	case lifecycle.OpUnwatch:
 		g.unwatch(act.UID)

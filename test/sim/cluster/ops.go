@@ -34,7 +34,6 @@ func (g *group) launch(act lifecycle.Action) {
 		g: g, spec: g.spec(act.UID), epoch: g.machine.Epoch(), life: g.agent.facts.Self.Generation,
 		unfinished: g.agent.node.records[g.uid].resources[act.UID].Phase == lifecycle.PhaseOnlining,
 	}
-	began := g.agent.node.now()
 	t := g.agent.spawn(func(t *thread) {
 		o.thread = t
 		result := lifecycle.Result{UID: act.UID, Serial: act.Serial}
@@ -42,11 +41,9 @@ func (g *group) launch(act lifecycle.Action) {
 		if t.killed {
 			return
 		}
-		if timeout := o.spec.Timing.Pending; timeout > 0 && g.agent.node.now()-began >= timeout {
-			g.noteFailure() // a success after pendingTimeout comes too late
-		}
 		g.agent.after(10*time.Microsecond, func() { g.finish(act, result, err) })
 	})
+	t.timesOutAt = g.agent.node.now() + o.spec.Timing.Pending
 	g.ops[act.Serial] = t
 }
 

@@ -19,6 +19,9 @@ type wait func(resume func())
 // thread is code of an agent's process that blocks. It runs as a coroutine: synchronous code, such as the reservation protocol, is
 // left at each device command, so that a freeze, a crash or another host can come between any two.
 type thread struct {
+	// timesOutAt is when an operation exceeds its resource's pendingTimeout.
+	timesOutAt time.Duration
+
 	agent *agent
 	next  func() (wait, bool)
 	stop  func()
