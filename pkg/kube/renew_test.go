@@ -113,3 +113,34 @@ func TestWatchBeginsAfterUnrelatedWrites(t *testing.T) {
 		t.Errorf("the watch began with %v", event)
 	}
 }
+
+// The objects of a streamed list come in no order, so a watch cannot continue from one of them.
+func TestStreamedListIsRenewedOnlyAfterItsEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stream := watch.NewRaceFreeFake()
+		requests := make(chan metav1.ListOptions, 8)
+		open := func(_ context.Context, options metav1.ListOptions) (watch.Interface, error) {
+			if options.SendInitialEvents != nil {
+				return stream, nil
+			}
+			requests <- options
+			return watch.NewRaceFreeFake(), nil
+		}
+		list := metav1.ListOptions{SendInitialEvents: new(true), ResourceVersionMatch: "NotOlderThan"}
+		w, err := renewing(open, urgentSilence)(t.Context(), list)
+		must(t, err)
+		defer w.Stop()
+		stream.Add(&v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "3"}})
+		<-w.ResultChan()
+		time.Sleep(2*urgentSilence + time.Second)
+		if stream.IsStopped() {
+			t.Fatal("the watch was renewed during the list")
+		}
+		end := map[string]string{metav1.InitialEventsAnnotationKey: "true"}
+		stream.Action(watch.Bookmark, &v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "9", Annotations: end}})
+		<-w.ResultChan()
+		if got := <-requests; got.ResourceVersion != "9" || got.ResourceVersionMatch != "" {
+			t.Errorf("the watch continues with %+v", got)
+		}
+	})
+}
