@@ -38,6 +38,8 @@ type diskWrite struct {
 	aborted bool
 	// stuck says that the target itself has held it back, while it hung.
 	stuck bool
+	// excused says that a host which nothing fences sent it just after a freeze (O14).
+	excused bool
 }
 
 func nexus(id model.NodeID) string { return string(rune('0' + id)) }
@@ -90,7 +92,7 @@ func (d *disk) mayWrite(id model.NodeID) bool { return !d.enforced || d.array.Ma
 // write sends a write of a mounted file system on its way.
 func (d *disk) write(inst *instance) {
 	d.counter++
-	w := &diskWrite{inst: inst, counter: d.counter}
+	w := &diskWrite{inst: inst, counter: d.counter, excused: d.c.check.excused(inst.node)}
 	id := inst.node.id
 	inst.inFlight++
 	if d.cut[id] {
