@@ -55,8 +55,14 @@ func (m *Machine) HoldsRequest() bool {
 	return l != nil && slices.ContainsFunc(l.log[l.commit-l.trim:], func(e replica.Entry) bool { return e.Request != nil })
 }
 
-// Informed reports whether no member of the acting view has a journal that this node lacks.
-func (m *Machine) Informed() bool { return m.merged() || m.Told() && !m.ViewPending() }
+// Informed reports whether no member of the acting view has a journal that this node lacks. On the coordinator, no
+// member may lack the merged copy either, because such a member's complaints rest on outdated objects (R17).
+func (m *Machine) Informed() bool {
+	if l := m.lead; l != nil && !l.over && !l.all(func(o *member) bool { return o.at.Begun }) {
+		return false
+	}
+	return m.merged() || m.Told() && !m.ViewPending()
+}
 
 // lags reports whether the coordinator waits for a member to join the session, to store its entries, or to leave it.
 func (m *Machine) lags(p *membership.PeerStatus) bool {

@@ -15,7 +15,13 @@ func (m *Machine) Receive(now time.Duration, from model.NodeID, msg *Message) {
 	}
 	switch {
 	case msg.Lead != nil && from == m.st.View.ID.Coordinator && from != m.cfg.Self:
-		m.leadsHeard++
+		if !msg.Lead.Over {
+			m.heardOpen = msg.Session
+		}
+		// A coordinator that cannot write its journal sends only the end of each session. That is no progress (R17).
+		if m.heardOpen == msg.Session {
+			m.leadsHeard++
+		}
 		m.takeLead(now, msg.Session, msg.Lead)
 	case msg.Follow != nil && msg.Follow.Overdue:
 		m.takeRequest(now)

@@ -107,6 +107,8 @@ type Machine struct {
 	follow *follow
 	// leadsHeard counts the messages of coordinators.
 	leadsHeard uint64
+	// heardOpen is the last session of which a message came before its end.
+	heardOpen Session
 	// unmerged says that the present view has a member with a journal that this node has not taken over.
 	unmerged bool
 	// cleanView says that at some time no member of the present view had a journal.

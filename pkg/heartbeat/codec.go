@@ -39,6 +39,7 @@ const (
 	flagSuspended
 	flagClaim
 	flagPending
+	flagRunning
 	flagsEnd
 )
 

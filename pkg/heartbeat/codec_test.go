@@ -80,6 +80,9 @@ func large() membership.Message {
 
 // in is what a version can say of a message.
 func in(version uint8, m membership.Message) membership.Message {
+	if version >= 5 && m.Acting {
+		m.Running = 300
+	}
 	if version >= 4 && len(m.Heard) > 1 {
 		m.Heard[1].Awaited, m.Heard[1].Unlinked = true, true
 	}
@@ -162,7 +165,7 @@ func TestCodecGolden(t *testing.T) {
 			"0c", "01", "00", "02", "0102", // tentative
 		}, ""),
 		2: strings.Join([]string{
-			"51524842", "02", "01", "04", "1122334455667788", // magic, version, lowest, highest, cluster
+			"51524842", "02", "01", "05", "1122334455667788", // magic, version, lowest, highest, cluster
 			"0002", "0000000000000007", "000000000000012c", // sender, incarnation, sequence
 			"01", fmt.Sprintf("%08x", uint32(c.ids[0])), // keys
 			"0fff", "03", "8094ebdc03", "0c", // flags, generation, hold, highest view
@@ -177,7 +180,7 @@ func TestCodecGolden(t *testing.T) {
 			"63", "80cee4cd02", "0c01", "0901", // claim: witness, remaining, view, record
 		}, ""),
 		3: strings.Join([]string{
-			"51524842", "03", "01", "04", "1122334455667788", // magic, version, lowest, highest, cluster
+			"51524842", "03", "01", "05", "1122334455667788", // magic, version, lowest, highest, cluster
 			"0002", "0000000000000007", "000000000000012c", // sender, incarnation, sequence
 			"01", fmt.Sprintf("%08x", uint32(c.ids[0])), // keys
 			"1fff", "03", "8094ebdc03", "0c", // flags, generation, hold, highest view
@@ -192,7 +195,7 @@ func TestCodecGolden(t *testing.T) {
 			"63", "80cee4cd02", "0c01", "0901", // claim: witness, remaining, view, record
 		}, ""),
 		4: strings.Join([]string{
-			"51524842", "04", "01", "04", "1122334455667788", // magic, version, lowest, highest, cluster
+			"51524842", "04", "01", "05", "1122334455667788", // magic, version, lowest, highest, cluster
 			"0002", "0000000000000007", "000000000000012c", // sender, incarnation, sequence
 			"01", fmt.Sprintf("%08x", uint32(c.ids[0])), // keys
 			"1fff", "03", "8094ebdc03", "0c", // flags, generation, hold, highest view
@@ -205,6 +208,22 @@ func TestCodecGolden(t *testing.T) {
 			"04", "04", "c0a907", // echo of node 3: two sequences behind, 120 ms ago
 			"0b", "01", // suspended from
 			"63", "80cee4cd02", "0c01", "0901", // claim: witness, remaining, view, record
+		}, ""),
+		5: strings.Join([]string{
+			"51524842", "05", "01", "05", "1122334455667788", // magic, version, lowest, highest, cluster
+			"0002", "0000000000000007", "000000000000012c", // sender, incarnation, sequence
+			"01", fmt.Sprintf("%08x", uint32(c.ids[0])), // keys
+			"3fff", "03", "8094ebdc03", "0c", // flags, generation, hold, highest view
+			"03", "010101", // nodes: 1, 2, 3
+			"05", "03" + "04" + "04" + "f0a204", "0c" + "01" + "01" + "09", // heard
+			"07", "00", "00", "00", // proposal
+			"0c", "01", "03", "00", "00", // view
+			"09", "01", "00", "07", // committed
+			"0c", "01", "07", "63", "03", // tentative
+			"04", "04", "c0a907", // echo of node 3: two sequences behind, 120 ms ago
+			"0b", "01", // suspended from
+			"63", "80cee4cd02", "0c01", "0901", // claim: witness, remaining, view, record
+			"ac02", // digest of the running groups
 		}, ""),
 	} {
 		d := datagram(c, version, in(version, full()))
@@ -283,11 +302,11 @@ func TestCodecRefuses(t *testing.T) {
 
 // TestCodecOtherVersion: of a datagram whose version is not understood, the sender and its versions are known, and nothing else.
 func TestCodecOtherVersion(t *testing.T) {
-	newer, err := NewCodec(1, Versions{Lowest: 3, Highest: 5}, [][]byte{keyA})
+	newer, err := NewCodec(1, Versions{Lowest: 3, Highest: 6}, [][]byte{keyA})
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := datagram(newer, 5, full())
+	d := datagram(newer, 6, full())
 	signed := sign(append(appendEnvelope(nil, 1, &d.Envelope), "a body of the future"...), keyA)
 	var got Datagram
 	err = codec(t, 1, keyA).Decode(signed, &got)
@@ -295,7 +314,7 @@ func TestCodecOtherVersion(t *testing.T) {
 	if !errors.As(err, &refused) || !errors.Is(err, ErrVersion) {
 		t.Fatalf("got %v, want a VersionError", err)
 	}
-	if refused.Envelope.From != 2 || refused.Envelope.Understood != (Versions{3, 5}) || refused.Own != Supported {
+	if refused.Envelope.From != 2 || refused.Envelope.Understood != (Versions{3, 6}) || refused.Own != Supported {
 		t.Errorf("%v does not tell who speaks what", refused)
 	}
 	if diff := cmp.Diff(membership.Message{}, got.Message, cmpopts.EquateEmpty()); diff != "" {
@@ -450,4 +469,11 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("two encodings of one message:\n%x\n%x", signed, again)
 		}
 	})
+}
+
+func TestOlderVersionOmitsRunning(t *testing.T) {
+	c := codec(t, 1, keyA)
+	if !bytes.Equal(encode(t, c, 4, in(5, full())), encode(t, c, 4, in(4, full()))) {
+		t.Error("the digest has changed a datagram of version 4")
+	}
 }

@@ -14,7 +14,7 @@ type Versions struct {
 }
 
 // Supported are the versions that this build understands.
-var Supported = Versions{Lowest: 1, Highest: 4}
+var Supported = Versions{Lowest: 1, Highest: 5}
 
 // Zero reports whether nothing is known.
 func (v Versions) Zero() bool { return v == Versions{} }

@@ -10,7 +10,7 @@ import (
 
 func TestFrozenDatagrams(t *testing.T) {
 	c := codec(t, 0x1122334455667788, keyA)
-	for _, version := range []uint8{1, 2, 3, 4} {
+	for _, version := range []uint8{1, 2, 3, 4, 5} {
 		frozen.Each(t, fmt.Sprintf("wire/heartbeat-%d", version), func() ([]byte, error) {
 			d := datagram(c, version, in(version, full()))
 			d.Echoes = []Echo{{Peer: 3, Sequence: 11, Age: 120 * time.Millisecond}}

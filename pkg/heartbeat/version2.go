@@ -20,7 +20,7 @@ func (c *Codec) appendVersion2(b []byte, d *Datagram) ([]byte, error) {
 	if !t.gather(d) {
 		return b, fmt.Errorf("the message refers to more than %d nodes", maxTable)
 	}
-	flags := flagsOf(m)
+	flags := flagsOf(m) | runningFlag(d)
 	if flags >= flagsOfVersion(d.Version) {
 		return b, errPending
 	}
@@ -51,7 +51,8 @@ func (c *Codec) appendVersion2(b []byte, d *Datagram) ([]byte, error) {
 	if m.Tentative != nil {
 		b = t.appendRecord(b, m.Tentative)
 	}
-	return appendWitness(t.appendEchoes(b, d), m), nil
+	b = appendWitness(t.appendEchoes(b, d), m)
+	return appendRunning(b, d), nil
 }
 
 func (t *table) appendMembers(b []byte, list []model.Member) []byte {
@@ -122,6 +123,7 @@ func (c *Codec) readVersion2(r *reader, d *Datagram) {
 	}
 	t.readEchoes(r, d)
 	r.witness(d, flags)
+	r.running(d, flags)
 	r.failed = r.failed || !t.whole()
 }
 

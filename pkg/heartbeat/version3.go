@@ -13,5 +13,8 @@ func flagsOfVersion(version uint8) uint16 {
 	if version == 2 {
 		return flagPending
 	}
+	if version < 5 {
+		return flagRunning
+	}
 	return flagsEnd
 }

@@ -100,6 +100,8 @@ type Message struct {
 	HighestView uint64
 	// Committed and Tentative are the sender's vote records (R5); nil if none.
 	Committed, Tentative *quorum.Record
+	// Running is the sender's Wait.Running.
+	Running uint32
 }
 
 // Heard tells a peer what its datagrams did.

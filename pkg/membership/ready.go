@@ -178,4 +178,6 @@ type PeerStatus struct {
 	PromisedUntil time.Duration
 	// HasRecord says that it has a vote record; without one it has no vote (R11).
 	HasRecord bool
+	// Running is its Wait.Running.
+	Running uint32
 }

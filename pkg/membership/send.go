@@ -22,6 +22,7 @@ func (m *Machine) send(now time.Duration) {
 		From: m.cfg.Self, Incarnation: m.p.Incarnation, Generation: m.p.Generation, Sequence: m.v.Sequence, Hold: m.durableHold(),
 		NotReady: m.notReady(now) || m.v.Suspended.Number != 0, Leaving: m.v.Leaving, Released: m.v.Left, ReachesAPI: m.v.ReachesAPI,
 		Pending:        m.v.Pending,
+		Running:        m.exclusion.own.running,
 		ReachesWitness: m.a.witness != 0 && m.a.reached, CannotServe: m.a.cannotServe != 0, Acting: m.actingUntil(now) > now,
 		Suspended: m.v.Suspended, Claim: m.claim(now),
 		View: m.v.View, Proposal: m.v.Proposal, HighestView: min(m.p.HighestView, durable.HighestView),

@@ -67,7 +67,7 @@ func (p *Peer) status(self model.NodeID, now time.Duration) PeerStatus {
 		ID: p.ID, Incarnation: p.Incarnation, Generation: p.Generation, Heard: p.Incarnation != 0, LastHeard: p.LastHeard,
 		Silent: p.Silent, Ready: p.Incarnation != 0 && !p.NotReady, Leaving: p.Leaving, Left: p.Released, ReachesAPI: p.ReachesAPI,
 		ReachesWitness: p.ReachesWitness, CannotServe: p.CannotServe, HearsUs: p.hears(self), View: p.View, HasRecord: p.Committed != nil,
-		Pending: p.Pending,
+		Pending: p.Pending, Running: p.complaints.running,
 	}
 	if p.GrantUntil > now {
 		s.GrantUntil = p.GrantUntil

@@ -33,6 +33,8 @@ type Wait struct {
 	Indispensable bool
 	// Serving are the members whose groups matter more than a change of the view or the votes.
 	Serving []model.NodeID
+	// Running is a digest of the groups that this node runs while it cannot report them, or 0. Heartbeats carry it.
+	Running uint32
 	// Progress is any value that changes when the work advances. A change starts the wait again.
 	Progress uint64
 	// Patience is how long the work may normally stand still. Less than two seconds count as two.
@@ -52,7 +54,7 @@ func (m *Machine) SetWait(source string, w Wait, now time.Duration) {
 	if w.Stranded {
 		w.For = []model.NodeID{m.cfg.Self}
 	}
-	empty := len(w.For)+len(w.Serving) == 0 && !w.Indispensable
+	empty := len(w.For)+len(w.Serving) == 0 && !w.Indispensable && w.Running == 0
 	if empty || !m.cfg.ExcludeBlockers {
 		delete(x.waits, source)
 		return
@@ -99,9 +101,14 @@ func (m *Machine) peerWaits() bool {
 }
 
 // complaints is what one node's heartbeats say about the others.
-type complaints struct{ awaited, unlinked idSet }
+type complaints struct {
+	awaited, unlinked idSet
+	// running answers the others' complaints; see Wait.Running.
+	running uint32
+}
 
 func complaintsIn(msg *Message) (c complaints) {
+	c.running = msg.Running
 	for i := range msg.Heard {
 		h := &msg.Heard[i]
 		if h.Awaited {
@@ -124,6 +131,7 @@ func (m *Machine) updateComplaints(now time.Duration) {
 	x.unfit = false
 	x.impending = false
 	for source, w := range x.waits {
+		x.own.running = max(x.own.running, w.Running)
 		for id, since := range w.since {
 			if id == m.cfg.Self && !w.Stranded {
 				x.unfit = true
@@ -165,9 +173,19 @@ func (m *Machine) spares(id model.NodeID, now time.Duration) bool {
 		if len(w.For) > 0 && !isMembershipChange(source) {
 			return false
 		}
-		serves = serves || slices.Contains(w.Serving, id)
+		// The choice of who leaves goes by broken connections first, so naming one member can cost another.
+		serves = serves || slices.Contains(w.Serving, id) || slices.ContainsFunc(w.Serving, m.lacksLink(id))
 	}
 	return serves && m.actingUntil(now) > now
+}
+
+// lacksLink returns a test for members that have a broken connection, other than one to the member named.
+func (m *Machine) lacksLink(named model.NodeID) func(model.NodeID) bool {
+	others := except(ids(m.v.Proposal), named)
+	return func(id model.NodeID) bool {
+		ownBroken := func(o model.NodeID) bool { return (id == m.cfg.Self || id == o) && m.exclusion.unlinked.has(int(o)) }
+		return slices.ContainsFunc(others, ownBroken) || m.brokenLinks(id, others) > 0
+	}
 }
 
 // indispensable reports whether the caller has found that this node must stay.

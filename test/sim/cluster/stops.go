@@ -192,6 +192,8 @@ func (k *checker) justifies(reason model.Reason, g *v1alpha1.ResourceGroup, owne
 	case model.ReasonResetPending:
 		k.noteResetDue(owner.agent)
 		return k.within(newsDelay, k.causes.resetDueAt[owner.id])
+	case model.ReasonNodeCannotRecord: // decided while the group was down; it has restarted before the withdrawal came
+		return k.within(newsDelay, k.causes.downAt[g.Name])
 	case model.ReasonAffinity:
 		return len(g.Spec.Affinity) > 0
 	case model.ReasonFailback:

@@ -60,8 +60,52 @@ func losesAPIDuringMove(sick int, autonomy, slowStop bool) scenario {
 	})
 }
 
+// losesAPIAndTCP leaves one host of a hand-over with heartbeats only, either before the release or after it.
+func losesAPIAndTCP(sick int, released bool) scenario {
+	return spreadOut(onePerHost(3, false), func(s *stage) {
+		move(s.Cluster, Fault{Node: sick, Other: 2, At: s.Now()})
+		s.pass(3 * time.Second)
+		s.requestMove(s.n(2))
+		s.awaitOperation(s.n(1))
+		s.inject("apicut", s.n(sick))
+		if released {
+			s.await("g0 on n2", func() bool { return s.check.serving("g0") == s.n(2) })
+		}
+		s.inject("tcp", s.n(sick))
+		if !released {
+			s.pass(exploreLimit)
+		}
+		s.keepsServing(15*time.Second, s.groups...)
+	})
+}
+
+// The votes wait for an idle host. Naming it would exclude another host, whose connections are broken.
+func TestVoteChangeCostsNoServingHost(t *testing.T) {
+	if err := parseSchedule("busy-replay3:69,18,55,14").run(); err != nil {
+		t.Error(err)
+	}
+}
+
+// A host returns with a journal, and the coordinator cannot write its own. It gives up each session that it opens.
+func TestCoordinatorThatOnlyClosesSessionsLeaves(t *testing.T) {
+	spreadOut(onePerHost(4, true), func(s *stage) {
+		apiDown(s.Cluster, Fault{For: 6 * time.Second})
+		powerOut(s.Cluster, Fault{Node: 2, For: time.Second})
+		s.pass(4 * time.Second)
+		powerOut(s.Cluster, Fault{Node: 3, For: 6 * time.Second})
+		s.pass(5 * time.Second)
+		s.inject("fulldisk", s.n(1))
+		s.pass(3 * time.Second)
+		s.requestMove(s.n(4))
+		s.pass(exploreLimit)
+		s.require(s.n(1).runs("g0-app") == nil, "L2", "the move still waits")
+	}).test(t)
+}
+
 func TestFinishedHandOverExcludesNobody(t *testing.T) {
 	for name, sick := range map[string]int{"former owner": 1, "successor": 2} {
+		t.Run(name+", then no TCP", losesAPIAndTCP(sick, true).test)
+		t.Run(name+", unless the release is lost", losesAPIAndTCP(sick, false).test)
 		t.Run(name, losesAPIDuringMove(sick, false, false).test)
 		t.Run(name+", slow stop", losesAPIDuringMove(sick, false, true).test)
 		t.Run(name+", autonomy", losesAPIDuringMove(sick, true, false).test)
@@ -257,11 +301,15 @@ func TestNoExclusionWhileANamesakeStops(t *testing.T) {
 	}
 }
 
-// A host that has missed a failover takes the group for down. That must not cost its new owner, whose disk hangs.
+// A host that has missed a failover takes the group for down. That must not cost a host that serves.
 func TestNoExclusionOnOutdatedObjects(t *testing.T) {
 	for name, schedule := range map[string]string{
-		"stalled watch": "busy-replay3:76,5,18,12",
-		"no API access": "busy-failover3:9,21,16,12",
+		"stalled watch":             "busy-replay3:76,5,18,12",
+		"no API access":             "busy-failover3:9,21,16,12",
+		"stalled watch of Nodes":    "busy-replay3:16,5,25,13",
+		"owner without API and TCP": "replay3:118,18,14,17",
+		"merged copy lost":          "replay2:24,9,11,18",
+		"reporter without TCP":      "busy-pinned3:54,15,57,8",
 	} {
 		if err := parseSchedule(schedule).run(); err != nil {
 			t.Errorf("%s: %v", name, err)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -53,15 +54,18 @@ func isRelayed(m *autonomy.Message) bool {
 // relayReport sends this node's report while only others reach the API server. It returns when to call it again.
 func (j *Journal) relayReport(s *state.Snapshot) time.Duration {
 	cutOff := s.Reporter != 0 && !s.ReachesAPI && j.cfg.Node.HasBegun(s.Self.Generation)
-	if !cutOff || j.loop.machine.Pending() || !enforced(ruleRelay) {
+	if !cutOff || !enforced(ruleRelay) {
 		return journalIdle
 	}
 	now := j.cfg.Clock.Now()
 	if now >= j.loop.relayAt {
 		j.loop.relayAt = now + managerCheckInterval
 		report := &autonomy.Report{Agent: j.cfg.Node.Report(map[string]v1alpha1.ResourceStatus{}).Agent}
-		session := autonomy.Session{View: s.View.ID}
-		j.cfg.Network.Send(s.Reporter, &autonomy.Message{Session: session, Follow: &autonomy.Follow{Report: report}})
+		j.cfg.OnWait.Report("running groups", membership.Wait{Running: digestOf(runningIn(report.Agent))})
+		if !j.loop.machine.Pending() {
+			message := autonomy.Message{Session: autonomy.Session{View: s.View.ID}, Follow: &autonomy.Follow{Report: report}}
+			j.cfg.Network.Send(s.Reporter, &message)
+		}
 	}
 	return j.loop.relayAt - now
 }

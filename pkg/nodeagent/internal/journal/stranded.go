@@ -51,8 +51,8 @@ func (j *Journal) strandsGroup(ctx context.Context, s *state.Snapshot) bool {
 	if self == nil || self.Spec.Maintenance {
 		return false
 	}
-	// Only the reporter can see whether a successor has started. It learns of the release from the relayed report.
-	relays := known.objects.FunctionalLevel() >= version.Level4 && j.cfg.Network.Linked()[s.Reporter] && enforced(ruleRelay)
+	// Only the reporter can see whether a successor has started. It learns of the release from the report or its digest.
+	relays := known.objects.FunctionalLevel() >= version.Level4 && enforced(ruleRelay)
 	down := groupSet{}
 	for _, g := range known.objects.Groups {
 		shown := snapshot.AgentReport(self, g.Identity())

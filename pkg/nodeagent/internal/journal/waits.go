@@ -61,7 +61,7 @@ func (j *Journal) whoShouldLeave(ctx context.Context, s *state.Snapshot, awaited
 			known.reports[id] = report.Agent
 		}
 	}
-	down := j.confirmedDown(ctx, s, known)
+	down := j.confirmed(ctx, s, known, known.down())
 	helps := func(leaving ...model.NodeID) bool {
 		return j.loop.machine.HoldsRequest() || known.gain(down, leaving...) > 0 || known.requestWaits(leaving...)
 	}
@@ -113,6 +113,9 @@ func (j *Journal) watchManager(ctx context.Context, s *state.Snapshot) time.Dura
 	if err != nil || known == nil || o.Cluster == nil || o.Cluster.Spec.Maintenance {
 		return managerCheckInterval // the last report expires
 	}
+	for _, p := range cutOff {
+		known.inferReport(p)
+	}
 	var w membership.Wait
 	for _, p := range cutOff {
 		down := groupSet{}
@@ -121,7 +124,7 @@ func (j *Journal) watchManager(ctx context.Context, s *state.Snapshot) time.Dura
 				down[g.Identity()] = true
 			}
 		}
-		if known.gain(down, p.ID) > 0 {
+		if known.gain(j.confirmed(ctx, s, known, down), p.ID) > 0 {
 			w.For = append(w.For, p.ID)
 		}
 	}

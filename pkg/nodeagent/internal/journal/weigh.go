@@ -49,7 +49,7 @@ func (j *Journal) Weigh(ctx context.Context) time.Duration {
 		j.cfg.OnWait.Report("served groups", membership.Wait{Serving: judgedByOthers(s)})
 		return weighInterval
 	}
-	down := j.confirmedDown(ctx, s, known)
+	down := j.confirmed(ctx, s, known, known.down())
 	served := groupSet{}
 	for _, g := range known.objects.Groups {
 		switch here, _ := known.reportOf(s.Self.ID, g); {
@@ -112,25 +112,33 @@ func judgedByOthers(s *state.Snapshot) (ids []model.NodeID) {
 	return ids
 }
 
-// confirmedDown returns the groups that are down, except those that only seem so because a watch has stalled.
-func (j *Journal) confirmedDown(ctx context.Context, s *state.Snapshot, known *situation) groupSet {
-	down := known.down()
-	if !s.ReachesAPI {
+// confirmed removes the groups from down that only seem so because a watch has stalled. It reads them and the members'
+// reports directly, as far as the API server answers in time.
+func (j *Journal) confirmed(ctx context.Context, s *state.Snapshot, known *situation, down groupSet) groupSet {
+	if !s.ReachesAPI || len(down) == 0 {
 		return down
 	}
 	ctx, cancel := context.WithTimeout(ctx, apicache.DirectTimeout)
 	defer cancel()
-	for _, g := range known.objects.Groups {
-		if !down[g.Identity()] {
+	current := situation{view: known.view, reports: map[model.NodeID]*v1alpha1.AgentStatus{}}
+	for _, cached := range known.objects.Nodes {
+		var node v1alpha1.Node
+		peer, _ := s.Peer(model.NodeID(cached.Status.ID))
+		if peer.Silent || !peer.ReachesAPI || j.cfg.Server.Get(ctx, kube.KeyOf(cached), &node) != nil {
 			continue
 		}
-		var current v1alpha1.ResourceGroup
-		if err := j.cfg.Server.Get(ctx, kube.KeyOf(g), &current); err != nil {
-			break
+		if report := node.Status.Agent; report != nil && report.Generation == int64(peer.Generation) {
+			current.reports[peer.ID] = report
 		}
-		newer := replica.EpochOf(&current) > replica.EpochOf(g)
-		if newer && len(known.holders(&current)) > 0 {
-			delete(down, g.Identity())
+	}
+	for _, cached := range known.objects.Groups {
+		var g v1alpha1.ResourceGroup
+		if !down[cached.Identity()] || j.cfg.Server.Get(ctx, kube.KeyOf(cached), &g) != nil {
+			continue
+		}
+		reassigned := replica.EpochOf(&g) > replica.EpochOf(cached) && len(current.holders(&g)) > 0
+		if reassigned || current.runs(cached) {
+			delete(down, cached.Identity())
 		}
 	}
 	return down

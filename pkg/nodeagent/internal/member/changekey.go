@@ -48,6 +48,7 @@ type peerKey struct {
 	leaving, left, hears, hasR bool
 	pending, behind            bool
 	view                       model.ViewID
+	running                    uint32
 }
 
 func keyOf(s *state.Snapshot) changeKey {
@@ -68,7 +69,10 @@ func keyOf(s *state.Snapshot) changeKey {
 	}
 	k.peers, k.links, k.drops = make([]peerKey, 0, len(s.Peers)), slices.Clone(s.Links), make([]bool, 0, len(s.Heartbeat.Drops))
 	for _, p := range s.Peers {
-		peer := peerKey{p.ID, p.Silent, p.Ready, p.ReachesAPI, p.Leaving, p.Left, p.HearsUs, p.HasRecord, p.Pending, p.Behind, model.ViewID{}}
+		peer := peerKey{
+			p.ID, p.Silent, p.Ready, p.ReachesAPI, p.Leaving, p.Left, p.HearsUs, p.HasRecord, p.Pending, p.Behind,
+			model.ViewID{}, p.Running,
+		}
 		if p.View != nil {
 			peer.view = p.View.ID
 		}
