@@ -154,9 +154,16 @@ func instanceFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked
 		Severity: Warning, Reason: i.Reason, Message: fmt.Sprintf("%s on %s: %s", r.Name, i.Node, InstanceNote(i)), Since: i.OutOfSyncSince,
 		Next: fmt.Sprintf("kubectl quorate logs res/%s -n %s; %s", r.Name, r.Namespace, readAgentLog(i.Node)),
 	}
-	switch {
-	case blocked && replication.Unusable(i) == "":
+	if blocked && replication.Unusable(i) == "" {
 		return nil
+	}
+	adviseOnInstance(f, r, i)
+	return f
+}
+
+// adviseOnInstance adapts the finding's next step and severity to the instance's problem.
+func adviseOnInstance(f *Finding, r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) {
+	switch {
 	case i.DataID != "" && (i.Reason == v1alpha1.InstanceReasonDiverged || i.Reason == v1alpha1.InstanceReasonForeignData):
 		// Other instances also have a dataID, such as one with a bad parameter or link. Their data is not the problem.
 		f.Next = discardStep(r, i)
@@ -175,7 +182,6 @@ func instanceFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked
 	case i.Reason == v1alpha1.InstanceReasonOutOfSync:
 		f.Next = "if the replica does not catch up, check its connection to the primary; " + readAgentLog(i.Node)
 	}
-	return f
 }
 
 // discardStep says how to replace data that an instance refuses to overwrite.

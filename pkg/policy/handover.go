@@ -42,11 +42,8 @@ func (p *planner) continueHandOver(g *groupState) {
 	former, next := &g.Assignment.Unproven[0], *g.Assignment.Successor()
 	target, exists := p.byID[next.ID]
 	switch {
-	case !p.alive(next) && p.mayStay(g, *former) && enforced(RuleStay):
-		p.undoHandOver(g, &p.nodes[p.byID[former.ID]])
-	case !p.alive(next) && p.awaitsOwner(g, false) && enforced(RuleStay):
-		why := next.Node + " has left the view; waiting for " + former.Node + " to end the hand-over"
-		p.note(g.Key, model.ReasonWaitingForStop, why)
+	case !p.alive(next) && enforced(RuleStay):
+		p.loseSuccessor(g, former, next.Node)
 	case !exists || !p.alive(next) || p.proven(g.Group, next):
 		p.cancelHandOver(g, next.Node+" has left the view or given the group up")
 	case p.proven(g.Group, *former):
@@ -61,6 +58,19 @@ func (p *planner) continueHandOver(g *groupState) {
 		p.note(g.Key, model.ReasonWaitingForStop, p.stoppingText(g, former))
 	default:
 		p.confirmHandOver(g, &p.nodes[target])
+	}
+}
+
+// loseSuccessor ends a hand-over whose successor has left the view. An owner that still serves keeps the group.
+func (p *planner) loseSuccessor(g *groupState, former *model.Owner, successor string) {
+	switch {
+	case p.mayStay(g, *former):
+		p.undoHandOver(g, &p.nodes[p.byID[former.ID]])
+	case p.awaitsOwner(g, false):
+		why := successor + " has left the view; waiting for " + former.Node + " to end the hand-over"
+		p.note(g.Key, model.ReasonWaitingForStop, why)
+	default:
+		p.cancelHandOver(g, successor+" has left the view or given the group up")
 	}
 }
 

@@ -193,7 +193,8 @@ func (k *checker) justifies(reason model.Reason, g *v1alpha1.ResourceGroup, owne
 		k.noteResetDue(owner.agent)
 		return k.within(newsDelay, k.causes.resetDueAt[owner.id])
 	case model.ReasonNodeCannotRecord: // decided while the group was down; it has restarted before the withdrawal came
-		return k.within(newsDelay, k.causes.downAt[g.Name])
+		justStarted := func(inst *instance) bool { return inst.of == g.Name && k.within(newsDelay, inst.since) }
+		return slices.ContainsFunc(owner.all(), justStarted)
 	case model.ReasonAffinity:
 		return len(g.Spec.Affinity) > 0
 	case model.ReasonFailback:

@@ -172,3 +172,27 @@ func (s *situation) drained(id model.NodeID) bool {
 }
 
 func beingDeleted(n *v1alpha1.Node) bool { return n.DeletionTimestamp != nil }
+
+// namesakeElsewhere reports whether a member other than this one runs an erased group with the name of g.
+func (s *situation) namesakeElsewhere(g *v1alpha1.ResourceGroup, than model.NodeID) bool {
+	for id, report := range s.reports {
+		if id != than && showsNamesake(report, g) {
+			return true
+		}
+	}
+	return false
+}
+
+// lastReport returns what a member last said about a group, even if that may be outdated, or nil.
+func (s *situation) lastReport(
+	n *v1alpha1.Node, p *membership.PeerStatus, g *v1alpha1.ResourceGroup,
+) *v1alpha1.AgentGroup {
+	if current, found := s.reportOf(p.ID, g); found {
+		return &current
+	}
+	report := snapshot.AgentReport(n, g.Identity())
+	if report != nil && report.Generation != int64(p.Generation) {
+		return nil // what an earlier generation ran has stopped (O3)
+	}
+	return report
+}

@@ -139,21 +139,13 @@ func keepsDown(o *snapshot.Objects, g *v1alpha1.ResourceGroup, p *membership.Pee
 	if n == nil || n.Spec.Maintenance || !autonomy.WantsOwner(g) {
 		return false
 	}
-	for id, report := range known.reports {
-		if id != p.ID && showsNamesake(report, g) {
-			return false // the group waits for that stop, with or without this member (O11)
-		}
+	if known.namesakeElsewhere(g, p.ID) {
+		return false // the group waits for that stop, with or without this member (O11)
 	}
 	if holdsUpDecision(o, g, n, p, known.view) {
 		return true
 	}
-	report := snapshot.AgentReport(n, g.Identity())
-	if report != nil && report.Generation != int64(p.Generation) {
-		report = nil // what an earlier generation ran has stopped (O3)
-	}
-	if current, found := known.reportOf(p.ID, g); found {
-		report = &current
-	}
+	report := known.lastReport(n, p, g)
 	serving := report != nil && report.Epoch > 0 && report.FailoverWanted == nil
 	isMember := func(id int32, generation int64) bool { return id == n.Status.ID && generation == int64(p.Generation) }
 	if a.Node != "" {

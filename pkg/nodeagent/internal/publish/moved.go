@@ -42,6 +42,18 @@ func (p *Publisher) letGo(r *v1alpha1.Resource) *v1alpha1.ResourceStatus {
 // releaseRetry is how often a release that must wait is tried again.
 const releaseRetry = 500 * time.Millisecond
 
+// release writes the status that letGo has made, or tries again later.
+func (p *Publisher) release(
+	ctx context.Context, w *apicache.Reader, r *v1alpha1.Resource, gone *v1alpha1.ResourceStatus,
+) error {
+	if !mayRelease(ctx, w, r, gone.Epoch) {
+		p.resources.AddAfter(kube.KeyOf(r), releaseRetry)
+		return nil
+	}
+	shown := p.shown(r, false)
+	return p.writeIfChanged(ctx, r, kube.KeyOf(r), &shown, *gone, false)
+}
+
 // mayRelease reports whether the API server has the old group's epoch, and shows no other holder (O47).
 //
 // A restore can bring back a change of group after the resource has gone to a third group. The restored assignment is

@@ -82,12 +82,7 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 		return nil
 	}
 	if gone := p.letGo(object); gone != nil {
-		if !mayRelease(ctx, w, object, gone.Epoch) {
-			p.resources.AddAfter(key, releaseRetry)
-			return nil
-		}
-		shown := p.shown(object, false)
-		return p.writeIfChanged(ctx, object, key, &shown, *gone, false)
+		return p.release(ctx, w, object, gone)
 	}
 	if !found {
 		return p.clearStaleStatus(ctx, w, object)
