@@ -220,11 +220,11 @@ func checkPlacing(s *model.Snapshot, g *model.Group, node string, report reporte
 	if g.Deleting || !g.DesiredOnline || g.Invalid != "" || g.Maintenance || s.Cluster.Maintenance {
 		report("intent", "the group is not to be started")
 	}
-	checkTarget(s, g, node, report)
+	checkReceiver(s, g, node, report)
 }
 
-// checkTarget is A22 and A43 for the node that gets a group.
-func checkTarget(s *model.Snapshot, g *model.Group, node string, report reporter) {
+// checkReceiver is A22 and A43 for the node that gets a group.
+func checkReceiver(s *model.Snapshot, g *model.Group, node string, report reporter) {
 	serves := func(m model.GroupMember) bool {
 		generation, member := s.View.Generation(m.ID)
 		return member && generation == m.Generation && !m.Withdrawn
