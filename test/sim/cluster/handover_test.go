@@ -108,6 +108,8 @@ var handOvers = map[string]scenario{
 		s.pause(s.n(3))
 		s.lose(s.n(2))
 		s.pass(5 * time.Second)
+		s.inject("apicut", s.n(3)) // the owner can no longer decline, so policy cancels
+		s.pass(5 * time.Second)
 	}),
 	"successor lost after its start": handOverScenario(bareProcess, func(s *stage) {
 		s.n(2).writesRefused, s.n(3).writesRefused = true, true

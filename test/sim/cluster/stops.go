@@ -112,7 +112,7 @@ func (k *checker) excludes(n *node) {
 		})
 		// A host without API access cannot know of a recent edit.
 		movable = movable || k.within(faultMemory, k.c.edited[name])
-		if movable && k.within(newsDelay, k.causes.downAt[name]) {
+		if movable && (k.within(newsDelay, k.causes.downAt[name]) || n.runsErased(name)) {
 			gained = append(gained, name)
 		}
 		if k.serving(name) == n {
@@ -131,6 +131,13 @@ func (k *checker) excludes(n *node) {
 	case !k.within(faultMemory, k.causes.unequalAt):
 		k.c.Fail("S14: %s excludes itself and stops %v, although the other hosts are no healthier", n.name, stopped)
 	}
+}
+
+// runsErased reports whether the node runs a group that a restore has replaced. The restored one waits for its stop.
+func (n *node) runsErased(name string) bool {
+	g := n.c.api.group(name)
+	erased := func(inst *instance) bool { return inst.of == name && inst.group != g.Identity() }
+	return g != nil && n.c.api.restores > 0 && slices.ContainsFunc(n.all(), erased)
 }
 
 // misledByOlder reports whether a reporter of the last release names the host for a group whose start the API lacks.
