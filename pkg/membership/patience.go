@@ -20,6 +20,8 @@ type writeTimes struct {
 	pending      bool
 	began, ended time.Duration
 	failed       bool
+	// wanted is when a timed write first had to wait for another one. That wait counts towards its time.
+	wanted time.Duration
 	// last and previous are how long the last two timed writes took.
 	last, previous time.Duration
 }
@@ -49,10 +51,8 @@ func (m *Machine) overdue(since, patience, now time.Duration) bool {
 	}
 	w := &m.disk.times
 	measured := w.ended > since
-	if !w.pending && m.disk.writing == nil && (!measured || now-w.ended >= probeInterval) {
-		w.pending = true
-		w.began = now
-		m.persist = true
+	if !w.pending && (!measured || now-w.ended >= probeInterval) {
+		m.timeWrite(since, now)
 	}
 	latency := max(w.last, w.previous)
 	if w.pending {
@@ -61,4 +61,18 @@ func (m *Machine) overdue(since, patience, now time.Duration) bool {
 	recent := now-w.ended < probeInterval+2*w.last+probeLead // otherwise the disk has begun to hang
 	healthy := measured && recent && !w.failed
 	return healthy && since+max(patience, writesPerStep*latency) <= now
+}
+
+// timeWrite asks for a timed write once the disk is free. A disk that has just recovered would otherwise seem fast,
+// while the other members are still in their last slow writes.
+func (m *Machine) timeWrite(since, now time.Duration) {
+	w := &m.disk.times
+	if w.wanted <= max(since, w.ended) {
+		w.wanted = now
+	}
+	if m.disk.writing == nil {
+		w.pending = true
+		w.began = w.wanted
+		m.persist = true
+	}
 }

@@ -226,7 +226,9 @@ func (k *checker) kills(inst *instance, why string) {
 	st, g := n.agent.snapshot, n.agent.groups[inst.group]
 	fenced := inst.life != st.Self.Generation || n.lock.Burns(inst.life) || k.within(faultMemory, n.lapsedAt)
 	withdrawn := inst.withdrawn || g != nil && !g.desired.Run
-	if fenced || withdrawn || k.within(faultMemory, k.causes.failedAt[ended{n.id, inst.of}]) {
+	owners := snapshot.PossibleOwners(k.resources(inst.of))
+	forbidden := owners != nil && !slices.Contains(owners, n.name) // by an operator's edit (S7)
+	if fenced || withdrawn || forbidden || k.within(faultMemory, k.causes.failedAt[ended{n.id, inst.of}]) {
 		return
 	}
 	k.c.Fail("S14: %s ends %s (%s), although it has quorum and nothing of the group has failed", n.name, inst.name, why)

@@ -327,3 +327,10 @@ func TestDrainedOwnerKeepsGroupForLostSuccessor(t *testing.T) {
 		s.require(s.api.group("g0").Status.Assignment.Node == "n1", "O49", "the hand-over has not ended")
 	}).test(t)
 }
+
+// In this run, all state disks are slow and then recover, while one host is still in a slow write.
+func TestRecoveryOfSlowDisksExcludesNobody(t *testing.T) {
+	if out := remediesRun(94000811).Do(); out.Err != nil {
+		t.Fatal(out.Err)
+	}
+}
