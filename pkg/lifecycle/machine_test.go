@@ -493,6 +493,23 @@ func TestStale(t *testing.T) {
 	w.expect(map[string]string{"disk": "Online", "ip": "Online", "app": "Online"})
 }
 
+// Policy sees no reason to raise an epoch that is already above the disk's, so the group must not wait for that.
+func TestLateStaleFindingBlocksNothing(t *testing.T) {
+	w := online(t, demo()...)
+	w.step(run(10, demo()...))
+	w.step(Unhealthy{UID: "disk", Serial: w.watched["disk"], Reason: ReasonReservationLost, Stale: true, Floor: 9})
+	w.run(time.Minute)
+	w.expect(map[string]string{"disk": "Online", "ip": "Online", "app": "Online"})
+
+	m := New(0)
+	reserve := m.Step(1, run(3, res("d", KindDisk)))[0]
+	m.Step(2, run(10, res("d", KindDisk)))
+	next := m.Step(3, Result{UID: "d", Serial: reserve.Serial, Err: "epoch 9", Stale: true, Floor: 9})
+	if len(next) != 1 || next[0].Op != OpReserve {
+		t.Errorf("the disk is not reserved at the new epoch: %+v", next)
+	}
+}
+
 // TestStaleAtAnEqualEpoch: another node's key of the very same epoch (O20) is told as the next epoch, or nobody would go above it.
 func TestStaleAtAnEqualEpoch(t *testing.T) {
 	m := New(0)

@@ -39,6 +39,13 @@ func (m *Machine) result(in Result) {
 	}
 }
 
+// markStale keeps the group offline until policy raises its epoch above one found on a disk (O20). If the epoch has
+// risen that far since the disk was read, no further assignment will come.
+func (m *Machine) markStale(found model.Epoch) {
+	overtaken := found != 0 && found < m.epoch()
+	m.saved.Stale = m.saved.Stale || !overtaken
+}
+
 // found notes an epoch that was found on a disk (O7). One that is equal to this assignment's and yet stale is another node's (O20): only
 // an epoch above it helps, so it is told as the next one, which no other node can have.
 func (m *Machine) found(epoch model.Epoch, stale bool) {
@@ -75,7 +82,7 @@ func (m *Machine) reserveDone(r *resource, f *flight, in Result) {
 	}
 	switch {
 	case in.Stale:
-		m.saved.Stale = true
+		m.markStale(in.Floor)
 		r.FailReason, r.FailMessage = ReasonStale, in.Err
 		m.loseDisk(r, inUse)
 	case in.Denied:
@@ -212,7 +219,7 @@ func (m *Machine) unhealthy(in Unhealthy) {
 		return
 	}
 	if in.Stale {
-		m.saved.Stale = true
+		m.markStale(in.Floor)
 	}
 	if in.Stale || in.Reason == ReasonReservationLost {
 		m.loseDisk(r, true)

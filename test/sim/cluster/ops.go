@@ -146,7 +146,12 @@ func (o *operation) reserve(result *lifecycle.Result) error {
 // verify is the check of the reservation, at the epoch that the disk was reserved for last.
 func (o *operation) verify() error {
 	epoch := max(o.epoch, o.node().disks[o.spec.UID].epoch)
-	return reservation.Verify(context.Background(), o.path(), key(o.node(), epoch))
+	err := reservation.Verify(context.Background(), o.path(), key(o.node(), epoch))
+	stale, _ := errors.AsType[*reservation.StaleError](err)
+	if stale != nil && stale.Node == o.node().id && stale.Epoch <= o.g.machine.Epoch() {
+		return nil // the lock of holding.Set keeps a real check from overlapping this node's own change of the epoch
+	}
+	return err
 }
 
 func (o *operation) online() error {
