@@ -22,6 +22,7 @@ func (m *Machine) Wait() membership.Wait {
 		// The coordinator writes to each member at least once a second, also while it waits for another.
 		w.For = []model.NodeID{view.ID.Coordinator}
 		w.Progress = m.leadsHeard
+		w.Patience += writesToLeave * m.cfg.WriteTime // on slow disks, it pauses that long between two sessions
 		return w
 	}
 	if m.lead != nil {

@@ -328,9 +328,11 @@ func TestDrainedOwnerKeepsGroupForLostSuccessor(t *testing.T) {
 	}).test(t)
 }
 
-// In this run, all state disks are slow and then recover, while one host is still in a slow write.
+// In these runs, all state disks are slow and then recover.
 func TestRecoveryOfSlowDisksExcludesNobody(t *testing.T) {
-	if out := remediesRun(94000811).Do(); out.Err != nil {
-		t.Fatal(out.Err)
+	for during, seed := range map[string]uint64{"a member's write": 94000811, "the coordinator's pause": 95000803} {
+		if out := remediesRun(seed).Do(); out.Err != nil {
+			t.Errorf("during %s: %v", during, out.Err)
+		}
 	}
 }
