@@ -52,6 +52,9 @@ func (m *Machine) PersistDone(now time.Duration, err error) {
 	}
 	written := *d.writing
 	d.writing = nil
+	if recovered := d.times.failed && err == nil; recovered {
+		m.exclusion.turn = 0 // the others get another period to withdraw their complaints (R17)
+	}
 	d.times.finish(now, err)
 	if err != nil {
 		m.persist = true

@@ -336,3 +336,30 @@ func TestRecoveryOfSlowDisksExcludesNobody(t *testing.T) {
 		}
 	}
 }
+
+// In this run, a full disk is repaired half a second before its host would exclude itself.
+func TestRepairedHostStays(t *testing.T) {
+	if out := remediesRun(96000758).Do(); out.Err != nil {
+		t.Fatal(out.Err)
+	}
+}
+
+func TestInterruptedOwnerStillDeclines(t *testing.T) {
+	for name, interrupt := range map[string]func(*stage){
+		"blackout": func(s *stage) { blackout(s.Cluster, Fault{For: 3 * time.Second}) },
+		"restart in a later view": func(s *stage) {
+			s.inject("powerout", s.n(1))
+			s.pass(2 * time.Second)
+			restartAgent(s.Cluster, Fault{Node: 3})
+		},
+	} {
+		t.Run(name, scenario{layout: Layout{nodes: 3, groups: bareProcess}, freeze: true, script: func(s *stage) {
+			s.stallWatches(s.n(2))
+			s.requestMove(s.n(2))
+			s.pass(time.Second)
+			interrupt(s)
+			s.pass(5 * time.Second)
+			s.keepsServing(15*time.Second, "g0")
+		}}.test)
+	}
+}

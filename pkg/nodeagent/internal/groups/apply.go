@@ -46,7 +46,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 	running, present := rec.loop.running[uid]
 	known = known || present
 	a := rec.duringHandOver(w, g, snapshot.AssignmentFor(g, rec.cfg.NodeName), s)
-	switch rec.duringShutdown(key, judge(a, s, rec.loop.since.number, known, running)) {
+	switch rec.duringShutdown(key, judge(a, s, rec.firstValidView(g, a), known, running)) {
 	case lifecycle.VerdictRun:
 		if rec.waitsForNamesake(key, uid) || rec.aheadOfJournal(w, g, a) {
 			return nil

@@ -156,8 +156,10 @@ func (rec *Reconciler) asFormerOwner(h *openHandOver, withdrawal *v1alpha1.Assig
 			return assignmentTo(withdrawal.Unproven[0], withdrawal.Epoch, withdrawal)
 		}
 	}
-	h.stopping = !rec.hasReleased(h.handOver)
-	if !h.stopping {
+	// Without quorum the withdrawal is not applied, and the group may serve again before it is.
+	released := rec.hasReleased(h.handOver)
+	h.stopping = (h.stopping || s.Acting) && !released
+	if released {
 		rec.send(h.To.ID, h.handOver)
 	}
 	return withdrawal
@@ -190,6 +192,17 @@ func (rec *Reconciler) patience(h *openHandOver, s *state.Snapshot) time.Duratio
 func (rec *Reconciler) hasDeclined(h handOver) bool {
 	applied, _ := rec.Applied(h.UID)
 	return rec.loop.running[h.UID] == h.Epoch || applied.Run && applied.Epoch == h.Epoch
+}
+
+// firstValidView returns the oldest view from which this node accepts the assignment a. A decline is valid from any,
+// because it starts nothing. An agent that was restarted during the hand-over would otherwise stop the group.
+func (rec *Reconciler) firstValidView(g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment) uint64 {
+	shown := g.Status.Assignment
+	declines := a != nil && shown != nil && shown.Node == "" && a.Node != "" && a.Epoch == shown.Epoch
+	if declines && !snapshot.Balanced(g) && rec.loop.running[g.Identity()] != 0 {
+		return 0
+	}
+	return rec.loop.since.number
 }
 
 // showsReady reports whether the successor's status acknowledges the withdrawal.
