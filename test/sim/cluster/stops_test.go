@@ -363,3 +363,10 @@ func TestInterruptedOwnerStillDeclines(t *testing.T) {
 		}}.test)
 	}
 }
+
+// In this run, policy raises an epoch in the old view while the owner's agent restarts into a new one.
+func TestRaisedEpochSurvivesAnAgentRestart(t *testing.T) {
+	if out := editsRun(97000169).Do(); out.Err != nil {
+		t.Fatal(out.Err)
+	}
+}

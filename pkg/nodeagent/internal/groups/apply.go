@@ -46,7 +46,7 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 	running, present := rec.loop.running[uid]
 	known = known || present
 	a := rec.duringHandOver(w, g, snapshot.AssignmentFor(g, rec.cfg.NodeName), s)
-	switch rec.duringShutdown(key, judge(a, s, rec.firstValidView(g, a), known, running)) {
+	switch rec.duringShutdown(key, judge(a, s, rec.firstValidView(g), known, running)) {
 	case lifecycle.VerdictRun:
 		if rec.waitsForNamesake(key, uid) || rec.aheadOfJournal(w, g, a) {
 			return nil
@@ -71,6 +71,20 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 	case lifecycle.VerdictNone:
 	}
 	return nil
+}
+
+// firstValidView returns the oldest view from which this node accepts an assignment of the group (R10).
+//
+// A restarted agent does not know when its generation first acted, so a raised epoch or a declined hand-over can look
+// outdated. Any view will do for a group that already serves here: no other node has it, and it awaits no proof.
+func (rec *Reconciler) firstValidView(g *v1alpha1.ResourceGroup) uint64 {
+	for _, r := range rec.cfg.Monitor.Named(g.Namespace, g.Name) {
+		held := r.Running != 0 && r.Floor <= r.Running
+		if r.Group.UID == g.Identity() && held && (r.Proven == r.Running || r.State == model.GroupOnline) {
+			return 0
+		}
+	}
+	return rec.loop.since.number
 }
 
 // runGroup runs the group here, as far as the manager has accepted what its resources ask for.

@@ -194,17 +194,6 @@ func (rec *Reconciler) hasDeclined(h handOver) bool {
 	return rec.loop.running[h.UID] == h.Epoch || applied.Run && applied.Epoch == h.Epoch
 }
 
-// firstValidView returns the oldest view from which this node accepts the assignment a. A decline is valid from any,
-// because it starts nothing. An agent that was restarted during the hand-over would otherwise stop the group.
-func (rec *Reconciler) firstValidView(g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment) uint64 {
-	shown := g.Status.Assignment
-	declines := a != nil && shown != nil && shown.Node == "" && a.Node != "" && a.Epoch == shown.Epoch
-	if declines && !snapshot.Balanced(g) && rec.loop.running[g.Identity()] != 0 {
-		return 0
-	}
-	return rec.loop.since.number
-}
-
 // showsReady reports whether the successor's status acknowledges the withdrawal.
 func showsReady(w *apicache.Reader, successor string, h handOver) bool {
 	n, err := w.Node(successor)
