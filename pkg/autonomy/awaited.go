@@ -13,7 +13,8 @@ import (
 // Wait returns the members that hold up the journal while that matters (R17). A member that merely cannot join an idle session is
 // not among them. The caller checks whether their exclusion would serve anything.
 func (m *Machine) Wait() membership.Wait {
-	w := membership.Wait{Patience: m.joinTimeout()}
+	pauseBetweenSessions := writesToLeave * m.cfg.WriteTime // it can outlast a recovery of slow disks
+	w := membership.Wait{Patience: m.joinTimeout() + pauseBetweenSessions}
 	view := m.st.View
 	if !m.st.Acting || view == nil || !m.urgent() {
 		return w
@@ -22,7 +23,6 @@ func (m *Machine) Wait() membership.Wait {
 		// The coordinator writes to each member at least once a second, also while it waits for another.
 		w.For = []model.NodeID{view.ID.Coordinator}
 		w.Progress = m.leadsHeard
-		w.Patience += writesToLeave * m.cfg.WriteTime // on slow disks, it pauses that long between two sessions
 		return w
 	}
 	if m.lead != nil {

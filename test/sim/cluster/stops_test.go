@@ -330,7 +330,11 @@ func TestDrainedOwnerKeepsGroupForLostSuccessor(t *testing.T) {
 
 // In these runs, all state disks are slow and then recover.
 func TestRecoveryOfSlowDisksExcludesNobody(t *testing.T) {
-	for during, seed := range map[string]uint64{"a member's write": 94000811, "the coordinator's pause": 95000803} {
+	for during, seed := range map[string]uint64{
+		"a member's write":        94000811,
+		"the coordinator's pause": 95000803,
+		"its own pause":           98000337,
+	} {
 		if out := remediesRun(seed).Do(); out.Err != nil {
 			t.Errorf("during %s: %v", during, out.Err)
 		}
