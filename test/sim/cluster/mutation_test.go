@@ -118,7 +118,7 @@ var mutants = []mutant{
 	without(off(&membership.Disabled, membership.R17Return), "R17 a needed voter stays away", excludedVoter, "L2"),
 	without(off(&membership.Disabled, membership.R17Spare), "R17 a voter without a disk stays away", voterWithoutDisk("hungdisk"), "L2"),
 	without(off(&membership.Disabled, membership.R17OtherEnd), "R17 neither end of a connection leaves", otherEnd, "L2"),
-	without(off(&membership.Disabled, membership.R17Patience), "S14 slow hosts exclude each other", failoverOnSlowDisks(5, 2500), "S14"),
+	without(off(&membership.Disabled, membership.R17Patience), "S14 slow hosts exclude each other", failoverOnSlowDisks(5, 4500), "S14"),
 	without(off(agentsim.JournalDisabled, agentsim.RuleGain), "S14 an exclusion gains nothing", idleJournal, "S14"),
 	without(off(agentsim.JournalDisabled, agentsim.RuleCost), "S14 the only possible owner leaves", evenTrade, "S14"),
 	without(off(agentsim.JournalDisabled, agentsim.RuleRelay), "S14 an old status counts as an outage", losesAPIDuringMove(2, false, false), "S14"),
