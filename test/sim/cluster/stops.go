@@ -66,6 +66,7 @@ func (k *checker) sampleCauses() {
 	c := k.c
 	running := slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !n.up })
 	for _, n := range running {
+		k.holdFailures(n)
 		first := running[0]
 		alike := n.stateDisk == first.stateDisk && n.apiCut == first.apiCut && (n == first || n.linked(first))
 		if !alike || n.agent == nil || n.host.Frozen() {
@@ -81,6 +82,18 @@ func (k *checker) sampleCauses() {
 	for _, name := range c.groups {
 		if g := c.api.group(name); g != nil && k.requestWaits(g) {
 			k.causes.blockedAt = c.Now()
+		}
+	}
+}
+
+// holdFailures keeps a failure from expiring while maintenance postpones the reaction to it.
+func (k *checker) holdFailures(n *node) {
+	if n.agent == nil {
+		return
+	}
+	for _, g := range n.agent.groups {
+		if key := (ended{n.id, g.name}); g.desired.Frozen && k.within(faultMemory, k.causes.failedAt[key]) {
+			k.causes.failedAt[key] = k.c.Now()
 		}
 	}
 }
