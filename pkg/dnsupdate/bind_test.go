@@ -17,9 +17,10 @@ import (
 // TestBIND has the whole life of a name on a real server.
 func TestBIND(t *testing.T) {
 	need.Test(t, need.Root, need.Programs("/usr/sbin/named"))
-	port, err := net.ListenPacket("udp", "127.0.0.1:0")
+	// named needs the port for UDP too, but other tests hold far more TCP ports.
+	port, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
-	address := port.LocalAddr().String()
+	address := port.Addr().String()
 	must(t, port.Close())
 	b := dnsupdatetest.NewBIND(t, address, "key", secret, "example.org", "2.0.192.in-addr.arpa")
 	b.Start(t)
