@@ -38,6 +38,9 @@ func (j *Journal) reportWait(ctx context.Context, s *state.Snapshot) {
 	if j.loop.helpful != awaitedLeave && enforced(ruleGain) {
 		w = membership.Wait{Stranded: j.loop.helpful == selfLeaves}
 	}
+	if j.loop.othersWriteUntil > j.cfg.Clock.Now()+j.loop.writeTime {
+		w.Patience += state.JournalWriteTimeout // this disk has recovered first
+	}
 	j.cfg.OnWait.Report("journal", w)
 }
 
