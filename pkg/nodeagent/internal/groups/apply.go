@@ -114,6 +114,7 @@ func (rec *Reconciler) runGroup(
 	if err != nil {
 		return err
 	}
+	rec.keepUnproven(&d, &before.Desired, around.resources)
 	generations := map[string]int64{}
 	for _, r := range around.resources {
 		generations[r.Identity()] = r.Generation

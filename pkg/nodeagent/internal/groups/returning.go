@@ -17,14 +17,13 @@ import (
 // returningRetry is how often a group with a withheld resource is reconciled.
 const returningRetry = 500 * time.Millisecond
 
-// withholdContested leaves out the resources that are new to the group here, and that another node may still run after a
-// restore (O47). Such a node writes the resource's status before it answers the roll call.
+// withholdContested leaves out the resources that are new to the group here, and that another node may still run: after
+// a restore (O47), or because it was lost only just now (O13).
 func (rec *Reconciler) withholdContested(
 	ctx context.Context, w *apicache.Reader, g *v1alpha1.ResourceGroup, around *groupContext, before *state.Applied,
 ) {
-	if around.cluster.Status.FunctionalLevel < version.Level3 {
-		return
-	}
+	hasRollCalls := around.cluster.Status.FunctionalLevel >= version.Level3
+	untraced := rec.untraced(g, around.resources)
 	running := rec.loop.running[g.Identity()] != 0
 	present := map[string]bool{}
 	if running || before.Run {
@@ -34,7 +33,12 @@ func (rec *Reconciler) withholdContested(
 	around.resources = slices.DeleteFunc(around.resources, func(r *v1alpha1.Resource) bool {
 		returning := running && r.Status.GroupName == g.Name
 		arriving := snapshot.Moving(r) && snapshot.Released(&r.Status) && !w.FromJournal
-		if present[r.Identity()] || !returning && !arriving {
+		if untraced[r] && !present[r.Identity()] {
+			withheld = true
+			return true
+		}
+		// A node that runs it after a restore writes its status before it answers the roll call.
+		if present[r.Identity()] || !hasRollCalls || !returning && !arriving {
 			return false
 		}
 		// After one failure, no further read delays the other groups.
@@ -68,11 +72,10 @@ func (rec *Reconciler) rollCallComplete(w *apicache.Reader, cluster *v1alpha1.Cl
 	if err != nil || w.FromJournal || s.View == nil {
 		return false
 	}
-	fencing := fencingOf(s.Settings)
 	return !slices.ContainsFunc(nodes, func(n *v1alpha1.Node) bool {
 		id := model.NodeID(n.Status.ID)
 		_, answered := snapshot.RollCallAnswer(n.Status.Agent, cluster.Status.RollCall)
-		deadline := s.ViewSince + max(fencing.SelfFence, fencing.Watchdogs[id]) + fencing.Witness + fencing.Margin
+		deadline := s.ViewSince + stopTime(s.Settings, id)
 		mayRun := s.View.Has(id) || rec.cfg.Clock.Now() < deadline
 		return n.Spec.ClusterName == cluster.Name && !answered && mayRun
 	})
