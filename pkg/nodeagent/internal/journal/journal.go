@@ -110,8 +110,7 @@ type loopState struct {
 	selfCheckAt time.Duration
 	// writeTime is how long the last successful write of unsaved took.
 	writeTime time.Duration
-	// othersWriteUntil is when the other members have finished their writes, if their disks were as slow as this one.
-	othersWriteUntil time.Duration
+	slowest   slowestWrite
 	// relayAt is when relayReport may send again.
 	relayAt time.Duration
 	// helpful is the last result of whoShouldLeave. That runs again at gainCheckAt, which is 0 without a wait.

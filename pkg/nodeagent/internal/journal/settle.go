@@ -59,7 +59,7 @@ func (j *Journal) persist() bool {
 	switch {
 	case err == nil:
 		j.loop.writeTime = j.cfg.Clock.Now() - began
-		j.loop.othersWriteUntil = max(j.loop.othersWriteUntil, began+2*j.loop.writeTime)
+		j.loop.slowest.note(j.loop.writeTime, j.cfg.Clock.Now())
 		j.cfg.Problems.SetOne(problemJournal, "", "")
 	case j.loop.unsaved.Pending || j.loop.saved != nil && j.loop.saved.Pending:
 		j.cfg.Problems.SetOne(problemJournal, "", err.Error())

@@ -38,10 +38,28 @@ func (j *Journal) reportWait(ctx context.Context, s *state.Snapshot) {
 	if j.loop.helpful != awaitedLeave && enforced(ruleGain) {
 		w = membership.Wait{Stranded: j.loop.helpful == selfLeaves}
 	}
-	if j.loop.othersWriteUntil > j.cfg.Clock.Now()+j.loop.writeTime {
-		w.Patience += state.JournalWriteTimeout // this disk has recovered first
-	}
+	w.Patience += j.loop.slowest.extraPatience(j.loop.writeTime, j.cfg.Clock.Now())
 	j.cfg.OnWait.Report("journal", w)
+}
+
+// slowestWrite is the slowest recent write of the journal. When all disks recover at once, the other members may still
+// be in such a write, and the coordinator then pauses for three more before its next session.
+type slowestWrite struct{ took, expires time.Duration }
+
+const slowWritesAwaited = 6
+
+func (w *slowestWrite) note(took, now time.Duration) {
+	if expires := now + slowWritesAwaited*took; expires > w.expires {
+		*w = slowestWrite{took, expires}
+	}
+}
+
+// extraPatience is what a wait needs if this node's last write was faster.
+func (w *slowestWrite) extraPatience(last, now time.Duration) time.Duration {
+	if now >= w.expires {
+		return 0
+	}
+	return slowWritesAwaited * max(0, w.took-last)
 }
 
 // remedy is the exclusion that would help a journal that stands still.
