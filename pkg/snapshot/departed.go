@@ -82,3 +82,18 @@ func newlyDeparted(g *v1alpha1.ResourceGroup, leaving []*v1alpha1.Resource) stri
 	}
 	return ""
 }
+
+// inheritedEpoch returns the highest epoch of the resources that were leaving a deleted group of the same name, if it
+// is above the group's own. The owner needs a higher epoch before it may report them as released (O7).
+func inheritedEpoch(g *v1alpha1.ResourceGroup, leaving []*v1alpha1.Resource) model.Epoch {
+	var highest model.Epoch
+	for _, r := range leaving {
+		if HeldByOther(r) {
+			highest = max(highest, epoch(r.Status.Epoch))
+		}
+	}
+	if a := g.Status.Assignment; a == nil || highest <= epoch(a.Epoch) {
+		return 0
+	}
+	return highest
+}

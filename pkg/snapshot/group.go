@@ -22,6 +22,7 @@ const (
 func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports []model.OwnerReport, facts *facts) model.Group {
 	spec, status := &g.Spec, &g.Status
 	retried := failedOrAll(resources, reports)
+	inherited := inheritedEpoch(g, facts.leaving[Key(g)])
 	group := model.Group{
 		Key:                 Key(g),
 		UID:                 g.Identity(),
@@ -49,8 +50,8 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		State:               GroupState(g, resources, reports, facts.view),
 		Assignment:          Assignment(status.Assignment),
 		Members:             MembersNow(g, resources, reports, facts.view),
-		EpochFloor:          epochFloor(status, resources),
-		EpochElsewhere:      epochElsewhere(resources),
+		EpochFloor:          max(epochFloor(status, resources), inherited),
+		EpochElsewhere:      max(epochElsewhere(resources), inherited),
 		NewlyDeparted:       newlyDeparted(g, facts.leaving[Key(g)]),
 		Outranked:           outranked(g, resources),
 		DrainedFrom:         drainedFrom(status),
