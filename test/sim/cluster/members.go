@@ -103,6 +103,9 @@ func (k *checker) settledEverywhere(g *v1alpha1.ResourceGroup) string {
 		if m.Withdrawn {
 			return fmt.Sprintf("%s is still withdrawn from %s at epoch %d (%s)", g.Name, m.Node, m.Epoch, m.Reason)
 		}
+		if a := k.c.nodes[m.ID-1].agent; a != nil && a.snapshot.Excluded {
+			return fmt.Sprintf("%s is about to stop on %s, which is excluded", g.Name, m.Node)
+		}
 		has = append(has, m.Node)
 	}
 	for _, n := range k.c.nodes {
