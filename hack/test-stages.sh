@@ -260,7 +260,7 @@ stage_sim_mutants() { go_test -tags "$MUTANT_TAGS" -run TestMutants ./test/sim/c
 
 stage_race() {
   # shellcheck disable=SC2046
-  CGO_ENABLED=1 go_test -race $(packages ./pkg/... ./controllers/... ./internal/... | shard "$@")
+  CGO_ENABLED=1 go_test -race $(packages ./pkg/... ./controllers/... ./internal/... ./cmd/{internal,quorate,agent/internal}/... | shard "$@")
 }
 
 stage_fuzz() { FUZZTIME=10s gate -check fuzz -- hack/fuzz.sh "$@"; }

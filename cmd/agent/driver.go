@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/cmd/agent/internal/conformance"
 	"github.com/quorate/quorate/internal/driver"
-	"github.com/quorate/quorate/internal/driver/conformance"
 	"github.com/quorate/quorate/pkg/cgroup"
 )
 

@@ -7,7 +7,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/quorate/quorate/internal/logqueue"
+	"github.com/quorate/quorate/cmd/internal/logqueue"
 )
 
 // An error message is logged at most errorBurst times in errorPeriod.

@@ -14,7 +14,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/logqueue"
+	"github.com/quorate/quorate/cmd/internal/logqueue"
 	"github.com/quorate/quorate/pkg/version"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/internal/standalone"
-	"github.com/quorate/quorate/internal/standalone/server"
+	"github.com/quorate/quorate/cmd/quorate/internal/standalone"
+	"github.com/quorate/quorate/cmd/quorate/internal/standalone/server"
 )
 
 func controlPlaneCommand() *cobra.Command {

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/quorate/quorate/cmd/quorate/internal/standalone/server"
 	"github.com/quorate/quorate/internal/pki"
-	"github.com/quorate/quorate/internal/standalone/server"
 )
 
 func dispatch(ctx context.Context, root *cobra.Command, args []string) error {

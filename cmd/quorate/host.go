@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/quorate/quorate/internal/standalone"
+	"github.com/quorate/quorate/cmd/quorate/internal/standalone"
 )
 
 // changesHost completes a command that needs root, runs alone and can be repeated after its timeout.

@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/quorate/quorate/internal/standalone/position"
+	"github.com/quorate/quorate/internal/position"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 )
 

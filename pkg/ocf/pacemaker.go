@@ -1,7 +1,7 @@
 package ocf
 
 import (
-	"github.com/quorate/quorate/internal/ocfcatalog"
+	"github.com/quorate/quorate/pkg/internal/ocfcatalog"
 )
 
 // NeedsPacemaker returns an error that says why a packaged agent cannot work as an ordinary resource, and nil for all other agents.

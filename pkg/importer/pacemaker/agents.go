@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/manual"
-	"github.com/quorate/quorate/internal/ocfcatalog"
+	"github.com/quorate/quorate/pkg/internal/ocfcatalog"
 )
 
 // lettersAndDigits are what names are made of at least. A text is made of a set when trimming the set leaves nothing of it.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/steer"
+	"github.com/quorate/quorate/pkg/internal/steer"
 )
 
 // gateTimeout is how long clients are kept waiting for a port. It is no more than the pause that a refusal costs an NFS or SMB client.

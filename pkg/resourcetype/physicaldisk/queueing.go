@@ -7,9 +7,9 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"github.com/quorate/quorate/internal/mpath"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/blockdev"
+	"github.com/quorate/quorate/pkg/internal/mpath"
 	"github.com/quorate/quorate/pkg/reservation"
 )
 

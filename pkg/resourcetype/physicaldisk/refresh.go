@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/mpath"
 	"github.com/quorate/quorate/pkg/blockdev"
 	"github.com/quorate/quorate/pkg/bounded"
+	"github.com/quorate/quorate/pkg/internal/mpath"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 )
 

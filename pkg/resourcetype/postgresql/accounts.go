@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/typespec/pgconf"
-	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/scram"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
 )
 
@@ -156,7 +155,7 @@ func (j *accountsJob) keep(current *server) error {
 	s, verified := *current, j.verified
 	matches := func(role, secret, password string) bool {
 		pair := digest(secret, password)
-		if verified[role] != pair && scram.Matches(secret, password) {
+		if verified[role] != pair && scramMatches(secret, password) {
 			verified[role] = pair
 		}
 		return verified[role] == pair

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/lineage"
+	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/quorate/quorate/internal/lineage"
+	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wal"
 )

@@ -12,9 +12,9 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
-	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec/pgconf"
+	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/replicas"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"

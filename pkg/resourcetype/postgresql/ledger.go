@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/durable"
-	"github.com/quorate/quorate/internal/lineage"
+	"github.com/quorate/quorate/pkg/internal/lineage"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
-	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/internal/reservedfile"
+	"github.com/quorate/quorate/pkg/internal/lineage"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/internal/typespec/pgconf"
+	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/durable"
-	"github.com/quorate/quorate/internal/lineage"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 )
 

@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/stoporder"
 )
 
 // evacuationPoll is how often the reconciler reconciles during a shutdown.
@@ -44,7 +43,7 @@ func (rec *Reconciler) evacuate(w *apicache.Reader) {
 			running[model.GroupKey{Namespace: r.Group.Namespace, Name: r.Group.Name}] = r
 		}
 	}
-	rec.loop.blocked = stoporder.Blocked(rec.providers(w, running))
+	rec.loop.blocked = blockedStops(rec.providers(w, running))
 	for key, r := range running {
 		if !rec.loop.blocked[key] && (rec.cfg.Evacuation.Local.Load() || rec.cfg.Evacuation.Announced.Load() && rec.inMaintenance(w, key)) {
 			rec.stopLocally(&r)

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/mpath"
 	"github.com/quorate/quorate/pkg/blockdev"
+	"github.com/quorate/quorate/pkg/internal/mpath"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"

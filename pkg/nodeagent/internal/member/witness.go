@@ -13,9 +13,9 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/internal/arbiter"
-	arbiterdevice "github.com/quorate/quorate/internal/arbiter/device"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
+	arbiterdevice "github.com/quorate/quorate/pkg/nodeagent/internal/member/device"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/pkg/witness"

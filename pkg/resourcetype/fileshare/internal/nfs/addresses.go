@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/steer"
+	"github.com/quorate/quorate/pkg/internal/steer"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 

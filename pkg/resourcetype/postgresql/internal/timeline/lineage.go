@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/lineage"
+	"github.com/quorate/quorate/pkg/internal/lineage"
 )
 
 // Forever is after every position.
