@@ -7,11 +7,11 @@ BIN := $(CURDIR)/bin
 export KUBEBUILDER_ASSETS := $(BIN)/controlplane
 export QUORATE_BIN := $(BIN)
 VERSION ?= $(shell hack/version.sh)
-# One way to compile for binaries, tests and checks, or a new machine compiles all of Kubernetes' packages twice. The tag leaves a page of
-# gRPC's out that nobody serves, and with it what keeps programs large (TestAgentIsSmall). The linker strips debug
+# One way to compile for binaries, tests and checks, or a new machine compiles all of Kubernetes' packages twice. The tags leave out a page of
+# gRPC's and go-mail's templates, and with them what keeps programs large (TestAgentIsSmall). The linker strips debug
 # information, so the compiler need not produce it.
 export CGO_ENABLED ?= 0
-export GOFLAGS ?= -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false
+export GOFLAGS ?= -trimpath -tags=grpcnotrace,gomailnotpl -gcflags=all=-dwarf=false
 GO_BUILD := go build -ldflags '-s -w -X github.com/quorate/quorate/pkg/version.Version=$(VERSION)'
 # The lab makes namespaces, mounts and loop devices: its targets run as root, through sudo if need be.
 SUDO := $(shell [ "$$(id -u)" -eq 0 ] || echo sudo -E env "PATH=$$PATH")
@@ -126,6 +126,10 @@ stock-host-pacemaker: setup nfpm
 
 stock-host-servers: setup nfpm
 	@hack/stock-host.sh servers
+
+.PHONY: stock-host-monitoring
+stock-host-monitoring: setup
+	@hack/stock-host.sh monitoring
 
 stock-host-debian13: setup nfpm
 	@hack/stock-host.sh debian13
@@ -260,6 +264,11 @@ bench-replicated: build source-controlplane ## Time failover and switchover of r
 bench-rejoin: setup build ## Time the return of a former PostgreSQL primary with 2 GiB, compared with cp (N=5).
 	@go test -c -o $(BIN)/bench-rejoin ./test/e2e/replicated/postgres/servers
 	@$(SUDO) QUORATE_BIN=$(BIN) $(BIN)/bench-rejoin -test.run '^$$' -test.bench Rejoin -test.benchtime $(N)x
+
+.PHONY: bench-alerts
+bench-alerts: setup build controlplane ## Measure the delay, number and cost of notifications (ARGS="-groups 1000 -idle 20m").
+	@go build -o $(BIN)/bench-alerts ./test/bench/alerts
+	@$(SUDO) $(BIN)/bench-alerts -bin $(BIN) $(ARGS)
 
 .PHONY: bench-standalone
 bench-standalone: export QUORATE_TOOLS = source

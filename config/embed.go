@@ -7,3 +7,8 @@ import "embed"
 //
 //go:embed api/namespace.yaml rbac/*.yaml admission/*.yaml webhook/rbac.yaml webhook/configuration.yaml
 var API embed.FS
+
+// PrometheusRule has the alerts, for the Prometheus operator.
+//
+//go:embed monitoring/prometheusrule.yaml
+var PrometheusRule []byte

@@ -5,11 +5,11 @@
 cd "$ROOT"
 command -v go >/dev/null || fail "Go is not installed: install Go 1.26.6 or newer and put it on the PATH"
 
-# One go build keeps all cores busy. It names each binary for its directory, and skips those that are up to date.
+# go build names each binary for its directory, and skips those that are up to date.
 built="$BIN/.build"
 mkdir -p "$built"
 [ $# -gt 0 ] || set -- ./cmd/... ./test/visits ./test/bench/quorate-bench
-go_build -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$VERSION" -o "$built/" "$@" ||
+build_programs "$VERSION" "$built/" "$@" ||
   fail "the build failed: see the messages above"
 for pair in agent:quorate-agent onhost:quorate-on-host manager:quorate-manager lab:quorate-lab visits:quorate-visits \
   kubectl-quorate:kubectl-quorate quorate:quorate arbiter:quorate-arbiter quorate-bench:quorate-bench; do

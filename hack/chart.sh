@@ -96,7 +96,7 @@ edit() { # NAME: what becomes of the file
 	rbac-heartbeat_key) secrets '(list .Values.cluster.heartbeatKeySecret)' ;;
 	rbac-fencing_secrets) secrets '(.Values.cluster.fencingSecrets | default (list "none"))' ;;
 	rbac-witness_secrets) secrets '(.Values.cluster.witnessSecrets | default (list "none"))' ;;
-	rbac-agent | admission-*) keep ;;
+	rbac-agent | rbac-alert_secrets | admission-*) keep ;;
 	monitoring-servicemonitor) only .Values.metrics.serviceMonitor.enabled ;;
 	monitoring-prometheusrule) only .Values.metrics.rules.enabled ;;
 	monitoring-dashboard) only .Values.metrics.dashboard.enabled ;;

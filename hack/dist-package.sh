@@ -85,7 +85,7 @@ build_standalone() (
   commands=(./cmd/{agent,manager,kubectl-quorate,quorate})
   export CGO_ENABLED=0 GOOS=linux GOARCH="$2"
   mkdir -p "$work"
-  go_build -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$version" -o "$work/" "${commands[@]}" ./cmd/arbiter ||
+  build_programs "$version" "$work/" "${commands[@]}" ./cmd/arbiter ||
     fail "cannot compile the programs of the quorate package for $GOARCH"
   third_party_licenses "$ROOT" "${commands[@]}" >"$work/quorate.licenses"
   third_party_licenses "$ROOT" ./cmd/arbiter >"$work/arbiter.licenses"

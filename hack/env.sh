@@ -8,7 +8,7 @@ ROOT="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 TOOL_CACHE="${QUORATE_TOOL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/quorate/tools}"
 BIN="$ROOT/bin"
 # As in the Makefile: one way to compile, so that the packages of others are compiled once.
-export CGO_ENABLED="${CGO_ENABLED:-0}" GOFLAGS="${GOFLAGS:--trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false}"
+export CGO_ENABLED="${CGO_ENABLED:-0}" GOFLAGS="${GOFLAGS:--trimpath -tags=grpcnotrace,gomailnotpl -gcflags=all=-dwarf=false}"
 VERSION="${VERSION:-$("$ROOT/hack/version.sh")}"
 export VERSION
 
@@ -53,6 +53,18 @@ free_space() {
   local directory=$1
   while [ ! -e "$directory" ]; do directory="$(dirname "$directory")"; done
   df -Pm "$directory" | awk 'NR == 2 { print $4, $6 }'
+}
+
+# build_programs VERSION OUTPUT PACKAGE...: compiles the project's programs. The agent has a tag of its own, which leaves
+# out Kubernetes' core types (pkg/overview/story.go).
+build_programs() {
+  local flags=(-ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$1" -o "$2") all package agent='' others=()
+  all="$(go list -e -find "${@:3}")" || return
+  for package in $all; do
+    if [[ "$package" == */cmd/agent ]]; then agent="$package"; else others+=("$package"); fi
+  done
+  [ "${#others[@]}" = 0 ] || go_build "${flags[@]}" "${others[@]}" || return
+  [ -z "$agent" ] || go_build "${flags[@]}" -tags grpcnotrace,gomailnotpl,quorateagent "$agent"
 }
 
 # go_build ARGUMENT...: go build, with a line of progress every 15 seconds.

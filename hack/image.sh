@@ -23,8 +23,8 @@ for platform in ${platforms//,/ }; do
   mkdir -p "$context/$platform"
   for command in $commands; do
     name="quorate-${command/onhost/on-host}"
-    (cd "$ROOT" && CGO_ENABLED=0 GOOS="${platform%%/*}" GOARCH="${platform##*/}" go_build \
-      -ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$version" -o "$context/$platform/$name" "./cmd/$command") ||
+    (cd "$ROOT" && CGO_ENABLED=0 GOOS="${platform%%/*}" GOARCH="${platform##*/}" \
+      build_programs "$version" "$context/$platform/$name" "./cmd/$command") ||
       fail "cannot compile quorate-$command for $platform"
   done
 done

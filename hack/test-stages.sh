@@ -29,6 +29,9 @@ stage_mishaps_short() {
   go_test ./test/e2e/mishaps
 }
 
+# Mail servers and webhooks that hang, refuse or limit the rate.
+stage_receivers() { go_test ./internal/receiver ./pkg/nodeagent/internal/alerts; }
+
 stage_guest_short() {
   provide vm
   in_guest ./test/vm/reservations ./test/vm/drbd ./pkg/witness/disk
@@ -115,7 +118,7 @@ stage_compat() {
 
 MUTANT_PACKAGES=(./internal/sharedwriters ./pkg/membership ./pkg/nodeagent/internal/checkpoint/protocol ./pkg/nodeagent/internal/fencing
   ./pkg/nodeagent/internal/promotion/roles ./pkg/policy ./test/sim ./test/sim/balance ./test/sim/cluster)
-MUTANT_TAGS=grpcnotrace,mutation
+MUTANT_TAGS=grpcnotrace,gomailnotpl,mutation
 MUTANT_TESTS='^Test(Mutation|Mutants|NoWaitForLostManager)$'
 
 # With a safety rule compiled out, the tests of that rule must notice.

@@ -20,6 +20,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.AcceptedGroupApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AcceptedResource"):
 		return &apiv1alpha1.AcceptedResourceApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("AgentAlertTest"):
+		return &apiv1alpha1.AgentAlertTestApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentClearing"):
 		return &apiv1alpha1.AgentClearingApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentConfirmation"):
@@ -32,6 +34,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.AgentFenceTargetApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentFencing"):
 		return &apiv1alpha1.AgentFencingApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("AgentFingerprints"):
+		return &apiv1alpha1.AgentFingerprintsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentForcing"):
 		return &apiv1alpha1.AgentForcingApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentGroup"):
@@ -66,6 +70,10 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.AgentViewApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AgentViewMember"):
 		return &apiv1alpha1.AgentViewMemberApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("AlertReceiver"):
+		return &apiv1alpha1.AlertReceiverApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Alerts"):
+		return &apiv1alpha1.AlertsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AllowedResourceTypes"):
 		return &apiv1alpha1.AllowedResourceTypesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ArbiterWitness"):
@@ -138,6 +146,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.FailbackApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Failover"):
 		return &apiv1alpha1.FailoverApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("FailoverChecks"):
+		return &apiv1alpha1.FailoverChecksApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("FailoverPhases"):
 		return &apiv1alpha1.FailoverPhasesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("FailoverRecord"):
@@ -174,6 +184,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.HealthApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Heartbeat"):
 		return &apiv1alpha1.HeartbeatApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("HeartbeatReceiver"):
+		return &apiv1alpha1.HeartbeatReceiverApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("HistoryEntry"):
 		return &apiv1alpha1.HistoryEntryApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("HTTPProbe"):
@@ -200,6 +212,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.LoopbackDiskApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("LVM"):
 		return &apiv1alpha1.LVMApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("MailReceiver"):
+		return &apiv1alpha1.MailReceiverApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Membership"):
 		return &apiv1alpha1.MembershipApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("MoveRecord"):
@@ -254,6 +268,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.PostgreSQLUserApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Probe"):
 		return &apiv1alpha1.ProbeApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ProgramReceiver"):
+		return &apiv1alpha1.ProgramReceiverApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Proof"):
 		return &apiv1alpha1.ProofApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Quarantine"):
@@ -330,6 +346,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ValidationFindingApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ViewID"):
 		return &apiv1alpha1.ViewIDApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("WebhookReceiver"):
+		return &apiv1alpha1.WebhookReceiverApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Witness"):
 		return &apiv1alpha1.WitnessApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WitnessStatus"):

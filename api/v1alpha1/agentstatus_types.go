@@ -130,6 +130,15 @@ type AgentStatus struct {
 	// +listMapKey=object
 	// +kubebuilder:validation:MaxItems=64
 	Problems []AgentProblem `json:"problems,omitempty"`
+	// fingerprints describe the units, programs, users and configuration files of the resources that this host may
+	// run.
+	// +optional
+	Fingerprints *AgentFingerprints `json:"fingerprints,omitempty"`
+	// alertTest has the results of `kubectl quorate alerts test` while that command runs.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	AlertTest []AgentAlertTest `json:"alertTest,omitempty"`
 	// canFence lists the nodes that this host can power-fence.
 	// +optional
 	// +listType=map
@@ -296,6 +305,10 @@ type AgentProblem struct {
 	// +kubebuilder:default=""
 	// +kubebuilder:validation:MaxLength=256
 	Object string `json:"object"`
+	// cause is a CamelCase identifier that narrows the reason, such as APIUnanswered.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	Cause string `json:"cause,omitempty"`
 	// message is a human-readable description of the problem and how to fix it.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024

@@ -36,6 +36,10 @@ type ClusterStatus struct {
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	FunctionalLevel int32 `json:"functionalLevel,omitempty"`
+	// upgradedVersion is the version of all components while the condition Upgraded is True.
+	// +optional
+	// +kubebuilder:validation:MaxLength=128
+	UpgradedVersion string `json:"upgradedVersion,omitempty"`
 	// formation records the initial formation of the cluster.
 	// +optional
 	Formation *Formation `json:"formation,omitempty"`

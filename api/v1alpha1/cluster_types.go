@@ -124,6 +124,10 @@ type ClusterSpec struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=64
 	AllowedResourceTypes []AllowedResourceTypes `json:"allowedResourceTypes,omitempty"`
+	// alerts configures notifications by mail, webhook or program. They require TCP connectivity between the nodes on
+	// heartbeat.port. See docs/how-to/notifications.md.
+	// +optional
+	Alerts *Alerts `json:"alerts,omitempty"`
 	// requireValidation keeps a new node out of the cluster until its agent has reported and none of the node's own checks fails
 	// (docs/reference/validate.md). A node that has been admitted stays, even if its checks fail later.
 	// +optional

@@ -55,6 +55,7 @@ const (
 // +kubebuilder:validation:XValidation:rule="!has(self.separateMonitor) || !self.separateMonitor || !(self.type in ['PhysicalDisk', 'LoopbackDisk'])",message="a disk's reservation is held by the agent itself: separateMonitor must not be set for it",fieldPath=".separateMonitor"
 // +kubebuilder:validation:XValidation:rule="!has(self.storagePauseTimeout) || self.type in ['PhysicalDisk', 'LoopbackDisk']",message="storagePauseTimeout applies only to PhysicalDisk and LoopbackDisk: set it on the disk",fieldPath=".storagePauseTimeout"
 // +kubebuilder:validation:XValidation:rule="!has(self.health) || self.type in ['GenericService', 'GenericApplication', 'Container', 'OCF', 'Custom', 'PostgreSQL', 'FileShare']",message="health applies only to types that run a server: set it on the resource that serves clients",fieldPath=".health"
+// +kubebuilder:validation:XValidation:rule="!has(self.failoverChecks) || self.type in ['GenericService', 'GenericApplication', 'OCF', 'Custom'] || !has(self.failoverChecks.files) && (!has(self.failoverChecks.ignore) || self.failoverChecks.ignore.all(i, i.startsWith('port ')))",message="only GenericService, GenericApplication, OCF and Custom compare files: for other types, name only ports",fieldPath=".failoverChecks"
 type ResourceSpec struct {
 	// description is free-form text. Quorate does not interpret it.
 	// +optional
@@ -124,6 +125,10 @@ type ResourceSpec struct {
 	// +listMapKey=path
 	// +kubebuilder:validation:MaxItems=16
 	Checkpoints []Checkpoint `json:"checkpoints,omitempty"`
+	// failoverChecks adjusts the checks that a failover would work. A change restarts nothing. See docs/how-
+	// to/failover-checks.md.
+	// +optional
+	FailoverChecks *FailoverChecks `json:"failoverChecks,omitempty"`
 
 	// type of the resource. The parameter field of the same name must be set, and no other. It is immutable.
 	// +required

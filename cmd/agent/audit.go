@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/audit"
 	"github.com/quorate/quorate/pkg/audit/collect"
 	"github.com/quorate/quorate/pkg/audit/report"
@@ -44,7 +45,7 @@ func auditCommand() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !o.local {
-				return errors.New("flag --local is required: this command audits only this host; to audit the cluster, use kubectl quorate audit")
+				return errors.New(manual.Commands("flag --local is required: this command audits only this host; to audit the cluster, use kubectl quorate audit"))
 			}
 			err := o.run(cmd.Context(), cmd.OutOrStdout())
 			if err != nil && !errors.Is(err, errViolations) {

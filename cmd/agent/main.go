@@ -14,6 +14,8 @@ import (
 
 	_ "github.com/quorate/quorate/cmd/agent/early" // favours the process before the packages below are initialised
 	"github.com/quorate/quorate/internal/crm/standin"
+	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/pki"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -22,6 +24,7 @@ func main() {
 	standin.Main()
 	// In lists of processes it has the name of the file that was run, which is a number for one without a name (package onhost).
 	_ = os.WriteFile("/proc/self/comm", []byte("quorate-agent"), 0)
+	manual.SetStandalone(pki.Host{Dir: pki.HostDir}.HasKey())
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	err := command().ExecuteContext(ctx)
 	stop()

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/quorate/quorate/internal/pki"
-	"github.com/quorate/quorate/internal/remedy"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/nodeagent"
 )
 
@@ -67,13 +67,10 @@ func printTable(w io.Writer, s *nodeagent.LocalStatus) error {
 	row("Acting / keeping", fmt.Sprintf("%v / %v, lease left %s", s.Acting, s.Keeping, s.LeaseLeft))
 	row("Vote record", s.Record)
 	row("Reaches the API", fmt.Sprintf("%v, reporter %s", s.ReachesAPI, s.Reporter))
+	standalone := pki.Host{Dir: pki.HostDir}.HasKey()
 	if s.APIError != "" {
 		row("API error", s.APIErrorReason+": "+s.APIError)
-		next := remedy.ForAPIError
-		if standalone := (pki.Host{Dir: pki.HostDir}).HasKey(); standalone {
-			next = remedy.ForStandaloneAPIError
-		}
-		row("", "next: "+next(s.APIErrorReason))
+		row("", "next: "+problem.ForAPIError(s.APIErrorReason, standalone))
 	}
 	if s.Journal != "" {
 		row("Using the journal", "the hosts decide for themselves until a manager has recorded their journal (details: -o json)")
@@ -96,6 +93,8 @@ func printTable(w io.Writer, s *nodeagent.LocalStatus) error {
 	}
 	for _, p := range s.Problems {
 		row("Problem", fmt.Sprintf("%s %s: %s", p.Reason, p.Object, p.Message))
+		step := problem.Step{Template: problem.Of(p).AdviceFor(standalone), Cluster: s.Cluster, Node: s.Node}
+		row("", "next: "+step.Text())
 	}
 	return table.Flush()
 }

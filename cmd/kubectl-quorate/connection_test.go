@@ -54,7 +54,7 @@ func impersonation(t *testing.T, w *controllertest.World) {
 		Subjects:   []rbacv1.Subject{{Kind: rbacv1.GroupKind, Name: "readers"}},
 	})
 	look(t, 2, "status --as guest", `User "guest" cannot list`)
-	look(t, 0, "status --as guest --as-group readers", "team/shop")
+	look(t, 2, "status --as guest --as-group readers", "team/shop", "LeaseForbidden")
 	look(t, 2, "pause team-b --as guest --as-group readers", `User "guest" cannot patch`)
 	if got := w.Node("team-b").Spec.Availability; got == v1alpha1.AvailabilityPaused {
 		t.Errorf("a reader has set the availability to %s", got)

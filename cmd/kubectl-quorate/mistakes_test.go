@@ -54,7 +54,7 @@ func mayNotListPods(t *testing.T, w *controllertest.World) {
 	look(t, 2, "version --as viewer", "demo-a, demo-b, demo-c", "pods is forbidden")
 	look(t, 2, "logs demo-a --as viewer", "pods is forbidden", "run on demo-a: journalctl -u quorate-agent")
 	look(t, 2, "logs --as viewer", "journalctl -u quorate-manager")
-	look(t, 0, "status --as viewer", "demo: Healthy")
+	look(t, 2, "status --as viewer", "demo: Unknown", "LeaseForbidden", "demo/shop")
 }
 
 func orphans(t *testing.T, w *controllertest.World) {

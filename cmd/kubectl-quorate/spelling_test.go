@@ -36,6 +36,10 @@ func TestStandaloneSpelling(t *testing.T) {
 	if got := run("status", "--kubeconfig", os.DevNull, "--server", closed.URL); !strings.Contains(got, "quorate control-plane start") {
 		t.Errorf("no advice for an API that is down:\n%s", got)
 	}
+	got := run("status", "-f", "kubectl get x")
+	if !strings.Contains(got, "kubectl get x") || strings.Contains(got, "quorate kubectl get x") {
+		t.Errorf("an argument was changed in a message:\n%s", got)
+	}
 	const text = "see kubectl quorate status"
 	if got := run("create", "cluster", "x", "--client-network", "10.0.0.0/24", "--description", text, "--dry-run", "-o", "yaml"); !strings.Contains(got, text) {
 		t.Errorf("the user's text was changed:\n%s", got)

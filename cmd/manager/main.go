@@ -15,11 +15,12 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/internal/logqueue"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/version"
 )
 
 // logOutput is standard error behind a queue, so that a blocked log on the leader's host delays no failover.
-var logOutput = logqueue.New(os.Stderr)
+var logOutput = logqueue.New(logqueue.WithPriorities(os.Stderr))
 
 func main() {
 	err := command().ExecuteContext(ctrl.SetupSignalHandler())
@@ -44,6 +45,7 @@ func command() *cobra.Command {
 			if err := setUpLogging(level); err != nil {
 				return err
 			}
+			manual.SetStandalone(opts.Credentials.PKIDir != "")
 			return Run(cmd.Context(), opts)
 		},
 	}

@@ -31,6 +31,6 @@ func command() *cobra.Command {
 	cmd.SetOut(printable.NewWriter(os.Stdout))
 	cmd.SetErr(printable.NewWriter(os.Stderr))
 	cmd.AddCommand(initCommand(), joinCommand(), leaveCommand(), resetCommand(), controlPlaneCommand(), kubectlCommand())
-	cmd.AddCommand(tokenCommand(), kubeconfigCommand(), certificatesCommand())
+	cmd.AddCommand(tokenCommand(), kubeconfigCommand(), certificatesCommand(), prometheusCommand())
 	return cmd
 }

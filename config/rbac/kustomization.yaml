@@ -6,4 +6,5 @@ resources:
 - heartbeat_key.yaml
 - fencing_secrets.yaml
 - witness_secrets.yaml
+- alert_secrets.yaml
 - users.yaml

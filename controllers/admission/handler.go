@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/impact"
 )
@@ -72,7 +73,7 @@ func (h *Handler) judge(ctx context.Context, req *admission.Request) (impact.Ver
 	}
 	resting := h.resting(c.cluster)
 	if !h.lock(ctx) {
-		return impact.Verdict{Warnings: []string{tooLate}}, ctx.Err()
+		return impact.Verdict{Warnings: []string{manual.Commands(tooLate)}}, ctx.Err()
 	}
 	defer h.one.Unlock()
 	verdict, err := impact.Judge(o, c.event, impact.Options{Now: h.Clock.Now(), GiveUp: func() error {
@@ -82,7 +83,7 @@ func (h *Handler) judge(ctx context.Context, req *admission.Request) (impact.Ver
 		return ctx.Err()
 	}})
 	if err != nil {
-		verdict.Warnings = append(verdict.Warnings, tooLate)
+		verdict.Warnings = append(verdict.Warnings, manual.Commands(tooLate))
 		if !resting {
 			h.rest(c.cluster)
 		}

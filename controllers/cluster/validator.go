@@ -14,14 +14,12 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/chronicle"
 	"github.com/quorate/quorate/controllers/inventory"
-	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
@@ -70,18 +68,9 @@ func (v *Validator) SetupWithManager(mgr ctrl.Manager, signs *inventory.Signs) e
 		Watches(&v1alpha1.Node{}, h).
 		Watches(&v1alpha1.QuorumConfig{}, h, specs).
 		Watches(&v1alpha1.ResourceGroup{}, h, specs).
-		Watches(&v1alpha1.Resource{}, h, builder.WithPredicates(predicate.Funcs{UpdateFunc: resourceFactsChanged})).
+		Watches(&v1alpha1.Resource{}, h, specs).
 		WatchesRawSource(signs.Source()).
 		Complete(v)
-}
-
-func resourceFactsChanged(e event.UpdateEvent) bool {
-	old, wasResource := e.ObjectOld.(*v1alpha1.Resource)
-	now, isResource := e.ObjectNew.(*v1alpha1.Resource)
-	if !wasResource || !isResource {
-		return true
-	}
-	return old.Generation != now.Generation || nfsconf.WarnsOfACLs(old) != nfsconf.WarnsOfACLs(now)
 }
 
 // Reconcile validates the Cluster named by the request, if that is due or asked for.

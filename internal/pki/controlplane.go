@@ -29,6 +29,7 @@ const (
 	serviceAccountFile = "service-account.key"
 	managerName        = "manager"
 	controllersName    = "controller-manager"
+	ownName            = "control-plane"
 )
 
 // ControlPlane provides the credentials of the control plane on the host that runs it.
@@ -100,6 +101,7 @@ func (c ControlPlane) Ensure(ctx context.Context, now time.Time) error {
 		ensureClient(managerName, v1alpha1.ManagerUser, v1alpha1.ManagerUserGroup, lifetime),
 		// The garbage collector must be able to delete anything. It reloads its certificate only every five minutes.
 		ensureClient(controllersName, "system:kube-controller-manager", AdminGroup, max(lifetime, time.Hour)),
+		ensureClient(ownName, ControlPlaneUser, AdminGroup, max(lifetime, time.Hour)),
 		UpdateMembers(ctx, c.Dir, func(m *Members) error { return m.Admit(c.Node, key.Public(), now) }),
 	)
 }
@@ -162,4 +164,22 @@ func (c ControlPlane) ControllerManagerFlags() []string {
 // ManagerFlags are quorate-manager's flags for its credentials, and for admitting and revoking hosts.
 func (c ControlPlane) ManagerFlags() []string {
 	return []string{"--kubeconfig=" + c.runFile(managerName+".conf"), "--pki-dir=" + c.Dir}
+}
+
+// ControlPlaneUser maintains the control plane's own objects. The audit log tells it from people by that name.
+const ControlPlaneUser = "quorate:control-plane"
+
+// OwnKubeconfig is the kubeconfig of ControlPlaneUser.
+func (c ControlPlane) OwnKubeconfig() string { return c.runFile(ownName + ".conf") }
+
+// LinkMetricsDir creates a --metrics-cert-dir with the API server's certificate, which admits the API's clients.
+func (c ControlPlane) LinkMetricsDir() (string, error) {
+	dir := c.runFile("metrics")
+	return dir, errors.Join(
+		os.RemoveAll(dir),
+		os.Mkdir(dir, 0o700),
+		os.Symlink(c.ServingFile(), filepath.Join(dir, "tls.crt")),
+		os.Symlink(c.ServingFile(), filepath.Join(dir, "tls.key")),
+		os.Symlink(filepath.Join(c.Dir, clientCAFile), filepath.Join(dir, "ca.crt")),
+	)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"time"
+
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // Latest is the target that stands for the end of the archive.
@@ -39,7 +41,7 @@ type Request struct {
 func Parse(text string) (Request, error) {
 	match := format.FindStringSubmatch(text)
 	if match == nil {
-		return Request{}, fmt.Errorf("%.100q is not a request to restore: use kubectl quorate restore-database", text)
+		return Request{}, fmt.Errorf(manual.Commands("%.100q is not a request to restore: use kubectl quorate restore-database"), text)
 	}
 	if change := Change(match[2]); change == Upgrade || change == Rollback {
 		return Request{ID: match[1], Change: change}, nil

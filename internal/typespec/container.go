@@ -19,6 +19,7 @@ var container = Type{
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		p := s.Container
 		d.Summary = p.Image
+		d.OwnNetwork = p.Network != v1alpha1.ContainerNetworkHost
 		d.AddressField = "spec.container.address"
 		d.Variables = p.Env
 		d.Stop = s.Container.Stop

@@ -15,7 +15,9 @@ var genericApplication = Type{
 		p := s.GenericApplication
 		if len(p.Command) > 0 {
 			d.Summary, d.Program = p.Command[0], p.Command[0]
+			d.Arguments = p.Command[1:]
 		}
+		d.User = p.User
 		if p.Health != nil {
 			d.ProbeField = "spec.genericApplication.health"
 		}

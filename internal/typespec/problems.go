@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 )
 
 // Reasons that the types' host checks report, in addition to those of the API.
@@ -12,7 +13,6 @@ const (
 	ProblemInvalidSpec       = "InvalidSpec"
 	ProblemUnsupported       = "Unsupported"
 	ProblemPortInUse         = "PortInUse"
-	problemNotExecutable     = "NotExecutable"
 	problemUserMissing       = "UserMissing"
 	problemControllerMissing = "ControllerMissing"
 )
@@ -24,12 +24,6 @@ const (
 	// ProblemReloadFailed means that a running unit has rejected its configuration.
 	ProblemReloadFailed = "ReloadFailed"
 )
-
-// CannotRunReasons are the reasons with which a host reports that it cannot run a resource.
-var CannotRunReasons = []string{
-	v1alpha1.ProblemMissingTool, v1alpha1.ProblemContainerd, ProblemInvalidSpec, ProblemUnsupported, ProblemPortInUse, problemNotExecutable,
-	problemUserMissing, problemControllerMissing, "AgentUnusable", "UnitUnfit",
-}
 
 // ProblemObject is the object of a problem that concerns this resource alone.
 func ProblemObject(r *v1alpha1.Resource) string { return r.Namespace + "/" + r.Name }
@@ -49,7 +43,7 @@ func Prevents(p *v1alpha1.AgentProblem, r *v1alpha1.Resource) bool {
 		// Earlier agents name the driver or OCF agent, which does not say whose parameters it refuses.
 		return p.Object == ProblemObject(r)
 	}
-	return slices.Contains(CannotRunReasons, p.Reason) && Concerns(p, r)
+	return problem.PreventsRunning(p.Reason) && Concerns(p, r)
 }
 
 // IsSystemProgram reports whether the path is in a directory of installed programs. No resource mounts anything there.

@@ -57,6 +57,11 @@ type Description struct {
 	Directories, HostDirectories []string
 	// Program is a program of the hosts that the resource starts. It may lie on a disk of the group.
 	Program string
+	// Arguments and User are those of Program.
+	Arguments []string
+	User      string
+	// OwnNetwork is set if the resource does not listen in the host's network namespace.
+	OwnNetwork bool
 	// ProbeField is the path of the type's own probes, if the spec has some.
 	ProbeField string
 	// Claims are the paths and ports that the resource uses on its hosts, and Devices the devices and backing files.
@@ -115,6 +120,7 @@ func Describe(spec *v1alpha1.ResourceSpec) *Description {
 	for i, c := range spec.Checkpoints {
 		d.claimPath(Checkpoint, fmt.Sprintf("spec.checkpoints[%d].path", i), c.Path)
 	}
+	d.gate(version.Level4, "spec.failoverChecks", spec.FailoverChecks != nil)
 	d.gate(version.Level3, "spec.health", spec.Health != nil)
 	d.gate(version.Level2, "spec.checkpoints", len(spec.Checkpoints) > 0)
 	d.gate(version.Level2, "spec.storagePauseTimeout", spec.StoragePauseTimeout != nil)

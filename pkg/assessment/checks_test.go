@@ -189,7 +189,9 @@ var cases = map[string]struct {
 		}
 		r.Spec.Type, r.Spec.GenericApplication = v1alpha1.TypeFileShare, nil
 		r.Spec.FileShare = &v1alpha1.FileShare{Protocol: v1alpha1.ShareNFS, Path: snapshot.MountPath(resourceOf(o, "news-disk")) + "/a", ShareName: "a"}
-		r.Status.Message = "POSIX ACLs are not enforced by this host's NFS-Ganesha"
+		o.Nodes[1].Status.Agent.Problems = []v1alpha1.AgentProblem{
+			{Reason: "ACLsNotEnforced", Object: "demo/news-app", Message: "POSIX ACLs are not enforced"},
+		}
 	}, []string{"Software Warning: POSIX ACLs are not enforced [Resource/demo/news-app]"}},
 	"no guardian": {func(o *snapshot.Objects) {
 		agent(o, "node-a").Guards.Guardian = false

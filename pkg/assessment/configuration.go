@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/policy"
 )
@@ -100,16 +101,16 @@ func witness(s *scene) []Finding {
 
 // fencing looks for groups that could go on, for a while, on a host that hangs (O14).
 func fencing(s *scene) []Finding {
+	found := fenceDevices(s)
 	t := s.tryOut()
 	if t.refused != "" {
-		return []Finding{unknown(s.clusterRef(), "%s", t.refused)}
+		return append(found, unknown(s.clusterRef(), "%s", t.refused))
 	}
 	result := v1alpha1.ValidationWarning
 	if s.Cluster != nil && s.Cluster.Spec.RequireFencing {
 		result = v1alpha1.ValidationFail // such nodes do not get the group
 	}
 	now := t.world.Snapshot()
-	var found []Finding
 	for i := range now.Groups {
 		g := &now.Groups[i]
 		var unsafe []string
@@ -123,6 +124,19 @@ func fencing(s *scene) []Finding {
 			found = append(found, finding(result, []string{groupRef(g.Key)}, "if a node (%s) hangs, only the self-fence deadline stops the group there: "+
 				"arm a watchdog (selfFence.watchdogDevice), configure power fencing, or make every resource of the group depend on a disk with "+
 				"reservations or a virtual IP", some(unsafe)))
+		}
+	}
+	return found
+}
+
+// fenceDevices reports the devices that have given the agents no status, or a wrong one.
+func fenceDevices(s *scene) []Finding {
+	var found []Finding
+	for _, n := range s.reported() {
+		for _, p := range n.Status.Agent.Problems {
+			if problem.Of(p).Check == problem.FencingCheck {
+				found = append(found, fail([]string{nodeRef(n)}, "fencing of %s: %s", p.Object, p.Message))
+			}
 		}
 	}
 	return found

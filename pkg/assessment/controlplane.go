@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/remedy"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -22,11 +22,12 @@ func (s *scene) ifEditable(advice string, refs ...string) string {
 // adviceWithPinnedAPI corrects the advice for groups that no node can run, if a pinned control plane is among them.
 func (s *scene) adviceWithPinnedAPI(advice string, groups []string) string {
 	host := s.ControlPlaneHost()
+	unpin := problem.Step{Template: problem.Group.Find("ControlPlanePinned").Advice, Node: host}.Text()
 	switch {
 	case host == "" || !slices.Contains(groups, v1alpha1.SystemNamespace+"/"+snapshot.ControlPlaneGroup):
 		return advice
 	case len(groups) == 1:
-		return remedy.ForPinnedAPI(host)
+		return unpin
 	}
-	return remedy.ForPinnedAPI(host) + "; for the other groups, " + advice
+	return unpin + "; for the other groups, " + advice
 }

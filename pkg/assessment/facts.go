@@ -12,7 +12,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
@@ -61,16 +60,13 @@ func FactsOf(o *snapshot.Objects) *Facts {
 	return &Facts{objects: out, refused: &refused}
 }
 
-// resourceFacts leaves out the status, except for a warning about the resource's data or reservation.
+// resourceFacts leaves out the status, except for a warning about the resource's reservation.
 func resourceFacts(r *v1alpha1.Resource) *v1alpha1.Resource {
 	out := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Name}, Spec: r.Spec}
 	if snapshot.IsControlPlane(r) {
 		out.Labels = map[string]string{snapshot.ControlPlaneLabel: r.Labels[snapshot.ControlPlaneLabel]}
 	}
 	out.Status.Message = reserveFailure(r)
-	if nfsconf.WarnsOfACLs(r) {
-		out.Status.Message = nfsconf.ACLWarning
-	}
 	return out
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/plural"
 )
 
@@ -107,7 +108,7 @@ func (c check) run(s *scene) []Finding {
 		found = slices.DeleteFunc(found, func(f Finding) bool { return f.Result == v1alpha1.ValidationUnknown })
 	} else if c.agents {
 		if s.opts.Stale != "" {
-			found = append(found, unknown(s.clusterRef(), "the status is stale (%s): see `kubectl quorate status`", s.opts.Stale))
+			found = append(found, unknown(s.clusterRef(), manual.Commands("the status is stale (%s): see `kubectl quorate status`"), s.opts.Stale))
 		}
 		if silent := s.silent(); len(silent) > 0 {
 			found = append(found, unknown(silent, "the agents of these nodes have not reported yet: start them, and check that they reach the API server"))

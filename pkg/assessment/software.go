@@ -5,13 +5,10 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/typespec"
-	"github.com/quorate/quorate/internal/typespec/nfsconf"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
-
-// softwareProblems are what a host lacks for a resource.
-var softwareProblems = append([]string{v1alpha1.ProblemMissingImage}, typespec.CannotRunReasons...)
 
 // software looks at what hosts lack for resources that they may get.
 func software(s *scene) []Finding {
@@ -22,29 +19,20 @@ func software(s *scene) []Finding {
 			open = append(open, nodeRef(n))
 		}
 		for _, p := range n.Status.Agent.Problems {
-			if !slices.Contains(softwareProblems, p.Reason) || p.Reason == typespec.ProblemUnsupported && strings.HasPrefix(p.Object, "/") {
+			d := problem.Of(p)
+			if d.Check != problem.SoftwareCheck || p.Reason == typespec.ProblemUnsupported && strings.HasPrefix(p.Object, "/") {
 				continue // a disk without reservations is told of by Reservations
 			}
 			needed, here := s.neededBy(n, &p)
-			if here {
+			if d.KeepsReady {
+				found = append(found, warning(needed, "%s (%s)", p.Message, p.Reason))
+			} else if here {
 				found = append(found, fail(append([]string{nodeRef(n)}, needed...), "%s (%s): %s", p.Message, p.Reason, s.softwareAdvice(p.Reason, n.Name, needed)))
 			}
 		}
 	}
 	if len(open) > 0 {
 		found = append(found, unknown(open, "these agents have not checked their hosts against the resources' requirements yet, or their version is too old"))
-	}
-	return append(found, unenforcedACLs(s)...)
-}
-
-// unenforcedACLs repeats what the owners of NFS shares report about POSIX ACLs.
-func unenforcedACLs(s *scene) []Finding {
-	var found []Finding
-	for _, r := range s.Resources {
-		if nfsconf.WarnsOfACLs(r) {
-			found = append(found, warning([]string{resourceRef(r)}, "%s by the owner's NFS-Ganesha, and the share has some (its status "+
-				"names a file): remove them, install a build that enforces them, or set nfs.allowUnenforcedACLs", nfsconf.ACLWarning))
-		}
 	}
 	return found
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -198,13 +199,10 @@ func latency(s *scene) []Finding {
 
 // agentProblems tells what no other check does.
 func agentProblems(s *scene) []Finding {
-	elsewhere := append(slices.Clone(softwareProblems),
-		v1alpha1.ProblemMissingAddress, v1alpha1.ProblemPoorLink, v1alpha1.ProblemMissingDevice, v1alpha1.ProblemWitness,
-		v1alpha1.ProblemNoGuardian, v1alpha1.ProblemNoWatchdog, v1alpha1.ProblemNoAddressGuard)
 	var found []Finding
 	for _, n := range s.reported() {
 		for _, p := range n.Status.Agent.Problems {
-			if slices.Contains(elsewhere, p.Reason) {
+			if problem.Of(p).Check != "" {
 				continue
 			}
 			about := p.Reason
@@ -212,7 +210,7 @@ func agentProblems(s *scene) []Finding {
 				about = fmt.Sprintf("%s %s", p.Reason, p.Object)
 			}
 			report := fail
-			if snapshot.IsAdvisory(p.Reason) {
+			if problem.Of(p).KeepsReady {
 				report = warning
 			}
 			found = append(found, report([]string{nodeRef(n)}, "%s: %s", about, p.Message))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/whatif"
@@ -31,7 +32,7 @@ func (s *scene) tryOut() *trials {
 	}
 	s.trials = &trials{}
 	if size := len(s.Groups) * len(s.Nodes); s.opts.MostTrials > 0 && size > s.opts.MostTrials {
-		s.trials.refused = fmt.Sprintf("%d groups on %d nodes are too many for the manager to simulate failures: run `kubectl quorate validate`",
+		s.trials.refused = fmt.Sprintf(manual.Commands("%d groups on %d nodes are too many for the manager to simulate failures: run `kubectl quorate validate`"),
 			len(s.Groups), len(s.Nodes))
 		return s.trials
 	}
@@ -131,8 +132,8 @@ func (s *scene) failures(losses map[string][]string, what string) []Finding {
 				refs = append(refs, "ResourceGroup/"+g)
 			}
 			advice := "add possible owners or capacity"
-			if strings.HasPrefix(why, string(model.ReasonNotPromotable)) {
-				advice = "use synchronous replication, or be ready to run kubectl quorate promote"
+			if step.Unplaced[groups[0]].Reason == string(model.ReasonNotPromotable) {
+				advice = manual.Commands("use synchronous replication, or be ready to run kubectl quorate promote")
 			}
 			advice = s.adviceWithPinnedAPI(advice, groups)
 			found = append(found, warning(refs, "if %s %s fails, no node can run %s (%s): %s", what, name, some(groups), why, advice))

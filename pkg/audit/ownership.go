@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/policy"
@@ -179,7 +180,7 @@ func dependenciesMissing(s *scene) []suspicion {
 				for _, missing := range g.missingFor(r, node, reserved) {
 					all = append(all, s.suspect("S6", resourceObject(r), fmt.Sprint(missing, g.epochAt(node)),
 						"it is Online without a dependency: "+missing,
-						"Find out why the dependency stopped: kubectl describe res -n "+g.Namespace,
+						manual.Commands("Find out why the dependency stopped: kubectl describe res -n ")+g.Namespace,
 						s.fromAPI("Online on %s at epoch %d", node, g.epochAt(node)), s.fromAPI("%s", missing)).within(s.stopGrace()))
 				}
 			}
@@ -275,7 +276,7 @@ func (a *Auditor) notOnline(s *scene) []suspicion {
 func (s *scene) waits(g *groupScene, node string) suspicion {
 	found := s.suspect("L1", g.object(), fmt.Sprint(g.state, g.assigned.Epoch),
 		fmt.Sprintf("it should be Online but is %s, although %s is eligible to run it", g.state, node),
-		"Run kubectl describe rg "+g.Name+" -n "+g.Namespace+"; `status.candidates` gives the reason for each node",
+		manual.Commands("Run kubectl describe rg ")+g.Name+" -n "+g.Namespace+"; `status.candidates` gives the reason for each node",
 		s.fromAPI("%s, state %s", g.owner(), g.state)).within(s.options.Online)
 	if g.state == model.GroupOnline {
 		found.finding.Message = fmt.Sprintf("%s is eligible to run it but is not a member", node)

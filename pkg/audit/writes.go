@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/replication"
 )
 
@@ -44,7 +45,7 @@ func (s *scene) primaryOutOfSync(r *v1alpha1.Resource, i *v1alpha1.ResourceInsta
 func (s *scene) diverged(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, primary string) suspicion {
 	return s.suspect("S11", resourceObject(r), "diverged "+i.Node,
 		fmt.Sprintf("possible data loss: %s has writes that the primary on %s lacks, and no forced promotion explains them", i.Node, primary),
-		fmt.Sprintf("Check the data on %s for acknowledged writes before you run `kubectl quorate reinitialize`", i.Node),
+		fmt.Sprintf(manual.Commands("Check the data on %s for acknowledged writes before you run `kubectl quorate reinitialize`"), i.Node),
 		s.fromAPI("%s reports Diverged: %s", i.Node, i.Message)).notice()
 }
 

@@ -64,3 +64,15 @@ func droppedEpochs(before, after []v1alpha1.GroupMember) []int64 {
 	}
 	return dropped
 }
+
+// ReportedResources returns the resources with the statuses that the reports have for them.
+func ReportedResources(o *snapshot.Objects, reports []*Report) []*v1alpha1.Resource {
+	said := map[string][]*v1alpha1.ResourceStatus{}
+	for _, report := range reports {
+		for i := range report.Resources {
+			r := &report.Resources[i]
+			said[r.UID] = append(said[r.UID], &r.Status)
+		}
+	}
+	return withReports(o, said)
+}

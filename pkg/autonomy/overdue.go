@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/replica"
@@ -199,7 +199,7 @@ func capabilities(r *Report) []string {
 	// A node reports only the software that it lacks. One entry stands for the rest, and changes with each repair.
 	software := "software except"
 	for _, p := range r.Agent.Problems {
-		if slices.Contains(typespec.CannotRunReasons, p.Reason) {
+		if problem.PreventsRunning(p.Reason) {
 			software += " " + p.Reason + ":" + p.Object
 		}
 	}

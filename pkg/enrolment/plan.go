@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // Input is what there is to go by.
@@ -86,7 +87,7 @@ func (in *Input) enrol(host *corev1.Node) (node *v1alpha1.Node, refusal string) 
 		if there.Spec.ClusterName == in.Name {
 			return nil, ""
 		}
-		return nil, fmt.Sprintf("it is already Node %s of Cluster %s: correct the label %s, or remove it from that cluster first (kubectl delete nodes.quorate.io/%s)",
+		return nil, fmt.Sprintf(manual.Commands("it is already Node %s of Cluster %s: correct the label %s, or remove it from that cluster first (kubectl delete nodes.quorate.io/%s)"),
 			there.Name, there.Spec.ClusterName, in.Label, there.Name)
 	}
 	if in.Cluster.DeletionTimestamp != nil {

@@ -67,6 +67,8 @@ func nodeHeld(s *model.Snapshot, g *model.Group, n *model.Node, c *policy.Candid
 		return fmt.Sprintf("the group was drained from %s, whose spec.failbackOnResume is None", n.Name)
 	case !c.Eligible:
 		return fmt.Sprintf("%s is not eligible: %s", n.Name, c.Message)
+	case g.Differences[n.Name] != "":
+		return fmt.Sprintf("%s is not set up like the owner: %s", n.Name, g.Differences[n.Name])
 	case !nextCheck.IsZero() && !until.Before(nextCheck): // the plan schedules a check no later than the expiry of a failure that counts
 		return fmt.Sprintf("a resource of the group failed on %s, which counts until %s", n.Name, until.Format(time.RFC3339))
 	}

@@ -58,7 +58,7 @@ func (p Place) Flush() error {
 const aliveFile = ".quorate-alive"
 
 // ErrFull says that the file system serves, but has no space left. To move it elsewhere would not help: it is the same there.
-var ErrFull = errors.New("the file system is full")
+var ErrFull = lackOfSpace("the file system is full")
 
 // Alive writes to the file system and waits until that is on the disk; from one that is mounted read-only it reads. A write that
 // hangs past ctx is left behind.

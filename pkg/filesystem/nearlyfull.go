@@ -5,13 +5,16 @@ import (
 	"fmt"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 )
 
 // nearlyFullPercent is the share of blocks or inodes in use at which a file system is nearly full.
 const nearlyFullPercent = 95
 
 // ErrNearlyFull says that the file system has little space or few inodes left.
-var ErrNearlyFull = errors.New("the file system is nearly full")
+var ErrNearlyFull = lackOfSpace("the file system is nearly full")
 
 // nearlyFull returns ErrNearlyFull or nil. It counts as df does, without the blocks that are reserved for root. The error has no
 // measurement, so that a status that quotes it is written once.
@@ -26,4 +29,8 @@ func (p Place) nearlyFull(st *unix.Statfs_t) error {
 		return fmt.Errorf("%w: at least %d%% of the inodes on %s are used; delete files, or make the disk larger", ErrNearlyFull, nearlyFullPercent, p.Path)
 	}
 	return nil
+}
+
+func lackOfSpace(text string) error {
+	return problem.WithCode(v1alpha1.ProblemDataDiskFull, errors.New(text))
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
@@ -317,7 +318,7 @@ func selfFence(l runstate.Lease) time.Duration {
 func (g *guardian) act(ctx context.Context, l runstate.Lease) time.Duration {
 	now := g.opts.Now()
 	late := now - l.KeepingUntil
-	g.opts.Log.Info("The agent's lease expired and the agent did not stop its resources; stopping them",
+	logging.Warn(g.opts.Log, "The agent's lease expired and the agent did not stop its resources; stopping them",
 		"generation", l.Generation, "lateBy", late.String(), "agent", l.PID)
 	lock := runstate.Lock{
 		Generation: l.Generation, BootID: l.BootID, At: now,
@@ -371,7 +372,7 @@ func (g *guardian) stop(ctx context.Context, l runstate.Lease, burnt model.Gener
 		return g.safe()
 	}
 	for _, left := range leftovers {
-		g.opts.Log.Info("Failed to stop a resource; it may still be running", "resource", left.Resource.String(), "type", left.Type, "message", left.Message)
+		logging.Warn(g.opts.Log, "Failed to stop a resource; it may still be running", "resource", left.Resource.String(), "type", left.Type, "message", left.Message)
 	}
 	if g.opts.Stuck != nil && ctx.Err() == nil {
 		g.opts.Stuck(leftovers)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
 	"github.com/quorate/quorate/pkg/whatif"
@@ -58,7 +59,7 @@ func Judge(o *snapshot.Objects, e whatif.Event, opts Options) (Verdict, error) {
 		v.Warnings = append(effects, v.Warnings...) // what runs comes first
 	}
 	if more := len(v.Warnings) - maxWarnings; more > 0 {
-		v.Warnings = append(v.Warnings[:maxWarnings:maxWarnings], fmt.Sprintf("and %d more: run kubectl quorate simulate for the full list", more))
+		v.Warnings = append(v.Warnings[:maxWarnings:maxWarnings], fmt.Sprintf(manual.Commands("and %d more: run kubectl quorate simulate for the full list"), more))
 	}
 	return v, err
 }

@@ -15,6 +15,7 @@ import (
 var policyFields = []string{
 	"description", "groupName", "desiredState", "dependsOn", "possibleOwners", "restart", "retryPeriodOnFailure",
 	"looksAliveInterval", "isAliveInterval", "pendingTimeout", "deadlockTimeout", "storagePauseTimeout", "separateMonitor", "checkpoints",
+	"failoverChecks",
 }
 
 // tunable are the parameters, by the path of the object that has them, that a resource which is online takes over as it is: the type's Maintain does what

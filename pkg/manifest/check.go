@@ -3,7 +3,6 @@ package manifest
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/nearest"
@@ -53,16 +52,12 @@ func (s *Set) follows(f validation.Finding) bool {
 			return true
 		}
 	}
-	missing := quotedName(f)
-	for phrase, n := range map[string]name{
-		"has no Resource":     {"Resource", f.Namespace, missing},
-		"has no group":        {"ResourceGroup", f.Namespace, missing},
-		"is no ResourceGroup": {"ResourceGroup", f.Namespace, missing},
-		"has no node":         {"Node", "", missing},
-	} {
-		if (s.unparsed || s.unreadable(n)) && strings.Contains(f.Message, fmt.Sprintf("%s %q", phrase, missing)) {
-			return true
-		}
+	missing := name{f.MissingKind, f.Namespace, f.MissingName}
+	if f.MissingKind == "Node" {
+		missing = name{f.MissingKind, "", f.MissingName}
+	}
+	if f.MissingKind != "" && (s.unparsed || s.unreadable(missing)) {
+		return true
 	}
 	return s.unparsed && f.Reason == v1alpha1.ResourceReasonMissingDependency
 }
@@ -70,13 +65,6 @@ func (s *Set) follows(f validation.Finding) bool {
 // countsNodes reports whether the finding holds only if all Nodes are known.
 func countsNodes(f validation.Finding) bool {
 	return f.Kind == validation.KindQuorum || f.Reason == v1alpha1.GroupReasonNoPossibleOwner
-}
-
-// quotedName returns the first quoted word of the message, or "".
-func quotedName(f validation.Finding) string {
-	_, after, _ := strings.Cut(f.Message, `"`)
-	quoted, _, _ := strings.Cut(after, `"`)
-	return quoted
 }
 
 // Problem is a finding of validation with its place in the manifests.
@@ -110,7 +98,7 @@ func newHints(o *snapshot.Objects) *hints {
 }
 
 func (h *hints) of(f validation.Finding) string {
-	unknown := name{name: quotedName(f)}
+	unknown := name{name: f.MissingName}
 	switch f.Reason {
 	case v1alpha1.GroupReasonUnknownNode: // and a resource's, which is the same word
 	case v1alpha1.ResourceReasonGroupNotFound:

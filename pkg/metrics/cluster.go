@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -23,6 +24,7 @@ var (
 	witnessState  = desc("quorate_witness_state", "1 for the current state of the witness.", "cluster", "state")
 	clusterDescs  = []*prometheus.Desc{
 		clusterQuorate, failuresLeft, networkState, votesPresent, votesRequired, quorumForced, witnessState,
+		problems,
 	}
 
 	nodeState        = desc("quorate_node_state", "1 for the current state of the node.", "cluster", "node", "state")
@@ -46,9 +48,9 @@ var (
 	witnessStates = []v1alpha1.WitnessState{
 		v1alpha1.WitnessNone, v1alpha1.WitnessHeld, v1alpha1.WitnessFree, v1alpha1.WitnessFailed, v1alpha1.WitnessUnknown,
 	}
-	hostProblems = []string{
-		v1alpha1.ProblemStateNotWritable, v1alpha1.ProblemStateDiskFull, v1alpha1.ProblemStateDiskSlow,
-		v1alpha1.ProblemRunDirectoryFull, v1alpha1.ProblemLogFlood, v1alpha1.ProblemLogBlocked,
+	problemDescs = map[string]*prometheus.Desc{
+		problem.HostMetric: nodeHostProblem, problem.WarningMetric: nodeWarning,
+		problem.AutonomyMetric: nodeAutonomyProblem,
 	}
 	nodeStates = []v1alpha1.NodeState{v1alpha1.NodeUp, v1alpha1.NodeDown, v1alpha1.NodePaused, v1alpha1.NodeJoining, v1alpha1.NodeUnknown}
 )
@@ -78,11 +80,11 @@ func nodeSamples(n *v1alpha1.Node, emit Emit) {
 	stateSet(emit, nodeState, nodeStates, cmp.Or(n.Status.State, v1alpha1.NodeUnknown), cluster, n.Name)
 	emit(nodeQuarantined, truth(meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionQuarantined)), cluster, n.Name)
 	emit(nodeDisconnected, truth(meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionAgentDisconnected)), cluster, n.Name)
-	for _, reason := range hostProblems {
-		emit(nodeHostProblem, truth(n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, reason)), cluster, n.Name, reason)
-	}
-	for _, reason := range []string{v1alpha1.ProblemCertificateExpiring, v1alpha1.ProblemDataDiskFull} {
-		emit(nodeWarning, truth(n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, reason)), cluster, n.Name, reason)
+	for i := range problem.Host.Definitions {
+		if d := &problem.Host.Definitions[i]; d.Metric != "" {
+			reported := n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, d.Code)
+			emit(problemDescs[d.Metric], truth(reported), cluster, n.Name, d.Code)
+		}
 	}
 	if a := n.Status.Agent; a != nil && a.Host != nil {
 		for use, expiry := range map[string]*metav1.Time{"api": a.Host.CertificateExpiry, "witness": a.Host.WitnessCertificateExpiry} {
@@ -90,8 +92,5 @@ func nodeSamples(n *v1alpha1.Node, emit Emit) {
 				emit(nodeCertificateExpiry, float64(expiry.Unix()), cluster, n.Name, use)
 			}
 		}
-	}
-	for _, reason := range []string{v1alpha1.ProblemMeshBlocked, v1alpha1.ProblemJournalPending} {
-		emit(nodeAutonomyProblem, truth(n.Status.State != v1alpha1.NodeDown && snapshot.HasProblem(n.Status.Agent, reason)), cluster, n.Name, reason)
 	}
 }

@@ -26,6 +26,7 @@ func Samples(o *Objects, emit Emit) {
 	for i := range o.Clusters {
 		clusters[o.Clusters[i].Name] = &o.Clusters[i]
 		clusterSamples(&o.Clusters[i], emit)
+		problemSamples(o.of(&o.Clusters[i]), emit)
 	}
 	for i := range o.Quorums {
 		quorumSamples(&o.Quorums[i], emit)

@@ -164,6 +164,8 @@ type Group struct {
 	Unrunnable map[string]string `json:",omitempty"`
 	// Unprepared is Unrunnable for resources that have never been online, and for lost networks. Such a node takes the group only if no other can.
 	Unprepared map[string]string `json:",omitempty"`
+	// Differences says, by node, how its software or configuration differs from the owner's. Such a node ranks lower.
+	Differences map[string]string `json:",omitempty"`
 	// StrayCopies has, by node, a resource of the group that runs there outside the cluster's control.
 	StrayCopies map[string]string `json:",omitempty"`
 	// CutOff has, by node, a network of the group's virtual IPs that the node has lost while the owner has it.

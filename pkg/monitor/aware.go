@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -187,9 +188,10 @@ func (c *checker) checkReports(ctx context.Context, r *reports) bool {
 	}
 	if warning != r.warning {
 		r.warning = warning
-		c.group.mu.Lock()
-		defer c.group.mu.Unlock()
-		c.group.step(lifecycle.Noted{UID: c.uid, Serial: c.serial, Message: warning})
+		if warning != "" {
+			err = errors.New(warning)
+		}
+		c.warn(fromApplication, err)
 	}
 	return true
 }

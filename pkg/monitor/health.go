@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -27,6 +28,8 @@ type checker struct {
 	// recheck requests a check now; the channel sent is closed if it passes. ended is closed when the checks have ended.
 	recheck chan chan struct{}
 	ended   <-chan struct{}
+	// warnings are the latest of each source. The group's lock guards them.
+	warnings [warningSources]error
 }
 
 // watch begins the health checks that the action asks for; the group is locked.
@@ -144,13 +147,7 @@ func (c *checker) maintain(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		var note string
-		if err != nil {
-			note = err.Error()
-		}
-		c.group.mu.Lock()
-		defer c.group.mu.Unlock()
-		c.group.step(lifecycle.Noted{UID: c.uid, Serial: c.serial, Message: note})
+		c.warn(fromType, err)
 	})
 }
 
@@ -284,5 +281,5 @@ func (c *checker) fail(ctx context.Context, reason lifecycle.Reason, err error) 
 	if c.group.machine.IsExcused(c.uid) {
 		what = "Ignoring a health check that failed during a storage pause"
 	}
-	c.group.monitor.opts.Log.Info(what, "group", c.group.id.String(), "resource", c.inst.Resource.Name, "reason", reason, "message", in.Message)
+	logging.Warn(c.group.monitor.opts.Log, what, "group", c.group.id.String(), "resource", c.inst.Resource.Name, "reason", reason, "message", in.Message)
 }

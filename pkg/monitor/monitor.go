@@ -30,6 +30,7 @@ type Monitor struct {
 	// isolations ask after the networks of what is online.
 	isolations isolations
 	exclusions exclusions
+	warnings   warnings
 
 	mu     sync.Mutex
 	groups map[string]*group

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/metrics/endpoint"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/alerts"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
@@ -32,6 +33,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/process"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/promotion"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/readiness"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/repair"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/secrets"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/shutdown"
@@ -72,6 +74,8 @@ type agent struct {
 	metrics    *publish.Metrics
 	publisher  *publish.Publisher
 	fencer     *fencing.Fencer
+	alerts     *alerts.Notifier
+	readiness  *readiness.Checker
 
 	checkpoints *checkpoint.Service
 	promotions  *promotion.Service
@@ -213,6 +217,7 @@ func (a *agent) serve(ctx context.Context, now func() time.Duration, loops *sync
 	go a.history.Run(ctx) // a state directory that hangs must not keep the agent from exiting
 	a.initStrays()
 	loops.Go(func() { a.strays.Run(ctx) })
+	a.startAlerts(ctx, now)
 	go a.expireKept(ctx) // not awaited: a deletion on a slow disk must not delay the agent's exit
 	for _, loop := range a.loops(now) {
 		loops.Go(func() { loop(ctx) })

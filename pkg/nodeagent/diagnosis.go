@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/renewal"
 )
 
-// fullDiskInterval is how often the monitor's reports are searched for full disks.
-const fullDiskInterval = 5 * time.Second
+// warningsInterval is how often the warnings of online resources are copied to the Node's problems.
+const warningsInterval = 5 * time.Second
 
 // initAPI builds the connection to the API server, and the components that diagnose it.
 func (a *agent) initAPI() (*apicache.Connection, error) {
@@ -60,9 +60,7 @@ func (a *agent) diagnose(ctx context.Context) {
 	for _, loop := range []func(context.Context){a.api.identity.Run, a.api.certificates.Run, a.api.relay.Run, renewer.Run} {
 		loops.Go(func() { loop(ctx) })
 	}
-	for tick.Sleep(ctx, tick.Until(fullDiskInterval)) == nil {
-		reports := a.publisher.GroupReports()
-		sortReports(reports)
-		a.problems.Set("data disks", diagnosis.FullDisks(reports))
+	for tick.Sleep(ctx, tick.Until(warningsInterval)) == nil {
+		a.problems.Set("warnings", a.monitor.Warnings())
 	}
 }

@@ -13,7 +13,8 @@
 //   - fencing, override: power fencing; forced quorum and foreign reservations
 //   - strays, history: copies of resources that were started outside the cluster; what each resource has run
 //   - logserver: answers to LogRequests
-//   - diagnosis: API errors of peers, expiring certificates, cloned hosts and full data disks
+//   - diagnosis: API errors of peers, expiring certificates and cloned hosts
+//   - alerts, readiness: notifications; comparison with the owners, and probes of their ports
 //   - storageprobe: the steps of validate --storage
 //   - inventory, netwatch, hosthealth: disks and images; networks; the agent's own directories and logs
 //   - secrets, nlb, repair: the Secret cache; load balancers; repair of network configuration

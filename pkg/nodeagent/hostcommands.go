@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/explain"
 	"github.com/quorate/quorate/pkg/localapi"
@@ -136,11 +137,11 @@ func withKubectl(a *autonomy.Ask) string {
 	}
 	group := "resourcegroups.quorate.io/" + name
 	patch := func(object, spec string) string {
-		return fmt.Sprintf(`kubectl patch %s --type merge -p '{"spec":{%s}}'`, object, spec)
+		return fmt.Sprintf(manual.Commands(`kubectl patch %s --type merge -p '{"spec":{%s}}'`), object, spec)
 	}
 	switch a.Verb {
 	case replica.VerbMove:
-		return fmt.Sprintf("kubectl annotate %s %s=%s", group, v1alpha1.MoveToAnnotation, a.Target)
+		return fmt.Sprintf(manual.Commands("kubectl annotate %s %s=%s"), group, v1alpha1.MoveToAnnotation, a.Target)
 	case replica.VerbOnline:
 		return patch(group, `"desiredState":"Online"`)
 	case replica.VerbOffline:
@@ -154,7 +155,7 @@ func withKubectl(a *autonomy.Ask) string {
 		}
 		return patch("nodes.quorate.io/"+a.Name, `"availability":"Available"`+failback)
 	}
-	return "kubectl quorate explain rg/" + name
+	return manual.Commands("kubectl quorate explain rg/") + name
 }
 
 // askProgress says how far a request has come, in what this node goes by: the journal, or the API server when that is back.

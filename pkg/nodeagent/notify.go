@@ -40,6 +40,7 @@ func (a *agent) groupReported(r monitor.GroupReport) {
 func (a *agent) nodeChanged() {
 	a.publisher.NodeChanged()
 	a.journal.NodeChanged()
+	a.alerts.Changed()
 	select {
 	case a.changed <- struct{}{}:
 	default:
@@ -68,6 +69,7 @@ type apiObserver struct{ a *agent }
 func (o apiObserver) ObjectChanged(obj kube.Object) {
 	a := o.a
 	a.journal.ObjectChanged(obj)
+	a.alerts.Changed()
 	a.groups.Touch(obj)
 	a.fencer.WakeUp()
 	a.clearer.ObjectChanged(obj)

@@ -38,6 +38,8 @@ func (a *agent) observe() *publish.Observation {
 	o.Interfaces = a.reach.Annotate(o.Interfaces)
 	o.CanFence, o.Fencings, o.Confirmations = a.fencer.Report()
 	o.Clearings, o.Forcing, o.Shutdown = a.clearer.Report(), a.forcer.Report(), a.shutdown.Status(o.Snapshot)
+	o.Fingerprints = a.readiness.Report()
+	o.AlertTest = a.alerts.TestResults()
 	return o
 }
 

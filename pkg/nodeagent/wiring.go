@@ -58,6 +58,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 			a.balancers.Hub().Receive(from, balancer, w)
 		},
 	})
+	a.initAlerts()
 	a.stateProbed = make(chan struct{})
 	journalFile := state.ProbedFile{DiskFile: state.DiskFile(a.files.StatePath(journal.FileName)), Probed: a.stateProbed}
 	a.journal = journal.New(journal.Config{

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/decision/decisiontest"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -18,6 +19,8 @@ func TestProblemsGetTheirCure(t *testing.T) {
 	for want, p := range map[string]v1alpha1.AgentProblem{
 		"create the Secret":      {Reason: v1alpha1.ProblemNoKey, Message: reading + `secrets "key" not found`},
 		"the Secret may be fine": {Reason: v1alpha1.ProblemNoKey, Message: reading + `Get "https://api:6443/api/v1": context deadline exceeded`},
+		"has the keys in use":    {Reason: v1alpha1.ProblemSecret, Message: `key timeout: it has no key "timeout"`},
+		"did not answer":         {Reason: v1alpha1.ProblemSecret, Cause: problem.APIUnanswered},
 		"stop it on the host":    {Reason: v1alpha1.ProblemStrayCopy},
 		"issue a new":            {Reason: v1alpha1.ProblemCertificateExpiring},
 		"delete files":           {Reason: v1alpha1.ProblemDataDiskFull},

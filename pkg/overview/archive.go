@@ -2,9 +2,9 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 )
 
 const reasonArchiveFailing = "ArchiveFailing"
@@ -14,11 +14,8 @@ func archiveFails(i *v1alpha1.ResourceInstance) bool {
 	return i.Reason == reasonArchiveFailing || i.Archive != nil && i.Archive.Failing
 }
 
-func archiveFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) Finding {
-	return Finding{
-		Severity: Warning, Reason: reasonArchiveFailing, Message: fmt.Sprintf("%s on %s: %s", r.Name, i.Node, archiveNote(i)),
-		Next: fmt.Sprintf("repair the archive or its command, and take a new backup if it has a gap: kubectl quorate logs res/%s -n %s", r.Name, r.Namespace),
-	}
+func archiveFinding(s subject, i *v1alpha1.ResourceInstance) Finding {
+	return s.has(problem.Instance.Find(reasonArchiveFailing), s.Resource+" on "+i.Node+": "+archiveNote(i))
 }
 
 // archiveNote describes the instance's log archiving; it is empty if there is none.

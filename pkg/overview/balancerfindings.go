@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -22,36 +22,40 @@ const (
 	reasonMoving    = "SharesMoving"
 )
 
-func (b *Balancer) find(s Severity, reason, next, format string, args ...any) {
-	b.Findings = append(b.Findings, Finding{
-		Severity: s, Kind: "Resource", Namespace: b.Namespace, Name: b.Name, Reason: reason, Message: fmt.Sprintf(format, args...), Next: next,
-	})
+func (b *Balancer) subject() subject {
+	return subject{Step: Step{Namespace: b.Namespace, Group: b.Group, Resource: b.Name}}.as("Resource", b.Name)
+}
+
+func (b *Balancer) find(s subject, reason, cause, message string) {
+	f := s.has(problem.Balancer.Variant(reason, cause), message)
+	f.Reason = reason
+	b.Findings = append(b.Findings, f)
 }
 
 // refused says why the manager does not accept the resource, if it does not.
 func (b *Balancer) refused(r *v1alpha1.Resource) {
 	if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionAccepted); c != nil && c.Status == metav1.ConditionFalse {
-		b.find(Error, c.Reason, "correct the manifest, and apply it again", "%s", c.Message)
+		b.find(b.subject(), c.Reason, "", c.Message)
 	}
 }
 
 // judge looks for what keeps clients from being answered, or from being answered by whom they should be.
 func (b *Balancer) judge(g *v1alpha1.ResourceGroup, r *v1alpha1.Resource, siblings []*v1alpha1.Resource) {
 	b.refused(r)
-	in := " -n " + b.Namespace
+	s := b.subject().with("NODE")
 	answering := slices.ContainsFunc(b.Members, func(m BalancerMember) bool { return m.State == string(v1alpha1.ResourceOnline) })
 	switch {
 	case g.Spec.DesiredState == v1alpha1.DesiredOffline:
-		b.find(Notice, "DesiredOffline", "kubectl quorate online "+g.Name+in, "no clients are served: group %s has desiredState Offline", g.Name)
+		b.find(s, "DesiredOffline", "", "no clients are served: group "+g.Name+" has desiredState Offline")
 		return
 	case r.Spec.DesiredState == v1alpha1.DesiredOffline:
-		b.find(Notice, "DesiredOffline", "kubectl quorate online res/"+r.Name+in, "no clients are served: the balancer has desiredState Offline")
+		b.find(s, "DesiredOffline", "Resource", "no clients are served: the balancer has desiredState Offline")
 		return
 	case !answering:
-		b.find(Error, reasonNobody, "kubectl quorate explain rg/"+g.Name+in, "no member serves %s: none is online", b.Address)
+		b.find(s, reasonNobody, "", "no member serves "+b.Address+": none is online")
 	case b.Unanswered() != "":
-		b.find(Error, reasonNobody, "kubectl quorate nlb resume "+b.Name+" NODE"+in+", or give a member a weight above 0",
-			"no member serves %s: every online member is suspended, is leaving, or has weight 0", b.Unanswered())
+		b.find(s, reasonNobody, "NoWeight",
+			"no member serves "+b.Unanswered()+": every online member is suspended, is leaving, or has weight 0")
 	}
 	for i := range b.Members {
 		b.judgeMember(&b.Members[i], siblings)
@@ -80,24 +84,26 @@ func (b *Balancer) Unanswered() string {
 }
 
 func (b *Balancer) judgeMember(m *BalancerMember, siblings []*v1alpha1.Resource) {
-	in := " -n " + b.Namespace
+	s := b.subject().on(b.Name, m.Node).with(m.Ref())
 	switch m.Shown() {
 	case string(v1alpha1.ResourceOnline):
 	case "Suspended":
-		b.find(Notice, reasonSuspended, "kubectl quorate nlb resume "+b.Name+" "+m.Ref()+in, "%s is suspended: it takes no new clients", m.Ref())
+		b.find(s, reasonSuspended, "", m.Ref()+" is suspended: it takes no new clients")
 	case "Leaving", string(v1alpha1.ResourceOfflinePending):
-		b.find(Notice, reasonLeaving, "", "%s is leaving: it drains its connections and takes no new clients", m.Ref())
+		b.find(s, reasonLeaving, "", m.Ref()+" is leaving: it drains its connections and takes no new clients")
 	case string(v1alpha1.NodeDown), string(v1alpha1.NodeUnknown), string(v1alpha1.NodeJoining):
-		b.find(Warning, reasonMissing, "kubectl describe qnode "+m.Node, "%s serves no clients: %s", m.Ref(), m.Message)
+		b.find(s, reasonMissing, "NodeDown", m.Ref()+" serves no clients: "+m.Message)
 	default:
-		why, next := m.State, "kubectl quorate explain rg/"+b.Group+in
+		why, cause := m.State, ""
 		if m.Message != "" {
 			why += ": " + m.Message
 		}
 		if failed := failedOn(siblings, m.Node); failed != nil {
-			why, next = failed.Name+" has failed there: "+snapshot.OnNode(failed, m.Node).Message, "kubectl quorate logs res/"+failed.Name+in
+			why = failed.Name + " has failed there: " + snapshot.OnNode(failed, m.Node).Message
+			cause = "ResourceFailed"
+			s.Resource = failed.Name
 		}
-		b.find(Warning, reasonMissing, next, "%s serves no clients: %s", m.Ref(), why)
+		b.find(s, reasonMissing, cause, m.Ref()+" serves no clients: "+why)
 	}
 }
 
@@ -122,7 +128,6 @@ func (b *Balancer) moving() {
 		}
 	}
 	if len(list) > 0 {
-		b.find(Warning, reasonMoving, "if this persists, check that the agents exchange heartbeats; on these hosts run: "+
-			"quorate-agent status", "%s", strings.Join(list, "; "))
+		b.find(b.subject(), reasonMoving, "", strings.Join(list, "; "))
 	}
 }

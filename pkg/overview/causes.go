@@ -2,13 +2,14 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
@@ -22,143 +23,122 @@ func unseen(o *snapshot.Objects) bool {
 	return o.Cluster == nil || len(o.Cluster.Status.Conditions) == 0
 }
 
-func nodeFindings(o *snapshot.Objects, n *v1alpha1.Node) []Finding {
-	var list []Finding
-	ready := meta.FindStatusCondition(n.Status.Conditions, v1alpha1.ConditionReady)
-	if f := nodeReadiness(o, n, ready); f != nil {
-		list = append(list, *f)
-	}
-	if c := meta.FindStatusCondition(n.Status.Conditions, v1alpha1.NodeConditionQuarantined); c != nil && c.Status == metav1.ConditionTrue {
-		clear := fmt.Sprintf("kubectl annotate nodes.quorate.io %s %s=yes", n.Name, v1alpha1.ClearQuarantineAnnotation)
-		list = append(list, about(Warning, "Node", n.Name, c, "find out why the node kept failing, then run: "+clear))
-	}
-	if c := meta.FindStatusCondition(n.Status.Conditions, v1alpha1.NodeConditionAgentDisconnected); c != nil && c.Status == metav1.ConditionTrue {
-		list = append(list, about(Warning, "Node", n.Name, c, disconnectedNext(c)))
-	}
-	if n.Spec.Maintenance {
-		list = append(list, Finding{
-			Severity: Notice, Kind: "Node", Name: n.Name, Reason: v1alpha1.ReasonMaintenance,
-			Message: "the node is in maintenance: its groups are not started, stopped or moved",
-			Next:    "set spec.maintenance to false when the work is done",
-		})
-	}
-	excluded := snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemExcluded) // it is Down, but its agent runs and reports
-	if agent := n.Status.Agent; agent != nil && ready != nil && (ready.Reason != v1alpha1.NodeReasonDown || excluded) {
-		for _, p := range agent.Problems {
-			list = append(list, Finding{
-				Severity: Warning, Kind: "Node", Name: n.Name, Reason: p.Reason, Message: strings.TrimPrefix(p.Object+": "+p.Message, ": "),
-				Next: problemNext(o, n.Name, p),
-			})
-		}
-	}
-	return list
-}
-
-// nodeReadiness says why a node is not Ready; nil when it is, or when another finding says it.
-func nodeReadiness(o *snapshot.Objects, n *v1alpha1.Node, ready *metav1.Condition) *Finding {
-	if ready == nil {
-		if unseen(o) {
-			return nil
-		}
-		return &Finding{
-			Severity: Warning, Kind: "Node", Name: n.Name, Reason: v1alpha1.ReasonUnknown, Message: "no manager has reconciled the node yet", Next: checkManagers,
-		}
-	}
-	if ready.Status == metav1.ConditionTrue || recoveryNeeded(o) != nil {
-		return nil
-	}
-	next := readAgentLog(n.Name)
-	switch ready.Reason {
-	case v1alpha1.NodeReasonNoQuorateView, v1alpha1.NodeReasonAgentProblem, v1alpha1.NodeReasonQuarantined:
-		return nil // the cluster's finding, or one of its own with all there is to say
-	case v1alpha1.NodeReasonDown:
-		next = "check the host's power and network, then " + checkAgent
-		if snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemExcluded) {
-			next = "repair the problems that the node reports; it then rejoins by itself"
-		}
-		if snapshot.ShutDownAsPlanned(n, o.Nodes) {
-			next = "the node shut down as planned: wait for its reboot, power it on, or on the host: systemctl start quorate-agent"
-		}
-	case v1alpha1.NodeReasonJoining:
-		next = checkAgent
-	case v1alpha1.NodeReasonNotValidated:
-		next = "fix the checks that fail on the node: kubectl quorate validate " + o.Name
-	case v1alpha1.NodeReasonIncompatible:
-		next = "install the version that the other nodes run; kubectl quorate version lists them"
-	case v1alpha1.NodeReasonIDsExhausted:
-		next = "add the host to another Cluster"
-	}
-	f := about(Warning, "Node", n.Name, ready, next)
-	return &f
-}
-
 // groupFinding says what keeps a group from being as it is wanted; nil when it is, or when the cluster's own finding says it.
 func groupFinding(o *snapshot.Objects, g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *Finding {
 	ready := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.ConditionReady)
-	f := &Finding{Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name, Since: g.Status.Since}
+	var f Finding
 	switch {
 	case ready == nil && unseen(o):
 		return nil
 	case ready == nil:
-		f.Severity, f.Reason, f.Message = Warning, v1alpha1.ReasonUnknown, "no manager has reconciled the group yet"
-		f.Next = "kubectl get qcl " + g.Spec.ClusterName
-		return f
+		f = aboutGroup(o, g).has(problem.Group.Find(v1alpha1.ReasonUnknown), "no manager has reconciled the group yet")
 	case ready.Reason == v1alpha1.GroupReasonNoQuorum && o.Cluster != nil && !o.Cluster.Status.Quorate:
 		return nil
 	case ready.Status == metav1.ConditionTrue && g.Spec.Maintenance:
-		f.Severity, f.Reason, f.Message = Notice, v1alpha1.ReasonMaintenance, "the group is in maintenance and does not fail over"
-		f.Next = "set spec.maintenance to false when the work is done"
-		return f
+		const message = "the group is in maintenance and does not fail over"
+		f = aboutGroup(o, g).has(problem.Group.Variant(v1alpha1.ReasonMaintenance, "Ready"), message)
 	case ready.Status == metav1.ConditionTrue:
 		return nil
+	default:
+		f = groupNotReady(o, g, ready, worst(resources))
 	}
-	f.Severity, f.Reason, f.Message = severity(g, ready.Reason), ready.Reason, ready.Message
-	if c := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.ConditionAccepted); c != nil && c.Reason == ready.Reason {
+	f.Since = g.Status.Since
+	if c := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.ConditionAccepted); c != nil && c.Reason == f.Reason {
 		f.Since = &c.LastTransitionTime // a refused spec does not change the group's state
 	}
-	culprit := worst(resources)
+	return &f
+}
+
+func groupNotReady(
+	o *snapshot.Objects, g *v1alpha1.ResourceGroup, ready *metav1.Condition, culprit *v1alpha1.Resource,
+) Finding {
+	s := aboutGroup(o, g)
+	if culprit != nil {
+		s.Resource = culprit.Name
+	}
+	if a := g.Status.Assignment; a != nil && len(a.Unproven) > 0 && ready.Reason == v1alpha1.GroupReasonWaitingForStop {
+		s.Detail = a.Unproven[0].Node
+	}
+	f := s.shows(groupProblem(g, ready.Reason, s.Detail != "", culprit), ready)
+	if g.Status.State == v1alpha1.GroupPending || g.Status.State == v1alpha1.GroupOnline {
+		f.Severity = cmp.Or(f.Severity, Warning)
+	}
+	f.Severity = cmp.Or(f.Severity, Error)
 	// The condition of a LoadBalanced group names the resource, but not the cause.
-	if culprit != nil && (snapshot.Balanced(g) || !strings.Contains(f.Message, culprit.Name)) {
+	if culprit != nil && (snapshot.Balanced(g) || !problem.Group.Find(ready.Reason).NamesResource) {
 		f.Message += "; " + resourceSentence(culprit)
 	}
-	f.Next = groupNext(g, ready.Reason, culprit)
 	if neverOnline(o, g, culprit) {
-		f.Next = culprit.Name + " has never been online, so its failure does not move the group or stop resources that do not depend on it: check its spec; " + f.Next
+		f.advise("{resource} has never been online, so its failure does not move the group or stop resources that do not " +
+			"depend on it: check its spec; " + f.Step.Template)
 	}
 	return f
 }
 
+func groupProblem(
+	g *v1alpha1.ResourceGroup, reason string, unproven bool, culprit *v1alpha1.Resource,
+) *problem.Definition {
+	cause := ""
+	switch {
+	case unproven:
+		cause = "Unproven"
+	case g.Status.State == v1alpha1.GroupOffline && g.Spec.DesiredState != v1alpha1.DesiredOffline:
+		cause = "Offline"
+	}
+	switch d := problem.Group.Variant(reason, cause); {
+	case d.Code != "" && d.Advice != "":
+		return d
+	case culprit == nil || culprit.Status.State != v1alpha1.ResourceFailed:
+		return problem.Group.Variant("", string(g.Status.State))
+	case culprit.Spec.RetryPeriodOnFailure == nil && culprit.Spec.Restart.Policy != v1alpha1.RestartNever:
+		return problem.Group.Variant("", "Retried")
+	}
+	return problem.Group.Variant("", "ResourceFailed")
+}
+
 // storageFinding warns of a resource that waits for its disk while the group is still Ready; nil if there is none.
-func storageFinding(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *Finding {
+func storageFinding(s subject, resources []*v1alpha1.Resource) *Finding {
 	for _, r := range resources {
 		if st := &r.Status; st.State == v1alpha1.ResourceOnline && (st.Reason == storagePaused || st.Reason == string(model.PreconditionStorage)) {
-			return &Finding{
-				Severity: Warning, Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name, Reason: st.Reason, Message: resourceSentence(r),
-				Next: "check the array and the host's paths to it; after storagePauseTimeout the group moves if another node reaches the disk",
-			}
+			f := s.has(problem.Group.Find(storagePaused), resourceSentence(r))
+			f.Reason = st.Reason
+			return &f
 		}
 		for _, m := range r.Status.Members {
 			if snapshot.SharedWriters(r) && m.State == v1alpha1.ResourceOnline && m.Reason != "" {
-				return &Finding{
-					Severity: Warning, Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name, Reason: m.Reason,
-					Message: r.Name + " on " + m.Node + ": " + m.Message, Next: "kubectl describe qnode " + m.Node,
-				}
+				f := s.on(r.Name, m.Node).has(problem.Group.Find("WritersUnknown"), r.Name+" on "+m.Node+": "+m.Message)
+				f.Reason = m.Reason
+				return &f
 			}
 		}
 	}
 	return nil
 }
 
-func severity(g *v1alpha1.ResourceGroup, reason string) Severity {
-	switch {
-	case reason == v1alpha1.ReasonMaintenance && g.Status.State == v1alpha1.GroupOffline && g.Spec.DesiredState != v1alpha1.DesiredOffline:
-		return Warning // nothing serves its clients, as after a reboot of its node
-	case reason == string(model.ReasonPriorityZero) || reason == v1alpha1.GroupReasonDeleting || reason == v1alpha1.ReasonMaintenance:
-		return Notice
-	case g.Status.State == v1alpha1.GroupPending, g.Status.State == v1alpha1.GroupOnline:
-		return Warning
+// uncodedWarnings reports the warnings of online resources for which the owner lists no problem, because its agent is
+// older or has too many.
+func uncodedWarnings(o *snapshot.Objects, s subject, resources []*v1alpha1.Resource) []Finding {
+	var list []Finding
+	check := func(r *v1alpha1.Resource, m v1alpha1.ResourceMember) {
+		if m.State != v1alpha1.ResourceOnline || m.Reason != "" || !problem.IsWarning(m.Message) {
+			return
+		}
+		covers := func(p v1alpha1.AgentProblem) bool { return p.Object == typespec.ProblemObject(r) }
+		if n := o.Node(m.Node); n != nil && n.Status.Agent != nil && !slices.ContainsFunc(n.Status.Agent.Problems, covers) {
+			message := r.Name + " on " + m.Node + ": " + m.Message
+			f := s.on(r.Name, m.Node).has(problem.Host.Find(problem.ResourceWarning), message)
+			f.Urgency = string(problem.Transient) // the owner's report may be on its way
+			list = append(list, f)
+		}
 	}
-	return Error
+	for _, r := range resources {
+		st := &r.Status
+		check(r, v1alpha1.ResourceMember{Node: st.Node, State: st.State, Reason: st.Reason, Message: st.Message})
+		for _, m := range st.Members {
+			check(r, m)
+		}
+	}
+	return list
 }
 
 // worst is the resource that explains most: one that has failed, or else one that is on its way.
@@ -187,41 +167,4 @@ func resourceSentence(r *v1alpha1.Resource) string {
 func neverOnline(o *snapshot.Objects, g *v1alpha1.ResourceGroup, r *v1alpha1.Resource) bool {
 	recorded := o.Cluster != nil && o.Cluster.Status.FunctionalLevel >= version.Level3 && !snapshot.Balanced(g)
 	return recorded && r != nil && r.Status.State == v1alpha1.ResourceFailed && !r.Status.Provisioned
-}
-
-func retryStep(g *v1alpha1.ResourceGroup, r *v1alpha1.Resource) string {
-	step := "to retry now: kubectl quorate online " + g.Name + " -n " + g.Namespace
-	if r.Spec.RetryPeriodOnFailure == nil && r.Spec.Restart.Policy != v1alpha1.RestartNever {
-		return "it is retried at least once a minute; " + step
-	}
-	return step
-}
-
-func groupNext(g *v1alpha1.ResourceGroup, reason string, culprit *v1alpha1.Resource) string {
-	in := " -n " + g.Namespace
-	switch reason {
-	case v1alpha1.GroupReasonResourceInvalid:
-		return "correct the manifest and apply it again, or revert the change of the Cluster that made it invalid"
-	case v1alpha1.ReasonMaintenance:
-		return "set spec.maintenance to false on the group, its node and the cluster when the maintenance is over"
-	case v1alpha1.GroupReasonUnknownNode, v1alpha1.GroupReasonDependencyCycle, v1alpha1.ReasonInvalid,
-		v1alpha1.ReasonUndecodable:
-		return "correct the manifest, and apply it again"
-	case string(model.ReasonPriorityZero):
-		return "kubectl quorate move " + g.Name + " best" + in
-	case v1alpha1.GroupReasonWaitingForStop:
-		if a := g.Status.Assignment; a != nil && len(a.Unproven) > 0 {
-			confirm := "quorate-agent fence confirm --node " + a.Unproven[0].Node + " --generation last --reason TEXT"
-			return "wait for the stop, or power off " + a.Unproven[0].Node + " if it hangs; once you are certain that it is off, run on another host: " + confirm
-		}
-	case v1alpha1.GroupReasonDeleting:
-		return "kubectl quorate tree " + g.Name + in
-	}
-	switch {
-	case culprit != nil && culprit.Status.State == v1alpha1.ResourceFailed:
-		return "kubectl quorate logs res/" + culprit.Name + in + "; " + retryStep(g, culprit)
-	case g.Status.State == v1alpha1.GroupPending:
-		return "kubectl quorate events rg/" + g.Name + in + " --follow"
-	}
-	return "kubectl quorate explain rg/" + g.Name + in
 }

@@ -5,29 +5,27 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 )
 
 // checkpointFindings reports the resources of a group whose files would not follow it, or that wait for their files.
-func checkpointFindings(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) []Finding {
+func checkpointFindings(s subject, resources []*v1alpha1.Resource) []Finding {
 	var list []Finding
 	for _, r := range resources {
 		c := r.Status.Checkpoint
 		if c == nil || c.State == v1alpha1.CheckpointSaved {
 			continue
 		}
-		f := Finding{
-			Kind: "ResourceGroup", Namespace: g.Namespace, Name: g.Name,
-			Message: "checkpoint of " + r.Name + ": " + c.Message, Next: "kubectl describe res " + r.Name + " -n " + r.Namespace,
-		}
+		var code string
 		switch c.State {
 		case v1alpha1.CheckpointWaiting:
-			f.Severity, f.Reason = Error, "CheckpointWaiting"
+			code = "CheckpointWaiting"
 		case v1alpha1.CheckpointInactive:
-			f.Severity, f.Reason = Notice, "CheckpointInactive" // an upgrade from a release that ignored the field must leave the cluster healthy
+			code = "CheckpointInactive" // a notice, so that an upgrade from a release that ignored the field stays healthy
 		default:
-			f.Severity, f.Reason = Warning, "CheckpointNotSaved"
+			code = "CheckpointNotSaved"
 		}
-		list = append(list, f)
+		list = append(list, s.on(r.Name, "").has(problem.Group.Find(code), "checkpoint of "+r.Name+": "+c.Message))
 	}
 	return list
 }

@@ -16,7 +16,7 @@ func TestCheckpointStates(t *testing.T) {
 	} {
 		r := &v1alpha1.Resource{}
 		r.Status.Checkpoint = &v1alpha1.CheckpointStatus{State: state, SavedAt: new(metav1.NewTime(time.Unix(60, 0)))}
-		found := checkpointFindings(&v1alpha1.ResourceGroup{}, []*v1alpha1.Resource{r})
+		found := checkpointFindings(subject{}, []*v1alpha1.Resource{r})
 		if len(found) != min(1, len(want)) || want != "" && found[0].Severity != want {
 			t.Errorf("%s: %+v, want severity %q", state, found, want)
 		}

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -47,6 +47,13 @@ type Finding struct {
 	// Next is what to do: a command, or a sentence.
 	Next  string       `json:"next,omitempty"`
 	Since *metav1.Time `json:"since,omitempty"`
+	// Risk says what the problem can lead to.
+	Risk string `json:"risk,omitempty"`
+	// Step is the source of Next. Urgency says how soon people are notified.
+	Step    Step   `json:"-"`
+	Urgency string `json:"-"`
+	// Unverified says that evidence is missing, so that the cluster cannot be called healthy.
+	Unverified bool `json:"-"`
 }
 
 // Object names what the finding is about, as kubectl takes it.
@@ -71,11 +78,13 @@ func findings(o *snapshot.Objects, now time.Time) []Finding {
 		byGroup := o.ResourcesByGroup()
 		for _, g := range o.Groups {
 			resources := byGroup[snapshot.Key(g)]
-			if f := cmp.Or(blockedFinding(g, resources), groupFinding(o, g, resources), storageFinding(g, resources)); f != nil {
+			s := aboutGroup(o, g)
+			if f := cmp.Or(blockedFinding(s, g, resources), groupFinding(o, g, resources), storageFinding(s, resources)); f != nil {
 				list = append(list, *f)
 			}
-			list = append(list, checkpointFindings(g, resources)...)
-			list = append(list, replicaFindings(g, resources)...)
+			list = append(list, checkpointFindings(s, resources)...)
+			list = append(list, uncodedWarnings(o, s, resources)...)
+			list = append(list, replicaFindings(s, g, resources)...)
 		}
 	}
 	rank := []Severity{Error, Warning, Notice}
@@ -85,90 +94,62 @@ func findings(o *snapshot.Objects, now time.Time) []Finding {
 	return list
 }
 
-// about begins a finding from a condition, which says since when.
-func about(s Severity, kind, name string, c *metav1.Condition, next string) Finding {
-	return Finding{Severity: s, Kind: kind, Name: name, Reason: c.Reason, Message: c.Message, Since: &c.LastTransitionTime, Next: next}
-}
-
 func clusterFindings(o *snapshot.Objects) []Finding {
+	s := aboutCluster(o)
 	if o.Cluster == nil {
-		return []Finding{{
-			Severity: Error, Kind: "Cluster", Name: o.Name, Reason: v1alpha1.ReasonClusterNotFound, Message: "there is no such Cluster", Next: "apply its manifest",
-		}}
+		return []Finding{s.has(problem.Cluster.Find(v1alpha1.ReasonClusterNotFound), "there is no such Cluster")}
 	}
 	st := &o.Cluster.Status
 	if len(st.Conditions) == 0 {
-		return []Finding{{
-			Severity: Error, Kind: "Cluster", Name: o.Name, Reason: v1alpha1.ReasonUnknown, Message: "no manager has reconciled the cluster yet",
-			Next: checkManagers,
-		}}
+		return []Finding{s.has(problem.Cluster.Find(v1alpha1.ReasonUnknown), "no manager has reconciled the cluster yet")}
 	}
 	var list []Finding
 	if ready := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Status != metav1.ConditionTrue &&
 		ready.Reason != v1alpha1.ClusterReasonNodesMissing { // the nodes are findings of their own
-		list = append(list, about(Error, "Cluster", o.Name, ready, clusterNext(o, ready.Reason)))
+		list = append(list, notQuorate(o, ready))
 	}
-	if c := meta.FindStatusCondition(st.Conditions, v1alpha1.ClusterConditionNetworksUp); st.Quorate && c != nil && c.Status == metav1.ConditionFalse {
-		list = append(list, about(Warning, "Cluster", o.Name, c, "check the cables and switches between these nodes: kubectl describe qcl "+o.Name))
+	for _, kind := range []string{
+		v1alpha1.ClusterConditionNetworksUp, v1alpha1.ClusterConditionNodesEnrolled, v1alpha1.ClusterConditionUpgraded,
+	} {
+		known := st.Quorate || kind != v1alpha1.ClusterConditionNetworksUp
+		if c := conditionIs(st.Conditions, kind, metav1.ConditionFalse); c != nil && known {
+			list = append(list, s.shows(problem.Cluster.Find(c.Reason), c))
+		}
 	}
-	if c := meta.FindStatusCondition(st.Conditions, v1alpha1.ClusterConditionNodesEnrolled); c != nil && c.Status == metav1.ConditionFalse {
-		list = append(list, about(Warning, "Cluster", o.Name, c, "run kubectl describe node NAME for each listed node"))
-	}
-	list = append(list, versionFindings(o)...)
 	if st.Access != nil && st.Access.Message != "" {
-		list = append(list, Finding{
-			Severity: Warning, Kind: "Cluster", Name: o.Name, Reason: "AccessNotOnline",
-			Message: "the cluster's virtual IP or DNS name (spec.access): " + st.Access.Message,
-			Next:    "kubectl describe qcl " + o.Name,
-		})
+		message := "the cluster's virtual IP or DNS name (spec.access): " + st.Access.Message
+		list = append(list, s.has(problem.Cluster.Find("AccessNotOnline"), message))
 	}
 	if o.Cluster.Spec.Maintenance {
-		list = append(list, Finding{
-			Severity: Notice, Kind: "Cluster", Name: o.Name, Reason: v1alpha1.ReasonMaintenance,
-			Message: "the cluster is in maintenance: no group fails over", Next: "set spec.maintenance to false when the work is done",
-		})
+		const message = "the cluster is in maintenance: no group fails over"
+		list = append(list, s.has(problem.Cluster.Find(v1alpha1.ReasonMaintenance), message))
 	}
 	return list
 }
 
-func versionFindings(o *snapshot.Objects) []Finding {
-	c := meta.FindStatusCondition(o.Cluster.Status.Conditions, v1alpha1.ClusterConditionUpgraded)
-	if c == nil || c.Status != metav1.ConditionFalse {
-		return nil
-	}
-	severity := Notice // an upgrade is as somebody has wanted it
-	if c.Reason == v1alpha1.ClusterReasonIncompatibleVersions {
-		severity = Warning
-	}
-	return []Finding{about(severity, "Cluster", o.Name, c, "finish the upgrade; kubectl quorate version lists the version of each component")}
-}
-
-func clusterNext(o *snapshot.Objects, reason string) string {
-	switch reason {
-	case v1alpha1.ClusterReasonRecoveryNeeded:
-		return "kubectl quorate recover --host USER@HOST (see " + manual.URL + "how-to/recover.md); the groups keep running, so do not reboot the hosts"
-	case v1alpha1.ClusterReasonNoQuorumConfig:
-		return "apply a QuorumConfig named " + o.Name
+// notQuorate is the finding about a cluster that has not formed, or has no quorum.
+func notQuorate(o *snapshot.Objects, c *metav1.Condition) Finding {
+	s := aboutCluster(o)
+	d := problem.Cluster.Find(c.Reason)
+	switch c.Reason {
+	case v1alpha1.ClusterReasonRecoveryNeeded, v1alpha1.ClusterReasonNoQuorumConfig:
+		return s.shows(d, c)
 	case v1alpha1.ClusterReasonWaitingForNodes, v1alpha1.ClusterReasonForming:
 		var silent []string
+		cause := ""
 		for _, n := range o.Nodes {
 			if n.Status.Agent == nil {
 				silent = append(silent, n.Name)
+				cause = "SilentAgents"
 			}
 		}
-		if len(silent) > 0 {
-			return "start quorate-agent on " + strings.Join(silent, ", ")
-		}
-		return "wait for the cluster to form; if it does not, run `quorate-agent status` on the hosts"
+		return s.with(strings.Join(silent, ", ")).shows(problem.Cluster.Variant(v1alpha1.ClusterReasonForming, cause), c)
 	}
-	next := "run `quorate-agent quorum status` on each host; restore the hosts or networks that are down"
-	if reason == v1alpha1.ClusterReasonReporterSilent {
-		next = "on a host, `quorate-agent status` shows the last API error; without quorum, " + next
+	f := s.with(onlyVoter(o.Quorum)).shows(d, c)
+	if f.Step.Detail != "" {
+		f.advise(f.Step.Template + "; {detail} had the only vote, so the others wait for it")
 	}
-	if voter := onlyVoter(o.Quorum); voter != "" {
-		next += "; " + voter + " had the only vote, so the others wait for it"
-	}
-	return next
+	return f
 }
 
 // onlyVoter returns the node that was last reported to hold the only vote of several nodes, or "".
@@ -193,29 +174,24 @@ func quorumFindings(o *snapshot.Objects) []Finding {
 	}
 	var list []Finding
 	st := &o.Quorum.Status
+	s := aboutCluster(o).as("QuorumConfig", o.Name)
 	if c := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionAccepted); c != nil && c.Status == metav1.ConditionFalse {
-		list = append(list, about(Warning, "QuorumConfig", o.Name, c, "correct its manifest"))
+		list = append(list, s.shows(problem.Cluster.Find(v1alpha1.ReasonInvalid), c))
 	}
 	if c := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionReady); c != nil && c.Status == metav1.ConditionFalse {
-		f := about(Warning, "QuorumConfig", o.Name, c, "kubectl describe qq "+o.Name)
+		f := s.shows(problem.Cluster.Find(v1alpha1.QuorumReasonWitnessFailed), c)
 		if st.Witness != nil && st.Witness.Message != "" {
 			f.Message += ". " + st.Witness.Message
 		}
 		list = append(list, f)
 	}
 	if st.Forced {
-		list = append(list, Finding{
-			Severity: Warning, Kind: "QuorumConfig", Name: o.Name, Reason: "QuorumForced",
-			Message: "an operator forced quorum: split brain is possible unless the excluded hosts stay off",
-			Next:    "bring back a majority of the nodes; forced quorum then ends automatically",
-		})
+		const message = "an operator forced quorum: split brain is possible unless the excluded hosts stay off"
+		list = append(list, s.has(problem.Cluster.Find("QuorumForced"), message))
 	}
 	if cl := &o.Cluster.Status; cl.FailuresLeft == 0 && cl.NodesTotal > 1 {
 		// Which nodes are down is a finding of its own; this says what it means.
-		f := Finding{
-			Severity: Notice, Kind: "QuorumConfig", Name: o.Name, Reason: "NoMargin", Message: "one more failure may cause loss of quorum",
-			Next: marginNext(o),
-		}
+		f := s.has(noMargin(o), "one more failure may cause loss of quorum")
 		if len(cl.LossEndsQuorum) > 0 {
 			f.Message = fmt.Sprintf("the cluster loses quorum if %s fails", strings.Join(cl.LossEndsQuorum, " or "))
 		}
@@ -224,20 +200,17 @@ func quorumFindings(o *snapshot.Objects) []Finding {
 	return list
 }
 
-// marginNext is the next step for a cluster that survives no further failure.
-func marginNext(o *snapshot.Objects) string {
-	if slices.ContainsFunc(o.Nodes, stateNotWritable) {
-		return "repair the disk of each node that reports StateNotWritable, and bring back any node that is down"
-	}
-	first := "add a node"
+// noMargin selects the advice for a cluster that survives no further failure.
+func noMargin(o *snapshot.Objects) *problem.Definition {
+	cause := ""
 	if o.Cluster.Status.NodesUp < o.Cluster.Status.NodesTotal {
-		first = "bring back the nodes that are down"
+		cause = "NodeDown"
 	}
-	switch {
-	case o.Quorum.Spec.Witness != nil:
-		return first + ", or repair the witness"
-	case o.Standalone():
-		return first + ", or add a third vote: run `quorate-arbiter add " + o.Name + "` on another machine"
+	if o.Quorum.Spec.Witness != nil {
+		cause += "Witness"
 	}
-	return first + ", or give the cluster a witness"
+	if slices.ContainsFunc(o.Nodes, stateNotWritable) {
+		cause = v1alpha1.ProblemStateNotWritable
+	}
+	return problem.Cluster.Variant("NoMargin", cause)
 }

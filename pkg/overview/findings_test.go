@@ -10,7 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/decision/decisiontest"
+	"github.com/quorate/quorate/pkg/policy"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -142,4 +145,61 @@ func TestPaint(t *testing.T) {
 	if bare = strings.ReplaceAll(bare, "\x1b[0m", ""); bare != plain.String() || strings.Contains(plain.String(), "\x1b") || bare == painted.String() {
 		t.Errorf("without its colours it is\n%s\nand plain\n%s", bare, plain.String())
 	}
+}
+
+func TestNoWarningPassesForHealthy(t *testing.T) {
+	for message, want := range map[string]Health{
+		"the container's next start will fail: data is missing": Unhealthy,
+		"restarted after a failure: exit status 1":              Healthy,
+	} {
+		o := large(3, 1)
+		o.Resources[0].Status.Message = message
+		if v := Of(o, Options{Now: decisiontest.Now}); v.Health != want {
+			t.Errorf("%s: %s, %+v", message, v.Health, v.Findings)
+		}
+	}
+	o := large(3, 1)
+	o.Nodes[1].Status.Agent.Problems = []v1alpha1.AgentProblem{{Reason: "FromTheFuture", Message: "kubectl get {node}"}}
+	v := Of(o, Options{Now: decisiontest.Now})
+	if f := v.Findings[0]; v.Health != Unhealthy || f.Reason != "FromTheFuture" || f.Message != "kubectl get {node}" {
+		t.Errorf("an unknown code: %s, %+v", v.Health, f)
+	}
+}
+
+func TestMissingEvidenceIsUnknown(t *testing.T) {
+	o := large(3, 1)
+	o.Nodes[1].Status.Agent.Host = &v1alpha1.AgentHost{}
+	if v := Of(o, Options{Now: decisiontest.Now}); v.Health != Unknown {
+		t.Errorf("a host that was never checked: %s", v.Health)
+	}
+}
+
+func TestTakeovers(t *testing.T) {
+	o := large(3, 1)
+	look := func() *Overview {
+		v := Of(o, Options{Now: decisiontest.Now})
+		v.AddTakeovers(o, decisiontest.Now)
+		return v
+	}
+	expect := func(want string, lost bool) {
+		t.Helper()
+		v := look()
+		reported := slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Reason == "NoStandby" })
+		if got := v.Groups[0].Takeover.cell(false); got != want || reported != lost {
+			t.Errorf("got %q, %+v; want %q", got, v.Findings, want)
+		}
+	}
+	expect("node-02, node-03", false)
+	differs := v1alpha1.AgentProblem{Reason: problem.HostDiffers, Object: typespec.ProblemObject(o.Resources[0])}
+	o.Nodes[1].Status.Agent.Problems = []v1alpha1.AgentProblem{differs}
+	expect("node-03; not node-02 (HostDiffers)", false)
+	o.Fresh = true
+	s := snapshot.Build(o, snapshot.Options{})
+	if ranked := policy.Standbys(s, decisiontest.Now)[s.Groups[0].Key]; ranked[0].Node != "node-03" {
+		t.Errorf("the host that differs is the first choice: %+v", ranked)
+	}
+	o.Nodes[2].Spec.Availability = v1alpha1.AvailabilityDrained
+	expect("none; not node-02 (HostDiffers), node-03 (NodeDrained)", false)
+	o.Nodes[1].Spec.Availability = v1alpha1.AvailabilityDrained
+	expect("none; not node-02 (NodeDrained), node-03 (NodeDrained)", true)
 }

@@ -1,3 +1,5 @@
+//go:build !quorateagent
+
 package overview
 
 import (

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/replication"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -81,7 +82,7 @@ func InSync(i *v1alpha1.ResourceInstance) string {
 }
 
 // blockedFinding lists the choices for a group that has no primary and no fit instance; nil for any other group.
-func blockedFinding(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *Finding {
+func blockedFinding(s subject, g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *Finding {
 	c := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.GroupConditionFailoverPossible)
 	if c == nil || c.Reason != v1alpha1.GroupReasonPromotionBlocked {
 		return nil
@@ -96,28 +97,30 @@ func blockedFinding(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *
 		for _, choice := range choices {
 			step := choice.String()
 			if choice.Kind == replication.Promote {
-				step += fmt.Sprintf(": `kubectl quorate promote %s --node %s -n %s`", r.Name, choice.Node, r.Namespace)
+				step += problem.Step{
+					Template: ": {promote}", Namespace: r.Namespace, Resource: r.Name, Node: choice.Node,
+				}.Text()
 			}
 			steps = append(steps, step)
 		}
 	}
-	f := about(Error, "ResourceGroup", g.Name, c, "kubectl describe rg "+g.Name+" -n "+g.Namespace)
-	if f.Namespace, f.Since = g.Namespace, g.Status.Since; len(steps) > 0 {
-		f.Message, f.Next = "no primary runs, and no instance of "+strings.Join(names, ", ")+" is fit for promotion", printable.Line(strings.Join(steps, "; or "))
+	f := s.shows(problem.Group.Find(c.Reason), c)
+	if len(steps) > 0 {
+		s = s.on(names[0], "").with(printable.Line(strings.Join(steps, "; or ")))
+		f = s.has(problem.Group.Variant(c.Reason, "Choices"),
+			"no primary runs, and no instance of "+strings.Join(names, ", ")+" is fit for promotion")
 	}
+	f.Since = g.Status.Since
 	return &f
 }
 
 // replicaFindings reports a group that could not fail over, and the instances that need attention.
-func replicaFindings(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) []Finding {
+func replicaFindings(s subject, g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) []Finding {
 	c := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.GroupConditionFailoverPossible)
 	reason := failoverReason(g)
 	var list []Finding
-	switch reason {
-	case v1alpha1.GroupReasonNoFitReplica:
-		list = append(list, about(Warning, "ResourceGroup", g.Name, c, "bring back or resume a replica's node, repair its instance, or wait until it has caught up"))
-	case v1alpha1.GroupReasonManualFailover:
-		list = append(list, about(Notice, "ResourceGroup", g.Name, c, "if the primary fails, bring it back or run kubectl quorate promote"))
+	if reason == v1alpha1.GroupReasonNoFitReplica || reason == v1alpha1.GroupReasonManualFailover {
+		list = append(list, s.shows(problem.Group.Find(reason), c))
 	}
 	for _, r := range resources {
 		wanted := c != nil && r.Spec.DesiredState != v1alpha1.DesiredOffline
@@ -126,16 +129,14 @@ func replicaFindings(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) 
 			if !wanted && !writesAtRisk(i) {
 				continue
 			}
-			if f := instanceFinding(r, i, wanted && reason == v1alpha1.GroupReasonPromotionBlocked); f != nil {
+			blocked := wanted && reason == v1alpha1.GroupReasonPromotionBlocked
+			if f := instanceFinding(s.on(r.Name, i.Node), r, i, blocked); f != nil {
 				list = append(list, *f)
 			}
 			if archiveFails(i) {
-				list = append(list, archiveFinding(r, i))
+				list = append(list, archiveFinding(s.on(r.Name, i.Node), i))
 			}
 		}
-	}
-	for i := range list {
-		list[i].Kind, list[i].Namespace, list[i].Name = "ResourceGroup", g.Namespace, g.Name
 	}
 	return list
 }
@@ -146,61 +147,48 @@ func writesAtRisk(i *v1alpha1.ResourceInstance) bool {
 }
 
 // instanceFinding returns nil for a healthy instance, and for one that its node's finding, blockedFinding or archiveFinding covers.
-func instanceFinding(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked bool) *Finding {
+func instanceFinding(s subject, r *v1alpha1.Resource, i *v1alpha1.ResourceInstance, blocked bool) *Finding {
 	if i.Reason == "" || i.Reason == reasonArchiveFailing || replication.Absent(i) {
 		return nil
-	}
-	f := &Finding{
-		Severity: Warning, Reason: i.Reason, Message: fmt.Sprintf("%s on %s: %s", r.Name, i.Node, InstanceNote(i)), Since: i.OutOfSyncSince,
-		Next: fmt.Sprintf("kubectl quorate logs res/%s -n %s; %s", r.Name, r.Namespace, readAgentLog(i.Node)),
 	}
 	if blocked && replication.Unusable(i) == "" {
 		return nil
 	}
-	adviseOnInstance(f, r, i)
-	return f
+	f := s.has(instanceProblem(r, i), fmt.Sprintf("%s on %s: %s", r.Name, i.Node, InstanceNote(i)))
+	f.Reason = i.Reason
+	f.Since = i.OutOfSyncSince
+	return &f
 }
 
-// adviseOnInstance adapts the finding's next step and severity to the instance's problem.
-func adviseOnInstance(f *Finding, r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) {
-	switch {
-	case i.DataID != "" && (i.Reason == v1alpha1.InstanceReasonDiverged || i.Reason == v1alpha1.InstanceReasonForeignData):
-		// Other instances also have a dataID, such as one with a bad parameter or link. Their data is not the problem.
-		f.Next = discardStep(r, i)
-	case i.Reason == "DataDamaged" && i.DataID != "" && i.Role != v1alpha1.RolePrimary:
-		f.Next = "check the disk of " + i.Node + "; " + discardStep(r, i)
-	case i.Reason == "RepairBlocked", i.Reason == "SpecNotApplied":
-		f.Next = "make the change that the message names; " + f.Next
-	case i.Reason == v1alpha1.InstanceReasonRecordNotStored:
-		f.Next = "check TCP between all nodes on heartbeat.port, and that their state directories are writable; repair the faulty host, or power it off"
-	case i.Reason == v1alpha1.InstanceReasonUnreplicatedData:
-		f.Severity, f.Next = Notice, "if you need that data after a move or failover, make the change that the message names"
-	case replication.LacksWrites(i):
-		f.Next = "keep the other copies, and check the disk of " + i.Node + "; " + f.Next
-	case i.Role == v1alpha1.RoleSyncing && !writesAtRisk(i):
-		f.Severity, f.Next = Notice, "wait for the copy to finish"
-	case i.Reason == v1alpha1.InstanceReasonOutOfSync:
-		f.Next = "if the replica does not catch up, check its connection to the primary; " + readAgentLog(i.Node)
+func instanceProblem(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) *problem.Definition {
+	switch i.Reason {
+	case v1alpha1.InstanceReasonDiverged, v1alpha1.InstanceReasonForeignData, "DataDamaged":
+		if i.DataID == "" && i.Role != v1alpha1.RolePrimary {
+			return problem.Instance.Find("") // a request to discard needs the data's id
+		}
+		return problem.Instance.Variant(i.Reason, discardCause(r, i))
+	case "RepairBlocked", "SnapshotFailed", "SpecNotApplied", v1alpha1.InstanceReasonRecordNotStored:
+		return problem.Instance.Find(i.Reason)
 	}
+	if i.Role == v1alpha1.RoleSyncing && !writesAtRisk(i) {
+		return problem.Instance.Variant("", "Syncing")
+	}
+	return problem.Instance.Find(i.Reason)
 }
 
-// discardStep says how to replace data that an instance refuses to overwrite.
-func discardStep(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) string {
-	command := fmt.Sprintf("`kubectl quorate reinitialize %s --node %s -n %s`", r.Name, i.Node, r.Namespace)
-	if replication.Set(r.Status.Instances).Primary() == nil {
-		return "no primary runs, so this may be the only copy: check that the Resource describes this data correctly; only if it is unwanted, discard it with " + command
+// discardCause selects the advice for data that an instance refuses to overwrite.
+func discardCause(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) string {
+	switch set := replication.Set(r.Status.Instances); {
+	case set.Primary() == nil:
+		return "NoPrimary"
+	case i.Role == v1alpha1.RolePrimary:
+		return "Primary"
+	case r.Spec.PostgreSQL == nil:
+		return ""
+	case set.LastForced() == nil:
+		return "Unexplained"
 	}
-	unexplained := i.Reason == v1alpha1.InstanceReasonDiverged && replication.Set(r.Status.Instances).LastForced() == nil
-	if unexplained && r.Spec.PostgreSQL != nil {
-		return fmt.Sprintf("the primary may be the copy that has lost data: compare both, then keep this one with "+
-			"`kubectl quorate promote %s --node %s -n %s`, or replace it with %s", r.Name, i.Node, r.Namespace, command)
-	}
-	step := fmt.Sprintf("the data is kept; copy what you need from %s, then discard it with %s", i.Node, command)
-	if i.Reason == v1alpha1.InstanceReasonDiverged && r.Spec.PostgreSQL != nil {
-		step += fmt.Sprintf("; to return to this copy instead, see `kubectl quorate promote %s --node %s -n %s`",
-			r.Name, i.Node, r.Namespace)
-	}
-	return step
+	return "Forced"
 }
 
 // InstanceNote describes the progress or the problem of an instance; it is empty for one that is simply in sync.

@@ -26,7 +26,7 @@ func TestNextStepOfAnInstance(t *testing.T) {
 				{Node: "a", InstanceStatus: v1alpha1.InstanceStatus{Role: v1alpha1.RoleStopped, Reason: tc.reason, DataID: "7f3a"}},
 				{Node: "b", InstanceStatus: v1alpha1.InstanceStatus{Role: tc.other, Fit: tc.other == v1alpha1.RolePrimary}},
 			}}}
-			next := instanceFinding(r, &r.Status.Instances[0], false).Next
+			next := instanceFinding(subject{}.on("db", "a"), r, &r.Status.Instances[0], false).Next
 			if !strings.Contains(next, tc.want) || strings.Contains(next, "reinitialize") != tc.mayDiscard {
 				t.Errorf("the next step is %q; want %q, and reinitialize: %t", next, tc.want, tc.mayDiscard)
 			}

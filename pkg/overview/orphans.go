@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nearest"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -28,11 +29,10 @@ func (in *Inventory) Orphans() []Finding {
 	var list []Finding
 	check := func(kind, namespace, name, field, cluster string) {
 		if !slices.Contains(in.Clusters, cluster) {
-			list = append(list, Finding{
-				Severity: Notice, Kind: kind, Namespace: namespace, Name: name, Reason: v1alpha1.ReasonClusterNotFound,
-				Message: fmt.Sprintf("%s names Cluster %q, which does not exist%s", field, cluster, nearest.Hint(cluster, in.Clusters)),
-				Next:    fmt.Sprintf("delete the %s and apply it again with the correct %s, or create that Cluster", kind, field),
-			})
+			s := subject{Step: Step{Namespace: namespace, Detail: field}}.as(kind, name)
+			hint := nearest.Hint(cluster, in.Clusters)
+			message := fmt.Sprintf("%s names Cluster %q, which does not exist%s", field, cluster, hint)
+			list = append(list, s.has(problem.Group.Variant(v1alpha1.ReasonClusterNotFound, "Orphan"), message))
 		}
 	}
 	for _, q := range in.Quorums {
@@ -51,11 +51,9 @@ func (in *Inventory) Orphans() []Finding {
 	for _, r := range in.Resources {
 		// An Online resource still runs in the group of its last accepted spec.
 		if !groups[snapshot.GroupKeyOf(r)] && r.Status.State != v1alpha1.ResourceOnline {
-			list = append(list, Finding{
-				Severity: Notice, Kind: "Resource", Namespace: r.Namespace, Name: r.Name, Reason: v1alpha1.ResourceReasonGroupNotFound,
-				Message: fmt.Sprintf("spec.groupName names group %q, which does not exist in this namespace", r.Spec.GroupName),
-				Next:    "correct spec.groupName, or create that group; to list the groups: kubectl get rg -n " + r.Namespace,
-			})
+			s := subject{Step: Step{Namespace: r.Namespace}}.as("Resource", r.Name)
+			message := fmt.Sprintf("spec.groupName names group %q, which does not exist in this namespace", r.Spec.GroupName)
+			list = append(list, s.has(problem.Group.Find(v1alpha1.ResourceReasonGroupNotFound), message))
 		}
 	}
 	slices.SortFunc(list, func(a, b Finding) int {

@@ -58,7 +58,7 @@ func TestStoragePauseIsAWarning(t *testing.T) {
 
 func TestReturnedDiskNeedsNoAction(t *testing.T) {
 	for message, want := range map[string]string{"the disk answers again after an outage": "wait", "no such device": "check the storage"} {
-		if next := problemNext(large(3, 1), "a", v1alpha1.AgentProblem{Reason: v1alpha1.ProblemMissingDevice, Message: message}); !strings.HasPrefix(next, want) {
+		if next := hostFinding(large(3, 1), "a", v1alpha1.AgentProblem{Reason: v1alpha1.ProblemMissingDevice, Message: message}).Next; !strings.HasPrefix(next, want) {
 			t.Errorf("%s: got %q", message, next)
 		}
 	}
@@ -68,7 +68,7 @@ func TestNoMarginNamesDownNodesOnlyIfThereAreSome(t *testing.T) {
 	for up, want := range map[int32]string{1: "bring back", 2: "add a node"} {
 		o := large(2, 1)
 		o.Cluster.Status.NodesUp, o.Cluster.Status.NodesTotal = up, 2
-		if next := marginNext(o); !strings.HasPrefix(next, want) {
+		if next := noMargin(o).Advice; !strings.HasPrefix(next, want) {
 			t.Errorf("%d of 2 nodes up: got %q", up, next)
 		}
 	}

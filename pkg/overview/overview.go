@@ -100,6 +100,8 @@ type Group struct {
 	LastFailover *metav1.Time `json:"lastFailover,omitempty"`
 	Reason       string       `json:"reason,omitempty"`
 	Epoch        int64        `json:"epoch,omitempty"`
+	// Takeover is set by AddTakeovers for a group that has an owner.
+	Takeover *Takeover `json:"takeover,omitempty"`
 }
 
 // Options are what the objects do not tell.
@@ -155,7 +157,7 @@ func Of(o *snapshot.Objects, opts Options) *Overview {
 	if o.Cluster != nil {
 		v.FunctionalLevel = o.Cluster.Status.FunctionalLevel
 	}
-	v.Findings, v.Replicated = append(v.Findings, adaptSteps(o, findings(o, opts.Now))...), replicatedOf(o)
+	v.Findings, v.Replicated = append(v.Findings, findings(o, opts.Now)...), replicatedOf(o)
 	v.applySilence(o, opts)
 	v.Health = v.judge(o)
 	return v
@@ -179,6 +181,8 @@ func (v *Overview) judge(o *snapshot.Objects) Health {
 			return Unknown
 		case v.Findings[i].Severity != Notice:
 			health = Unhealthy
+		case v.Findings[i].Unverified && health == Healthy:
+			health = Unknown
 		}
 	}
 	if o.Cluster == nil || len(o.Cluster.Status.Conditions) == 0 {

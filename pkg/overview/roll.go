@@ -1,6 +1,9 @@
 package overview
 
-import "github.com/quorate/quorate/pkg/snapshot"
+import (
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/pkg/snapshot"
+)
 
 // RollAnnotation is on the Cluster while a roll is unfinished.
 const RollAnnotation = "quorate.io/roll"
@@ -9,9 +12,6 @@ func rollFindings(o *snapshot.Objects) []Finding {
 	if o.Cluster == nil || o.Cluster.Annotations[RollAnnotation] == "" {
 		return nil
 	}
-	return []Finding{{
-		Severity: Notice, Kind: "Cluster", Name: o.Name, Reason: "RollUnfinished",
-		Message: "a roll is running or was interrupted; no group fails over to the host that it has drained",
-		Next:    "if it was interrupted, repeat it with --continue, or run: kubectl quorate roll --abort",
-	}}
+	const message = "a roll is running or was interrupted; no group fails over to the host that it has drained"
+	return []Finding{aboutCluster(o).has(problem.Cluster.Find("RollUnfinished"), message)}
 }

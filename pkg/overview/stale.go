@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -31,39 +32,35 @@ type Silence struct {
 }
 
 // Stale returns the reasons why the states in the objects cannot be trusted, or nil if they are current.
-func Stale(o *snapshot.Objects, s Silence) []Finding { return adaptSteps(o, staleFindings(o, s)) }
-
-func staleFindings(o *snapshot.Objects, s Silence) []Finding {
+func Stale(o *snapshot.Objects, s Silence) []Finding {
 	var list []Finding
-	add := func(since time.Time, reason, message, next string) {
+	add := func(since time.Time, f Finding) {
 		if !since.IsZero() {
-			list = append(list, Finding{
-				Severity: Error, Kind: "Cluster", Name: o.Name, Reason: reason, Since: &metav1.Time{Time: since}, Message: message, Next: next,
-			})
+			f.Since = &metav1.Time{Time: since}
+			list = append(list, f)
 		}
 	}
-	add(s.API, ReasonAPIUnreachable, "the API server is not responding: the state of nodes and groups is unknown",
-		"run `quorate-agent status` on a host")
+	add(s.API, aboutCluster(o).has(problem.Cluster.Find(ReasonAPIUnreachable),
+		"the API server is not responding: the state of nodes and groups is unknown"))
 	lost := recoveryNeeded(o)
 	if lost != nil {
-		list = append(list, about(Error, "Cluster", o.Name, lost, clusterNext(o, lost.Reason)))
+		list = append(list, notQuorate(o, lost))
 	}
 	if s.EtcdFull && !s.Manager.IsZero() {
 		return append(list, etcdFullFinding(o, s.Manager))
 	}
-	message, next := withoutManager(o)
-	add(s.Manager, ReasonManagerSilent, message, next)
+	add(s.Manager, withoutManager(o))
 	if o.Cluster == nil || lost != nil {
 		return list
 	}
 	const reason = v1alpha1.ClusterReasonReporterSilent
 	if c := meta.FindStatusCondition(o.Cluster.Status.Conditions, v1alpha1.ConditionReady); c != nil && c.Reason == reason {
-		return append(list, about(Error, "Cluster", o.Name, c, clusterNext(o, reason)))
+		return append(list, notQuorate(o, c))
 	}
 	if o.Cluster.Status.Quorate {
-		add(s.Reporter, reason,
-			"no node reports quorum any more: either quorum is lost and all groups are frozen or stopped, or no member reaches the API server",
-			clusterNext(o, reason))
+		const message = "no node reports quorum any more: either quorum is lost and all groups are frozen or stopped, " +
+			"or no member reaches the API server"
+		add(s.Reporter, notQuorate(o, &metav1.Condition{Reason: reason, Message: message}))
 	}
 	return list
 }
@@ -80,14 +77,14 @@ func recoveryNeeded(o *snapshot.Objects) *metav1.Condition {
 	return c
 }
 
-// withoutManager returns the message and the next step for a silent manager.
-func withoutManager(o *snapshot.Objects) (message, next string) {
+func withoutManager(o *snapshot.Objects) Finding {
 	const silent = "no manager is renewing its Lease: the state of nodes and groups is unknown"
 	if o.Cluster != nil && o.Cluster.Spec.Autonomy == v1alpha1.AutonomyEnabled {
-		return silent + "; the hosts decide failovers themselves, so groups may have moved from the nodes shown",
-			"run `quorate-agent status` on the hosts to see where groups run; " + checkManagers
+		return aboutCluster(o).has(problem.Cluster.Variant(ReasonManagerSilent, "Autonomy"),
+			silent+"; the hosts decide failovers themselves, so groups may have moved from the nodes shown")
 	}
-	return silent + ", and no group fails over through the API server", checkManagers
+	return aboutCluster(o).has(problem.Cluster.Find(ReasonManagerSilent),
+		silent+", and no group fails over through the API server")
 }
 
 // applySilence replaces the states that are no longer known, and puts the reasons first among the findings.
@@ -97,11 +94,8 @@ func (v *Overview) applySilence(o *snapshot.Objects, opts Options) {
 		s.Manager = opts.ManagerSeen
 	}
 	if s.Forbidden {
-		v.Findings = append(v.Findings, Finding{
-			Severity: Notice, Kind: "Cluster", Name: o.Name, Reason: ReasonLeaseForbidden,
-			Message: "you lack permission to read the manager's Lease: if no manager is running, this status is out of date",
-			Next:    "ask for permission to get leases in namespace " + v1alpha1.SystemNamespace,
-		})
+		v.Findings = append(v.Findings, aboutCluster(o).has(problem.Cluster.Find(ReasonLeaseForbidden),
+			"you lack permission to read the manager's Lease: if no manager is running, this status is out of date"))
 	}
 	causes := Stale(o, s)
 	if len(causes) == 0 {

@@ -14,7 +14,7 @@ func TestSilence(t *testing.T) {
 		health         Health
 		stale, quorate bool
 	}{
-		"LeaseForbidden": {Silence{Forbidden: true}, Healthy, false, true},
+		"LeaseForbidden": {Silence{Forbidden: true}, Unknown, false, true},
 		"ReporterSilent": {Silence{Reporter: now}, Unhealthy, true, false},
 		"ManagerSilent":  {Silence{Manager: now, ReporterAlive: true}, Unknown, true, true},
 		"APIUnreachable": {Silence{API: now}, Unknown, true, false},

@@ -1,3 +1,7 @@
+//go:build !quorateagent
+
+// The agent needs no timeline, and the Event types would add 3 MB to the memory of every host.
+
 package overview
 
 import (

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -209,6 +210,10 @@ func (v *Overview) writeGroups(b *strings.Builder, s Style) {
 	if s.Wide {
 		heading = append(heading, "EPOCH", "REASON")
 	}
+	judged := slices.ContainsFunc(v.Groups, func(g Group) bool { return g.Takeover != nil })
+	if judged {
+		heading = append(heading, "STANDBYS")
+	}
 	t.add(heading...)
 	hidden, well := v.MoreGroups, v.MoreGroups
 	for i := range v.Groups {
@@ -222,6 +227,9 @@ func (v *Overview) writeGroups(b *strings.Builder, s Style) {
 		cells := []string{g.Namespace + "/" + g.Name, g.State, cmp.Or(g.Node, "-"), Age(s.Now, g.Since), Age(s.Now, g.LastFailover)}
 		if s.Wide {
 			cells = append(cells, strconv.FormatInt(g.Epoch, 10), g.Reason)
+		}
+		if judged {
+			cells = append(cells, g.Takeover.cell(s.Wide))
 		}
 		t.add(cells...)
 	}

@@ -27,7 +27,7 @@ func Explain(s *model.Snapshot, key model.GroupKey, now time.Time) []Candidate {
 		}
 		_, found := p.find(g, search)
 		candidates := found.All()
-		p.whyNotFirst(candidates)
+		p.whyNotFirst(candidates, search.from)
 		for i := range candidates {
 			c := &candidates[i]
 			if _, why := blockedByHolder(g, &p.nodes[p.byName[c.Node]]); why != "" && len(c.Reasons) == 0 {

@@ -110,7 +110,8 @@ func (p *planner) keptAway(g *groupState, n *nodeState) bool {
 // welcomes says that the group may go to the node, would be no worse off there than now, and has not failed there within its
 // period. A death of the node does not count.
 func (p *planner) welcomes(g *groupState, n *nodeState) bool {
-	if !p.mayTake(g, n) || n.ResetPending || g.Unprepared[n.Name] != "" || p.worsens(g, n) {
+	doubtful := n.ResetPending || g.Unprepared[n.Name] != "" || g.Differences[n.Name] != ""
+	if !p.mayTake(g, n) || doubtful || p.worsens(g, n) {
 		return false
 	}
 	forgotten := time.Time{}

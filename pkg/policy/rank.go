@@ -54,7 +54,7 @@ type ranking struct {
 }
 
 // numRanks is how many ranks there are.
-const numRanks = 21
+const numRanks = 22
 
 // ranks is the ranking of docs/design/placement.md, in its order. A list of preferred owners gives every node a place of its own, so that what
 // comes after it in the ranking is not asked.
@@ -71,6 +71,7 @@ var ranks = [numRanks]ranking{
 	{sharedDomain, hasDomains, "has fewer groups of the same anti-affinity class in its fault domain", false},
 	{sharedClasses, hasClasses, "has fewer groups of the same anti-affinity class", false},
 	{failuresHere, afterResource, "has seen fewer failures of the group", false},
+	{differs, hasDifferences, "has the same software and configuration as the owner", true},
 	{listOrder, hasList, "comes before it in the group's list", false},
 	{previousOwner, afterRestart, "is the group's previous owner", false},
 	{roleInEffect, scoredAtStart, "ranks higher by its effective role", false},
@@ -102,6 +103,16 @@ func hasUnprepared(_ *planner, g *groupState, _ *search) bool { return len(g.Unp
 // unprepared puts last the nodes that cannot run a resource which has never been online.
 func unprepared(_ *planner, g *groupState, n *nodeState, _ *search) int64 {
 	if g.Unprepared[n.Name] != "" {
+		return 1
+	}
+	return 0
+}
+
+func hasDifferences(_ *planner, g *groupState, _ *search) bool { return len(g.Differences) > 0 }
+
+// differs comes after the count of failures, because a node that differs may be the only one that works.
+func differs(_ *planner, g *groupState, n *nodeState, _ *search) int64 {
+	if g.Differences[n.Name] != "" {
 		return 1
 	}
 	return 0

@@ -110,10 +110,18 @@ func (p *planner) inOrderOfID() []int {
 	return order
 }
 
-// whyNotFirst says of each eligible candidate by which rule the first one comes before it. It must follow the search that found them.
-func (p *planner) whyNotFirst(candidates []Candidate) {
+// whyNotFirst says of each eligible candidate by which rule the first one comes before it. The node that is assumed to
+// have failed does not count as the first. It must follow the search that found them.
+func (p *planner) whyNotFirst(candidates []Candidate, failed int) {
+	var first *ranked
 	for i, at := range p.scratch.order {
-		first, n := &p.scratch.eligible[p.scratch.order[0]], &p.scratch.eligible[at]
+		n := &p.scratch.eligible[at]
+		if first == nil {
+			if n.node.index != failed {
+				first = n
+			}
+			continue
+		}
 		for j := range ranks {
 			if first.by[j] != n.by[j] {
 				candidates[i].Message = first.node.Name + " " + ranks[j].because

@@ -130,7 +130,7 @@ func (f *Fencer) Off(ctx context.Context, levels []Level, still func() error) (R
 		}
 	}
 	if len(levels) == 0 {
-		return r, errors.New("no fencing level is configured")
+		return r, errors.New("no fencing level is configured, or none can be trusted")
 	}
 	return r, errors.New(strings.Join(r.Failures, "; "))
 }

@@ -2,6 +2,7 @@ package powerfence
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -59,4 +60,24 @@ func parseStatus(out output) power {
 		return powerOn
 	}
 	return powerUnknown
+}
+
+// Status asks each device of a level for the power status, one at a time, and returns how many report on and off. It
+// switches nothing.
+func (f *Fencer) Status(ctx context.Context, l *Level) (on, off int, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, l.timeout(), fmt.Errorf("timeout of %s", l.timeout()))
+	defer cancel()
+	targets, err := f.targets(ctx, l)
+	for i := range targets {
+		t := &targets[i]
+		switch answer, why := f.status(ctx, t.path, &t.Level); answer {
+		case powerOn:
+			on++
+		case powerOff:
+			off++
+		case powerUnknown:
+			return 0, 0, errors.New(t.label + l.conceal(why))
+		}
+	}
+	return on, off, err
 }

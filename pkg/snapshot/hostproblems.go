@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 )
 
 // ProblemResetPending says that the agent will reset its host unless a stuck resource stops (O67).
@@ -16,5 +17,8 @@ func HasProblem(agent *v1alpha1.AgentStatus, reasons ...string) bool {
 
 // CannotRecord reports whether the agent cannot record what it starts. Such a node keeps its groups and takes no more.
 func CannotRecord(agent *v1alpha1.AgentStatus) bool {
-	return HasProblem(agent, v1alpha1.ProblemStateNotWritable, v1alpha1.ProblemStateDiskFull, v1alpha1.ProblemRunDirectoryFull)
+	return problem.Affects(agent, problem.CannotRecord)
 }
+
+// IsAdvisory reports whether a Node problem with this reason leaves the node Ready.
+func IsAdvisory(reason string) bool { return problem.Host.Find(reason).KeepsReady }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/version"
@@ -34,7 +35,7 @@ func troubledNodes(nodes []*v1alpha1.Node) []*v1alpha1.Node {
 		}
 		isolated := len(isolatedNetworks(agent)) > 0
 		lacksImage := slices.ContainsFunc(agent.Images, func(i v1alpha1.AgentImage) bool { return i.State == v1alpha1.ImageMissing })
-		if isolated || lacksImage || HasProblem(agent, typespec.CannotRunReasons...) || HasProblem(agent, v1alpha1.ProblemStrayCopy) {
+		if isolated || lacksImage || problem.Affects(agent, problem.CannotRun, problem.Avoided, problem.RanksLower) {
 			troubled = append(troubled, n)
 		}
 	}
@@ -55,7 +56,17 @@ func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *fact
 				note(&group.CutOff, n.Name, r.Spec.IPAddress.Network)
 				note(&group.Unprepared, n.Name, "Resource "+r.Name+": the node does not reach network "+r.Spec.IPAddress.Network)
 			}
+			addDifferences(group, n, r)
 			addLack(group, n, r, resources, f)
+		}
+	}
+}
+
+// addDifferences lowers the rank of a node whose software or configuration differs from the owner's.
+func addDifferences(group *model.Group, n *v1alpha1.Node, r *v1alpha1.Resource) {
+	for _, p := range n.Status.Agent.Problems {
+		if problem.Host.Find(p.Reason).Placement == problem.RanksLower && p.Object == typespec.ProblemObject(r) {
+			note(&group.Differences, n.Name, "Resource "+r.Name+": "+p.Message)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -112,7 +113,7 @@ func formed(st *v1alpha1.ClusterStatus, o *snapshot.Objects) (bool, string, stri
 		return false, v1alpha1.ClusterReasonForming, "the cluster is forming with " + nodeNames(o, st.Formation.Members)
 	case o.AwaitsIdentity():
 		return false, v1alpha1.ClusterReasonRecoveryNeeded,
-			"the hosts run a cluster that the API server has lost: " + o.RecoveryNeeded() + "; run kubectl quorate recover or restore"
+			"the hosts run a cluster that the API server has lost: " + o.RecoveryNeeded() + manual.Commands("; run kubectl quorate recover or restore")
 	case o.Quorum == nil:
 		return false, v1alpha1.ClusterReasonNoQuorumConfig, fmt.Sprintf("there is no QuorumConfig %q: create it so that the cluster can form", o.Cluster.Name)
 	}

@@ -1,6 +1,10 @@
 package status
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/internal/manual"
+)
 
 // Enrolled tells of a Node that was made for a label of its Kubernetes node.
 func Enrolled(label string) Event {
@@ -13,5 +17,5 @@ func NotEnrolled(why string) Event { return warning("NotEnrolled", "Enrol", why)
 // Unlabelled tells that a Node stays although its Kubernetes node has lost the label, or is gone.
 func Unlabelled(node, label string) Event {
 	return normal("LabelRemoved", "Enrol", fmt.Sprintf("this Node no longer has a Kubernetes node with label %s. The Node is kept; to "+
-		"remove the host from the cluster, drain it and run: kubectl delete nodes.quorate.io/%s", label, node))
+		manual.Commands("remove the host from the cluster, drain it and run: kubectl delete nodes.quorate.io/%s"), label, node))
 }

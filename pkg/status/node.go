@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/quarantine"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -187,7 +188,7 @@ func firstProblem(st *v1alpha1.NodeStatus) string {
 		return ""
 	}
 	for _, p := range st.Agent.Problems {
-		if !snapshot.IsAdvisory(p.Reason) {
+		if !problem.Of(p).KeepsReady {
 			return problemText(p)
 		}
 	}

@@ -2,12 +2,12 @@ package status
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/model"
 )
 
@@ -18,7 +18,7 @@ const ownerDownSuffix = ", which is down"
 
 // IsOwnerDownMessage reports whether OwnerDown, of any release, wrote the message.
 func IsOwnerDownMessage(message string) bool {
-	return strings.HasSuffix(message, ownerDownSuffix) || strings.HasSuffix(message, OwnerDownSuffix)
+	return problem.IsOwnerDown(message)
 }
 
 // OwnerLeft reports whether the node that wrote the resource's state has left the view. owner is that node, or nil if it was deleted.

@@ -13,6 +13,7 @@ import (
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
@@ -36,7 +37,8 @@ func Upgrade(st *v1alpha1.ClusterStatus, o *snapshot.Objects, manager version.Bu
 	}
 	reason, message := unlike(all)
 	alike := "all agents and the manager have version " + manager.Version
-	rises := alikeSince(st, alike, now).Add(wayBack)
+	rises := alikeSince(st, manager.Version, now).Add(wayBack)
+	st.UpgradedVersion = ""
 	st.FunctionalLevel = levelOf(st.FunctionalLevel, all, reason == "" && !now.Before(rises))
 	for _, p := range all {
 		if !p.Works(st.FunctionalLevel) {
@@ -49,6 +51,7 @@ func Upgrade(st *v1alpha1.ClusterStatus, o *snapshot.Objects, manager version.Bu
 		set.set(v1alpha1.ClusterConditionUpgraded, metav1.ConditionFalse, reason, message)
 		return 0
 	}
+	st.UpgradedVersion = manager.Version
 	next := levelOf(st.FunctionalLevel, all, true)
 	if next == st.FunctionalLevel {
 		set.set(v1alpha1.ClusterConditionUpgraded, metav1.ConditionTrue, v1alpha1.ClusterReasonUpgraded, alike)
@@ -61,12 +64,12 @@ func Upgrade(st *v1alpha1.ClusterStatus, o *snapshot.Objects, manager version.Bu
 
 // alikeSince is since when all programs have been alike in this way; now if that is new. Where all were replaced between two looks, the condition was true for
 // another version.
-func alikeSince(st *v1alpha1.ClusterStatus, alike string, now time.Time) time.Time {
+func alikeSince(st *v1alpha1.ClusterStatus, release string, now time.Time) time.Time {
 	c := meta.FindStatusCondition(st.Conditions, v1alpha1.ClusterConditionUpgraded)
 	if c == nil || c.Status != metav1.ConditionTrue {
 		return now
 	}
-	if said, _, _ := strings.Cut(c.Message, ";"); said == alike {
+	if cmp.Or(st.UpgradedVersion, problem.UpgradedVersion(c.Message)) == release {
 		return c.LastTransitionTime.Time
 	}
 	meta.RemoveStatusCondition(&st.Conditions, v1alpha1.ClusterConditionUpgraded)

@@ -49,6 +49,9 @@ type Unit struct {
 	ProtectHostname  bool
 	// OwnFiles says that the service sees files that the host does not, as with RootDirectory= or BindPaths=.
 	OwnFiles bool
+	// Fragment is the unit's file. User, Group and EnvironmentFiles are the settings of those names.
+	Fragment, User, Group string
+	EnvironmentFiles      []string
 }
 
 // State is the part of a unit that changes as it runs.
@@ -85,6 +88,16 @@ func unitOf(p map[string]any) *Unit {
 	u.OwnFiles = read[string](p, "RootDirectory") != "" || read[string](p, "RootImage") != "" || len(read[[]string](p, "ExtensionDirectories")) > 0
 	for _, mounts := range []string{"BindPaths", "BindReadOnlyPaths", "MountImages", "ExtensionImages"} {
 		u.OwnFiles = u.OwnFiles || len(read[[][]any](p, mounts)) > 0
+	}
+	u.Fragment = read[string](p, "FragmentPath")
+	if !read[bool](p, "DynamicUser") { // such a user exists only while the unit runs
+		u.User = read[string](p, "User")
+		u.Group = read[string](p, "Group")
+	}
+	for _, field := range slices.Concat(read[[][]any](p, "EnvironmentFiles")...) {
+		if path, isPath := field.(string); isPath {
+			u.EnvironmentFiles = append(u.EnvironmentFiles, path)
+		}
 	}
 	u.RevivedBy = slices.Concat(read[[]string](p, "UpheldBy"), read[[]string](p, "TriggeredBy"))
 	u.ActiveSince = timeout(p, "ActiveEnterTimestampMonotonic")

@@ -97,7 +97,8 @@ func (s *scope) balancedContainers(r *v1alpha1.Resource, b *v1alpha1.NetworkLoad
 			// missingDependencies reports it, and the balancer continues with its other containers.
 		case c == nil || c.Spec.Container == nil:
 			return aboutResource(r, field, s.lacking(r),
-				fmt.Sprintf("group %s has no Resource %q of type Container", r.Spec.GroupName, name)), true
+				fmt.Sprintf("group %s has no Resource %q of type Container", r.Spec.GroupName, name)).
+				missing("Resource", name), true
 		case c.Spec.Container.Network != v1alpha1.ContainerNetworkPrivate:
 			return aboutResource(r, field, v1alpha1.ReasonInvalid,
 				fmt.Sprintf("container %s has network %s: the balancer forwards only to containers with network Private", name,
@@ -158,7 +159,8 @@ func (s *scope) unknownMembers(r *v1alpha1.Resource, b *v1alpha1.NetworkLoadBala
 	var found []Finding
 	look := func(field string, m *v1alpha1.RuleMember) {
 		if len(s.nodes) > 0 && !s.nodes[m.Node] {
-			found = append(found, warn(aboutResource(r, field+".node", v1alpha1.ResourceReasonUnknownNode, fmt.Sprintf("cluster %s has no node %q", s.Name, m.Node))))
+			found = append(found, warn(aboutResource(r, field+".node", v1alpha1.ResourceReasonUnknownNode,
+				fmt.Sprintf("cluster %s has no node %q", s.Name, m.Node)).missing("Node", m.Node)))
 		}
 		if m.Container != "" && !slices.Contains(b.Containers, m.Container) {
 			found = append(found, warn(aboutResource(r, field+".container", v1alpha1.ReasonInvalid,

@@ -40,7 +40,8 @@ func (s *scope) mountOf(r *v1alpha1.Resource, field, name string) (Finding, bool
 	switch {
 	case disk == nil:
 		return aboutResource(r, field, s.lacking(r),
-			fmt.Sprintf("group %s has no Resource %q: a container can mount only disks of its own group", r.Spec.GroupName, name)), true
+			fmt.Sprintf("group %s has no Resource %q: a container can mount only disks of its own group", r.Spec.GroupName, name)).
+			missing("Resource", name), true
 	case snapshot.MountPath(disk) == "":
 		return aboutResource(r, field, v1alpha1.ReasonInvalid,
 			fmt.Sprintf("Resource %q is not a disk with a mountPath", name)), true

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -70,7 +71,7 @@ func regroup(r, provider *v1alpha1.Resource) string {
 	if snapshot.Moving(r) {
 		to = r.Spec.GroupName
 	}
-	return fmt.Sprintf("\"kubectl quorate regroup res/%s -n %s --to %s\" moves them together", r.Name, r.Namespace, to)
+	return fmt.Sprintf(manual.Commands("\"kubectl quorate regroup res/%s -n %s --to %s\" moves them together"), r.Name, r.Namespace, to)
 }
 
 func missingDependencies(s *scope) []Finding {
@@ -78,7 +79,8 @@ func missingDependencies(s *scope) []Finding {
 		for _, name := range providerNames(r) {
 			if s.sibling(r, name) == nil {
 				return aboutResource(r, dependencyField(r, name), v1alpha1.ResourceReasonMissingDependency,
-					fmt.Sprintf("group %s has no Resource %q", r.Spec.GroupName, name)+s.elsewhere(r, name)), true
+					fmt.Sprintf("group %s has no Resource %q", r.Spec.GroupName, name)+s.elsewhere(r, name)).
+					missing("Resource", name), true
 			}
 		}
 		return Finding{}, false

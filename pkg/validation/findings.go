@@ -36,6 +36,14 @@ type Finding struct {
 	// Certain says that the object is wrong whatever else is made, deleted or allowed along with it, so that it may be refused before it is
 	// there. Anything else may be a matter of the order in which objects are applied.
 	Certain bool
+	// MissingKind and MissingName are set if the field names an object that does not exist.
+	MissingKind, MissingName string
+}
+
+func (f Finding) missing(kind, name string) Finding {
+	f.MissingKind = kind
+	f.MissingName = name
+	return f
 }
 
 // Text is the finding as one sentence that names object and field.

@@ -30,7 +30,8 @@ func missingGroup(s *scope) []Finding {
 			return Finding{}, false
 		}
 		return aboutResource(r, "spec.groupName", v1alpha1.ResourceReasonGroupNotFound,
-			fmt.Sprintf("there is no ResourceGroup %q in namespace %s", r.Spec.GroupName, r.Namespace)), true
+			fmt.Sprintf("there is no ResourceGroup %q in namespace %s", r.Spec.GroupName, r.Namespace)).
+			missing("ResourceGroup", r.Spec.GroupName), true
 	})
 }
 
@@ -135,7 +136,7 @@ func unknownNames(s *scope) []Finding {
 		for _, name := range g.Spec.PreferredOwners {
 			if len(s.nodes) > 0 && !s.nodes[name] {
 				found = append(found, warn(aboutGroup(g, "spec.preferredOwners", v1alpha1.GroupReasonUnknownNode,
-					fmt.Sprintf("cluster %s has no node %q", s.Name, name))))
+					fmt.Sprintf("cluster %s has no node %q", s.Name, name)).missing("Node", name)))
 			}
 		}
 		for _, d := range g.Spec.DependsOn {
@@ -143,10 +144,12 @@ func unknownNames(s *scope) []Finding {
 			case s.groups[model.GroupKey{Namespace: g.Namespace, Name: d.Name}] != nil:
 			case everPlaced(g) && last != nil && !slices.Contains(last.Spec.DependsOn, d):
 				found = append(found, aboutGroup(g, "spec.dependsOn", v1alpha1.ReasonInvalid,
-					fmt.Sprintf("cluster %s has no group %q in namespace %s", s.Name, d.Name, g.Namespace)))
+					fmt.Sprintf("cluster %s has no group %q in namespace %s", s.Name, d.Name, g.Namespace)).
+					missing("ResourceGroup", d.Name))
 			default:
 				found = append(found, warn(aboutGroup(g, "spec.dependsOn", v1alpha1.GroupReasonWaitingForGroup,
-					fmt.Sprintf("cluster %s has no group %q in namespace %s: the group waits for it", s.Name, d.Name, g.Namespace))))
+					fmt.Sprintf("cluster %s has no group %q in namespace %s: the group waits for it", s.Name, d.Name, g.Namespace)).
+					missing("ResourceGroup", d.Name)))
 			}
 		}
 	}
@@ -154,7 +157,7 @@ func unknownNames(s *scope) []Finding {
 		for _, name := range r.Spec.PossibleOwners {
 			if len(s.nodes) > 0 && !s.nodes[name] {
 				return warn(aboutResource(r, "spec.possibleOwners", v1alpha1.ResourceReasonUnknownNode,
-					fmt.Sprintf("cluster %s has no node %q", s.Name, name))), true
+					fmt.Sprintf("cluster %s has no node %q", s.Name, name)).missing("Node", name)), true
 			}
 		}
 		return Finding{}, false

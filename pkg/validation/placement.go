@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
@@ -82,7 +83,7 @@ func (s *scope) checkSelector(g *v1alpha1.ResourceGroup) []Finding {
 		return nil
 	}
 	f := aboutGroup(g, field, v1alpha1.GroupReasonInvalidNodeSelector, fmt.Sprintf(
-		"no possible owner matches %s: label a node (kubectl label nodes.quorate.io NODE KEY=VALUE), or change the selector", selector))
+		manual.Commands("no possible owner matches %s: label a node (kubectl label nodes.quorate.io NODE KEY=VALUE), or change the selector"), selector))
 	return unmeetable(g, f, func(last *v1alpha1.ResourceGroupSpec) bool {
 		return equality.Semantic.DeepEqual(last.NodeSelector, g.Spec.NodeSelector)
 	})
@@ -118,7 +119,11 @@ func (s *scope) checkAffinity(g *v1alpha1.ResourceGroup, a v1alpha1.GroupAffinit
 			"a group of mode LoadBalanced runs on every eligible node and cannot follow "+a.Group+": use nodeSelector to select the nodes"))}
 	}
 	reason, message := s.affinityObstacle(g, a)
-	switch f := aboutGroup(g, field, reason, message); {
+	f := aboutGroup(g, field, reason, message)
+	if s.groups[model.GroupKey{Namespace: g.Namespace, Name: a.Group}] == nil {
+		f = f.missing("ResourceGroup", a.Group)
+	}
+	switch {
 	case reason == "":
 		return nil
 	case a.Policy == v1alpha1.AffinityPreferred:

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/replication"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -102,23 +103,23 @@ func manualFailover(r *v1alpha1.Resource) bool {
 
 // Assumptions returns what the simulation takes for granted because the objects do not say it.
 func (w *World) Assumptions() []string {
-	var names, manual []string
+	var names, unstarted []string
 	for name, s := range w.replicas {
 		if !s.assumed {
 			continue
 		}
 		names = append(names, name.String())
 		if r := w.objects.Resource(name.Namespace, name.Name); r != nil && manualFailover(r) {
-			manual = append(manual, name.String()+" has failover: Manual, so its real first start waits for kubectl quorate promote")
+			unstarted = append(unstarted, name.String()+manual.Commands(" has failover: Manual, so its real first start waits for kubectl quorate promote"))
 		}
 	}
 	if len(names) == 0 {
 		return nil
 	}
 	slices.Sort(names)
-	slices.Sort(manual)
+	slices.Sort(unstarted)
 	inSync := fmt.Sprintf("no node reports the instances of %s, so all replicas start in sync; the event %s changes that", strings.Join(names, ", "), OutOfSync)
-	return append([]string{inSync}, manual...)
+	return append([]string{inSync}, unstarted...)
 }
 
 // replicate advances all promotable resources, and returns what each node reports about them.

@@ -55,7 +55,11 @@ func (r *recorder) decided(g *v1alpha1.ResourceGroup, d *policy.Decision) {
 	case d.Kind == policy.GiveUp:
 		r.add(Action{Group: key.String(), Action: Fail, From: owner, Reason: string(d.Reason), Message: d.Note}, key)
 	case d.Kind == policy.FinishMove && d.Reason == model.ReasonMoveRefused:
-		r.add(Action{Group: key.String(), Action: Move, From: owner, To: owner, Reason: string(d.Reason), Message: d.Note}, key)
+		a := Action{Group: key.String(), Action: Move, From: owner, To: owner, Reason: string(d.Reason), Message: d.Note}
+		if d.Move != nil {
+			a.Refusal = d.Move.Message
+		}
+		r.add(a, key)
 	case d.Kind == policy.Balance:
 		if r.changes[key] == nil {
 			r.changes[key] = map[string]model.Reason{}

@@ -51,6 +51,8 @@ type Action struct {
 	To      string `json:"to"`
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
+	// Refusal says why a move was refused.
+	Refusal string `json:"-"`
 }
 
 // Disturbs says that somebody who uses the group notices: it moves or stops, or a resource of it does. A start of what was nowhere, and what is

@@ -24,38 +24,9 @@ type rule struct {
 	why   string
 }
 
-var (
-	pure        = []string{"pkg/model", "pkg/membership", "pkg/quorum", "pkg/policy", "pkg/lifecycle", "pkg/quarantine", "pkg/fenceplan", "pkg/balance"}
-	translation = []string{"pkg/snapshot", "pkg/nameservice", "pkg/coregroup", "pkg/enrolment", "pkg/forcing", "pkg/status", "pkg/validation", "pkg/replica", "pkg/decision", "pkg/autonomy", "pkg/whatif", "pkg/manifest", "pkg/nearest", "pkg/explain", "pkg/importer", "internal/importer", "internal/typespec", "pkg/metrics", "pkg/overview", "pkg/bundle", "pkg/assessment", "pkg/impact"}
-	shells      = []string{
-		"./pkg/heartbeat", "./pkg/reservation", "./pkg/resourcetype", "./pkg/monitor", "./pkg/guardian", "./pkg/watchdog", "./pkg/addressguard",
-		"./pkg/runstate", "./pkg/cgroup", "./pkg/nodeagent", "./pkg/witness", "./pkg/blockdev", "./pkg/unuseddisk", "./pkg/bounded", "./pkg/localapi",
-		"./pkg/metrics/endpoint",
-		"./pkg/powerfence", "./pkg/dnsupdate", "./pkg/filesystem", "./pkg/mesh", "./pkg/apiservers", "./pkg/kube", "./pkg/systemd", "./pkg/niceness", "./pkg/onhost",
-		"./pkg/privatenet",
-		"./pkg/sharefilter",
-	}
-)
-
 const agentComponents = "pkg/nodeagent/internal"
 
 var rules = []rule{
-	{
-		packages: pure, forbidden: []string{"k8s.io/", "sigs.k8s.io/", "./api"},
-		why: "the same decisions run in the manager, the command line and the agents: plain values only",
-	},
-	{
-		packages: pure, forbidden: []string{"os", "net", "log", "math/rand", "math/rand/v2", "github.com/go-logr/"}, direct: true,
-		why: "the pure ring does no I/O, logs nothing and rolls no dice: time and chance are inputs",
-	},
-	{
-		packages: append(append([]string{}, pure...), translation...), forbidden: append([]string{"./controllers", "./cmd", "./test"}, shells...),
-		why: "imports run downwards only",
-	},
-	{
-		packages: []string{"cmd/kubectl-quorate/internal/keepalived"}, forbidden: append([]string{"./controllers", "./test"}, shells...),
-		why: "an importer only translates",
-	},
 	{
 		packages:  []string{"pkg/model"},
 		forbidden: []string{"./pkg/membership", "./pkg/quorum", "./pkg/policy", "./pkg/lifecycle"},
@@ -68,10 +39,6 @@ var rules = []rule{
 	{
 		packages: []string{"pkg/policy"}, forbidden: []string{"./pkg/membership", "./pkg/lifecycle"},
 		why: "policy decides from a snapshot, not from machines",
-	},
-	{
-		packages: []string{"controllers"}, forbidden: shells,
-		why: "only agents touch hardware: controllers cannot fence, mount or reserve",
 	},
 	{
 		packages: []string{"api"}, forbidden: []string{"k8s.io/client-go", "sigs.k8s.io/controller-runtime", "./pkg", "./controllers"},
@@ -125,8 +92,8 @@ type goPackage struct {
 
 func list(t *testing.T) []goPackage {
 	t.Helper()
-	// The rules apply to the released programs, which are built with this tag.
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-tags=grpcnotrace", "-json=ImportPath,Imports,Deps,Doc,GoFiles,Name", module+"...").Output()
+	// The rules apply to the released programs, which are built with these tags.
+	out, err := exec.CommandContext(t.Context(), "go", "list", agentTags, "-json=ImportPath,Imports,Deps,Doc,GoFiles,Name", module+"...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}

@@ -1,59 +1,125 @@
 package structure
 
 import (
-	"maps"
+	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-const packageIndex = "pkg/README.md"
-
-// indexRow captures the directory that a table row of the index links to.
-var indexRow = regexp.MustCompile(`(?m)^\| \[[^\]]+\]\((\w+)\) \| \S`)
-
-// indexProblems compares the rows of the index with the directories in pkg that contain Go files.
-func (s sources) indexProblems() []string {
-	dirs, rows := map[string]bool{}, map[string]bool{}
-	for file := range s {
-		if parts := strings.Split(file, "/"); len(parts) > 2 && parts[0] == "pkg" && strings.HasSuffix(file, ".go") {
-			dirs[parts[1]] = true
-		}
-	}
-	var problems []string
-	for _, row := range indexRow.FindAllStringSubmatch(s[packageIndex], -1) {
-		switch dir := row[1]; {
-		case rows[dir]:
-			problems = append(problems, dir+" is listed twice")
-		case !dirs[dir]:
-			problems = append(problems, dir+" is listed but does not exist")
-		}
-		rows[row[1]] = true
-	}
-	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		if !rows[dir] {
-			problems = append(problems, dir+" is missing: add a row to its area")
-		}
-	}
-	return problems
+// layers has, for each layer of packages.txt, the other layers that it may import.
+var layers = map[string][]string{
+	"pure":        nil,
+	"api":         nil,
+	"translation": {"pure", "api"},
+	"client":      {"pure", "api", "translation"},
+	"host":        {"pure", "api", "translation", "client"},
+	"manager":     {"pure", "api", "translation", "client"},
+	"program":     {"pure", "api", "translation", "client", "host", "manager"},
+	"test":        {"pure", "api", "translation", "client", "host", "manager", "program"},
 }
 
-// TestPackageIndex requires exactly one row in the index for each directory in pkg.
+// impure matches what the pure layer must not import: I/O, logs, chance and Kubernetes.
+var impure = regexp.MustCompile(`^(os|net|log|syscall|math/rand|github.com/go-logr|golang.org/x/sys|(sigs\.)?k8s.io)(/|$)`)
+
+type packageRow struct{ path, layer, job string }
+
+type packageTable []packageRow
+
+func readPackageTable(t *testing.T) (table packageTable) {
+	t.Helper()
+	text, err := os.ReadFile("packages.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range regexp.MustCompile(`(?m)^(\S+) *\| (\w+) *\| (.+)$`).FindAllStringSubmatch(string(text), -1) {
+		_, err := os.Stat(filepath.Join(root, m[1]))
+		twice := slices.ContainsFunc(table, func(r packageRow) bool { return r.path == m[1] })
+		if _, known := layers[m[2]]; !known || twice || err != nil {
+			t.Errorf("packages.txt: %s is listed twice, does not exist, or has an unknown layer", m[1])
+		}
+		table = append(table, packageRow{m[1], m[2], m[3]})
+	}
+	return table
+}
+
+func (table packageTable) layerOf(path string) string {
+	var nearest packageRow
+	for _, row := range table {
+		if under(path, row.path) && len(row.path) > len(nearest.path) {
+			nearest = row
+		}
+	}
+	return nearest.layer
+}
+
+func (table packageTable) allows(path, imported string) bool {
+	layer := table.layerOf(path)
+	local, ours := strings.CutPrefix(imported, module)
+	if !ours {
+		return layer != "pure" || !impure.MatchString(imported) || imported == "net/netip"
+	}
+	return table.layerOf(local) == layer || slices.Contains(layers[layer], table.layerOf(local))
+}
+
+func TestLayers(t *testing.T) {
+	table := readPackageTable(t)
+	for _, p := range list(t) {
+		path := strings.TrimPrefix(p.ImportPath, module)
+		if table.layerOf(path) == "" {
+			t.Errorf("%s has no layer: add it to test/structure/packages.txt", path)
+			continue
+		}
+		for _, imported := range p.Imports {
+			if !table.allows(path, imported) {
+				t.Errorf("%s is in the layer %s, and must not import %s", path, table.layerOf(path), imported)
+			}
+		}
+	}
+	for path, imported := range map[string]string{
+		"pkg/policy": module + "internal/durable", "pkg/internal/lineage": "os",
+		"controllers/node": module + "pkg/internal/steer", "pkg/status": module + "pkg/monitor",
+	} {
+		if table.allows(path, imported) {
+			t.Errorf("the layers would let %s import %s", path, imported)
+		}
+	}
+}
+
 func TestPackageIndex(t *testing.T) {
-	for _, problem := range readSources(t).indexProblems() {
-		t.Errorf("%s: %s", packageIndex, problem)
+	for _, dir := range []string{"pkg/", "internal/"} {
+		index := "| Package | Layer | Job |\n| --- | --- | --- |\n"
+		for _, row := range readPackageTable(t) {
+			if name, below := strings.CutPrefix(row.path, dir); below {
+				index += fmt.Sprintf("| [%s](%[1]s) | %s | %s |\n", name, row.layer, row.job)
+			}
+		}
+		wantGenerated(t, dir+"README.md", index)
 	}
 }
 
-func TestIndexProblems(t *testing.T) {
-	got := sources{
-		packageIndex:     "| [a](a) | Job |\n| [a](a) | Job |\n| [gone](gone) | Job |\n",
-		"pkg/a/a.go":     "",
-		"pkg/b/sub/b.go": "",
-	}.indexProblems()
-	want := []string{"a is listed twice", "gone is listed but does not exist", "b is missing: add a row to its area"}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+var generatedPart = regexp.MustCompile(`(?s)<!-- Generated by[^\n]*\n.*?<!-- End of`)
+
+// wantGenerated compares the generated parts of a page with the tables, or rewrites them with -update.
+func wantGenerated(t *testing.T, name string, tables ...string) {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(root, name))
+	if err != nil || len(generatedPart.FindAll(page, -1)) != len(tables) {
+		t.Fatalf("%s must have %d generated parts: %v", name, len(tables), err)
+	}
+	want := generatedPart.ReplaceAllStringFunc(string(page), func(part string) string {
+		marker, _, _ := strings.Cut(part, "\n")
+		table := tables[0]
+		tables = tables[1:]
+		return marker + "\n\n" + table + "\n<!-- End of"
+	})
+	if *update {
+		err = os.WriteFile(filepath.Join(root, name), []byte(want), 0o600)
+	}
+	if err != nil || !*update && want != string(page) {
+		t.Errorf("%s is outdated: run go test ./test/structure -run %s -update (%v)", name, t.Name(), err)
 	}
 }

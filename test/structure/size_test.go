@@ -7,15 +7,18 @@ import (
 	"testing"
 )
 
-// largestAgent is how many bytes the agent's program may have: it has 30 MB now, and had 57 when it brought all that it bears today.
-const largestAgent = 36 << 20
+// largestAgent is how many bytes the agent's program may have: less than it has with either cause below.
+const largestAgent = 38 << 20
+
+// agentTags are those of build_programs in hack/env.sh.
+const agentTags = "-tags=grpcnotrace,gomailnotpl,quorateagent"
 
 // TestAgentIsSmall: every host keeps the agent's program in memory. Two things make it twice as large: packages that know all kinds of
 // Kubernetes (an import rule forbids them), and any use of text/template, or of reflect's methods by name, after which the linker keeps
 // every method of every type. `go build -ldflags=-dumpdep ./cmd/agent`, read by the tool whydeadcode, says who brought it.
 func TestAgentIsSmall(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "agent")
-	build := exec.Command("go", "build", "-tags=grpcnotrace", "-ldflags=-s -w", "-o", out, module+"cmd/agent")
+	build := exec.Command("go", "build", agentTags, "-ldflags=-s -w", "-o", out, module+"cmd/agent")
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}

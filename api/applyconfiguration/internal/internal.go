@@ -69,6 +69,18 @@ var schemaYAML = typed.YAMLObject(`types:
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.AffinityTarget
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.AgentAlertTest
+  map:
+    fields:
+    - name: error
+      type:
+        scalar: string
+    - name: receiver
+      type:
+        scalar: string
+    - name: token
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.AgentClearing
   map:
     fields:
@@ -222,6 +234,18 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: time
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime
+- name: com.github.quorate.quorate.api.v1alpha1.AgentFingerprints
+  map:
+    fields:
+    - name: items
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: key
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.AgentForcing
   map:
     fields:
@@ -449,6 +473,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.AgentProblem
   map:
     fields:
+    - name: cause
+      type:
+        scalar: string
     - name: message
       type:
         scalar: string
@@ -488,6 +515,12 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.AgentStatus
   map:
     fields:
+    - name: alertTest
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.AgentAlertTest
+          elementRelationship: atomic
     - name: bootID
       type:
         scalar: string
@@ -534,6 +567,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - node
+    - name: fingerprints
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.AgentFingerprints
     - name: forced
       type:
         scalar: boolean
@@ -753,6 +789,44 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: reachesAPI
       type:
         scalar: boolean
+- name: com.github.quorate.quorate.api.v1alpha1.AlertReceiver
+  map:
+    fields:
+    - name: ca
+      type:
+        scalar: string
+    - name: heartbeat
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.HeartbeatReceiver
+    - name: mail
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.MailReceiver
+    - name: name
+      type:
+        scalar: string
+    - name: program
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ProgramReceiver
+    - name: severity
+      type:
+        scalar: string
+    - name: webhook
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.WebhookReceiver
+- name: com.github.quorate.quorate.api.v1alpha1.Alerts
+  map:
+    fields:
+    - name: receivers
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.AlertReceiver
+          elementRelationship: associative
+          keys:
+          - name
+    - name: secretRef
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.SecretReference
 - name: com.github.quorate.quorate.api.v1alpha1.AllowedResourceTypes
   map:
     fields:
@@ -1094,6 +1168,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: access
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ClusterAccess
+    - name: alerts
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.Alerts
     - name: allowedResourceTypes
       type:
         list:
@@ -1236,6 +1313,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: boolean
     - name: rollCall
+      type:
+        scalar: string
+    - name: upgradedVersion
       type:
         scalar: string
     - name: validation
@@ -1572,6 +1652,27 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: numeric
       default: 6
+- name: com.github.quorate.quorate.api.v1alpha1.FailoverChecks
+  map:
+    fields:
+    - name: files
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: associative
+    - name: ignore
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: associative
+    - name: ports
+      type:
+        list:
+          elementType:
+            scalar: numeric
+          elementRelationship: associative
 - name: com.github.quorate.quorate.api.v1alpha1.FailoverPhases
   map:
     fields:
@@ -1974,6 +2075,15 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: numeric
       default: 4
+- name: com.github.quorate.quorate.api.v1alpha1.HeartbeatReceiver
+  map:
+    fields:
+    - name: interval
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+    - name: urlKey
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.HistoryEntry
   map:
     fields:
@@ -2188,6 +2298,32 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: size
       type:
         namedType: io.k8s.apimachinery.pkg.api.resource.Quantity
+- name: com.github.quorate.quorate.api.v1alpha1.MailReceiver
+  map:
+    fields:
+    - name: from
+      type:
+        scalar: string
+    - name: passwordKey
+      type:
+        scalar: string
+    - name: server
+      type:
+        scalar: string
+    - name: tls
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.MailTLS
+    - name: to
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: associative
+    - name: username
+      type:
+        scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.MailTLS
+  scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.Membership
   map:
     fields:
@@ -2834,6 +2970,26 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: timeout
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+- name: com.github.quorate.quorate.api.v1alpha1.ProgramReceiver
+  map:
+    fields:
+    - name: args
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: env
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.NameValue
+          elementRelationship: associative
+          keys:
+          - name
+    - name: path
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.Proof
   map:
     fields:
@@ -3365,6 +3521,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.DesiredState
       default: Online
+    - name: failoverChecks
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.FailoverChecks
     - name: fileShare
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.FileShare
@@ -3864,6 +4023,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: record
       type:
         scalar: numeric
+- name: com.github.quorate.quorate.api.v1alpha1.WebhookReceiver
+  map:
+    fields:
+    - name: template
+      type:
+        scalar: string
+    - name: urlKey
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.Witness
   map:
     fields:

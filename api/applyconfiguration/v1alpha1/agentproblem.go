@@ -11,6 +11,8 @@ type AgentProblemApplyConfiguration struct {
 	Reason *string `json:"reason,omitempty"`
 	// object is the affected device, tool, group or network. Empty if the problem affects the host itself.
 	Object *string `json:"object,omitempty"`
+	// cause is a CamelCase identifier that narrows the reason, such as APIUnanswered.
+	Cause *string `json:"cause,omitempty"`
 	// message is a human-readable description of the problem and how to fix it.
 	Message *string `json:"message,omitempty"`
 }
@@ -34,6 +36,14 @@ func (b *AgentProblemApplyConfiguration) WithReason(value string) *AgentProblemA
 // If called multiple times, the Object field is set to the value of the last call.
 func (b *AgentProblemApplyConfiguration) WithObject(value string) *AgentProblemApplyConfiguration {
 	b.Object = &value
+	return b
+}
+
+// WithCause sets the Cause field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Cause field is set to the value of the last call.
+func (b *AgentProblemApplyConfiguration) WithCause(value string) *AgentProblemApplyConfiguration {
+	b.Cause = &value
 	return b
 }
 

@@ -65,6 +65,11 @@ type AgentStatusApplyConfiguration struct {
 	Instances []AgentInstanceApplyConfiguration `json:"instances,omitempty"`
 	// problems lists the operations that the agent cannot perform, with their causes.
 	Problems []AgentProblemApplyConfiguration `json:"problems,omitempty"`
+	// fingerprints describe the units, programs, users and configuration files of the resources that this host may
+	// run.
+	Fingerprints *AgentFingerprintsApplyConfiguration `json:"fingerprints,omitempty"`
+	// alertTest has the results of `kubectl quorate alerts test` while that command runs.
+	AlertTest []AgentAlertTestApplyConfiguration `json:"alertTest,omitempty"`
 	// canFence lists the nodes that this host can power-fence.
 	CanFence []AgentFenceTargetApplyConfiguration `json:"canFence,omitempty"`
 	// fencings are the power fencing operations that this agent has run against other nodes.
@@ -343,6 +348,27 @@ func (b *AgentStatusApplyConfiguration) WithProblems(values ...*AgentProblemAppl
 			panic("nil value passed to WithProblems")
 		}
 		b.Problems = append(b.Problems, *values[i])
+	}
+	return b
+}
+
+// WithFingerprints sets the Fingerprints field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Fingerprints field is set to the value of the last call.
+func (b *AgentStatusApplyConfiguration) WithFingerprints(value *AgentFingerprintsApplyConfiguration) *AgentStatusApplyConfiguration {
+	b.Fingerprints = value
+	return b
+}
+
+// WithAlertTest adds the given value to the AlertTest field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the AlertTest field.
+func (b *AgentStatusApplyConfiguration) WithAlertTest(values ...*AgentAlertTestApplyConfiguration) *AgentStatusApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithAlertTest")
+		}
+		b.AlertTest = append(b.AlertTest, *values[i])
 	}
 	return b
 }

@@ -43,6 +43,9 @@ type ClusterSpecApplyConfiguration struct {
 	ResourceTypes []ResourceTypeDefaultsApplyConfiguration `json:"resourceTypes,omitempty"`
 	// allowedResourceTypes lists what each namespace may run on the hosts. Anything that no entry allows is refused.
 	AllowedResourceTypes []AllowedResourceTypesApplyConfiguration `json:"allowedResourceTypes,omitempty"`
+	// alerts configures notifications by mail, webhook or program. They require TCP connectivity between the nodes on
+	// heartbeat.port. See docs/how-to/notifications.md.
+	Alerts *AlertsApplyConfiguration `json:"alerts,omitempty"`
 	// requireValidation keeps a new node out of the cluster until its agent has reported and none of the node's own checks fails
 	// (docs/reference/validate.md). A node that has been admitted stays, even if its checks fail later.
 	RequireValidation *bool `json:"requireValidation,omitempty"`
@@ -182,6 +185,14 @@ func (b *ClusterSpecApplyConfiguration) WithAllowedResourceTypes(values ...*Allo
 		}
 		b.AllowedResourceTypes = append(b.AllowedResourceTypes, *values[i])
 	}
+	return b
+}
+
+// WithAlerts sets the Alerts field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Alerts field is set to the value of the last call.
+func (b *ClusterSpecApplyConfiguration) WithAlerts(value *AlertsApplyConfiguration) *ClusterSpecApplyConfiguration {
+	b.Alerts = value
 	return b
 }
 

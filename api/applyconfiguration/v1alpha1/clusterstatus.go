@@ -19,6 +19,8 @@ type ClusterStatusApplyConfiguration struct {
 	// functionalLevel selects the features that the cluster uses. It rises only to a level that every agent and manager
 	// supports, and never decreases. A node whose agent does not support it accepts no groups (docs/upgrade.md).
 	FunctionalLevel *int32 `json:"functionalLevel,omitempty"`
+	// upgradedVersion is the version of all components while the condition Upgraded is True.
+	UpgradedVersion *string `json:"upgradedVersion,omitempty"`
 	// formation records the initial formation of the cluster.
 	Formation *FormationApplyConfiguration `json:"formation,omitempty"`
 	// lastNodeID is the highest node id assigned so far. Ids are never reused.
@@ -85,6 +87,14 @@ func (b *ClusterStatusApplyConfiguration) WithClusterID(value string) *ClusterSt
 // If called multiple times, the FunctionalLevel field is set to the value of the last call.
 func (b *ClusterStatusApplyConfiguration) WithFunctionalLevel(value int32) *ClusterStatusApplyConfiguration {
 	b.FunctionalLevel = &value
+	return b
+}
+
+// WithUpgradedVersion sets the UpgradedVersion field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the UpgradedVersion field is set to the value of the last call.
+func (b *ClusterStatusApplyConfiguration) WithUpgradedVersion(value string) *ClusterStatusApplyConfiguration {
+	b.UpgradedVersion = &value
 	return b
 }
 

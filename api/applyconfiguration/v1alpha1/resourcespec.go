@@ -49,6 +49,9 @@ type ResourceSpecApplyConfiguration struct {
 	// restored with owner and mode before the resource starts on another node. Together they may hold 4 MiB in 2,000 entries. The
 	// Cluster must allow them in checkpointRoots. They need TCP connectivity between the nodes on heartbeat.port.
 	Checkpoints []CheckpointApplyConfiguration `json:"checkpoints,omitempty"`
+	// failoverChecks adjusts the checks that a failover would work. A change restarts nothing. See docs/how-
+	// to/failover-checks.md.
+	FailoverChecks *FailoverChecksApplyConfiguration `json:"failoverChecks,omitempty"`
 	// type of the resource. The parameter field of the same name must be set, and no other. It is immutable.
 	Type *apiv1alpha1.ResourceType `json:"type,omitempty"`
 	// ResourceParameters holds the parameter struct of the type.
@@ -198,6 +201,14 @@ func (b *ResourceSpecApplyConfiguration) WithCheckpoints(values ...*CheckpointAp
 		}
 		b.Checkpoints = append(b.Checkpoints, *values[i])
 	}
+	return b
+}
+
+// WithFailoverChecks sets the FailoverChecks field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the FailoverChecks field is set to the value of the last call.
+func (b *ResourceSpecApplyConfiguration) WithFailoverChecks(value *FailoverChecksApplyConfiguration) *ResourceSpecApplyConfiguration {
+	b.FailoverChecks = value
 	return b
 }
 

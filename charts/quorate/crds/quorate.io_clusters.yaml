@@ -202,6 +202,219 @@ spec:
                   message: dns requires networkName
                   rule: '!has(self.dns) || (has(self.networkName) && size(self.networkName)
                     > 0)'
+              alerts:
+                description: |-
+                  alerts configures notifications by mail, webhook or program. They require TCP connectivity between the nodes on
+                  heartbeat.port. See docs/how-to/notifications.md.
+                properties:
+                  receivers:
+                    description: receivers get a message when a problem begins and
+                      when it ends.
+                    items:
+                      description: AlertReceiver is one destination of notifications.
+                      properties:
+                        ca:
+                          description: ca holds the certificates, in PEM, that verify
+                            the server. By default, each host's own CAs do.
+                          maxLength: 16384
+                          type: string
+                        heartbeat:
+                          description: |-
+                            heartbeat requests a URL regularly while the cluster has quorum, so that another service notices the loss of all
+                            hosts.
+                          properties:
+                            interval:
+                              description: interval between requests, from 5s to 24h;
+                                default 1m.
+                              maxLength: 32
+                              pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be from 5s to 24h
+                                rule: duration(self) >= duration('5s') && duration(self)
+                                  <= duration('24h')
+                            urlKey:
+                              description: urlKey is the key of the URL in the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              type: string
+                          required:
+                          - urlKey
+                          type: object
+                        mail:
+                          description: mail sends plain text through an SMTP server.
+                          properties:
+                            from:
+                              description: from is the sender's address.
+                              maxLength: 254
+                              pattern: ^[^\s<>,;@]+@[^\s<>,;@]+$
+                              type: string
+                            passwordKey:
+                              description: passwordKey is the key of the password
+                                in the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              type: string
+                            server:
+                              description: server is the SMTP server, as HOST:PORT.
+                              maxLength: 260
+                              pattern: ^([-.A-Za-z0-9]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}$
+                              type: string
+                            tls:
+                              description: tls says how the connection is encrypted;
+                                default Implicit on port 465, and StartTLS on any
+                                other.
+                              enum:
+                              - StartTLS
+                              - Implicit
+                              - None
+                              type: string
+                            to:
+                              description: to are the recipients' addresses.
+                              items:
+                                maxLength: 254
+                                pattern: ^[^\s<>,;@]+@[^\s<>,;@]+$
+                                type: string
+                              maxItems: 16
+                              minItems: 1
+                              type: array
+                              x-kubernetes-list-type: set
+                            username:
+                              description: username for the login.
+                              maxLength: 254
+                              minLength: 1
+                              type: string
+                          required:
+                          - from
+                          - server
+                          - to
+                          type: object
+                          x-kubernetes-validations:
+                          - message: a login needs both username and passwordKey
+                            rule: has(self.username) == has(self.passwordKey)
+                          - message: a login needs TLS
+                            rule: '!has(self.username) || !has(self.tls) || self.tls
+                              != ''None'''
+                        name:
+                          description: name of the receiver.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        program:
+                          description: program runs a program of the hosts as root.
+                          properties:
+                            args:
+                              description: args are its arguments. They may contain
+                                the placeholders of a webhook's template.
+                              items:
+                                maxLength: 1024
+                                type: string
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            env:
+                              description: env are its environment variables, with
+                                the same placeholders.
+                              items:
+                                description: NameValue is a named parameter.
+                                properties:
+                                  name:
+                                    description: name of the parameter.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                  value:
+                                    description: value of the parameter.
+                                    maxLength: 4096
+                                    type: string
+                                required:
+                                - name
+                                type: object
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - name
+                              x-kubernetes-list-type: map
+                            path:
+                              description: path of the program. Only root may be able
+                                to change it and its directories.
+                              maxLength: 1024
+                              pattern: ^/
+                              type: string
+                          required:
+                          - path
+                          type: object
+                        severity:
+                          description: severity is the lowest severity that is sent;
+                            default Warning.
+                          enum:
+                          - Error
+                          - Warning
+                          - Notice
+                          type: string
+                        webhook:
+                          description: webhook posts JSON to a URL.
+                          properties:
+                            template:
+                              description: |-
+                                template is a JSON document whose strings may contain ${subject}, ${text}, ${status}, ${severity} and
+                                ${cluster}.
+                              maxLength: 4096
+                              type: string
+                            urlKey:
+                              description: |-
+                                urlKey is the key of the URL in the Secret. A URL that ends in /api/v2/alerts is an Alertmanager. Any other gets
+                                what Alertmanager sends to its webhooks, or the template.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              type: string
+                          required:
+                          - urlKey
+                          type: object
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of mail, webhook, program and heartbeat
+                        rule: '[has(self.mail), has(self.webhook), has(self.program),
+                          has(self.heartbeat)].exists_one(x, x)'
+                      - message: a heartbeat has no severity
+                        rule: '!has(self.heartbeat) || !has(self.severity)'
+                      - message: ca applies only to a receiver that uses TLS
+                        rule: '!has(self.ca) || !(has(self.program) || has(self.mail)
+                          && has(self.mail.tls) && self.mail.tls == ''None'')'
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  secretRef:
+                    description: |-
+                      secretRef names the Secret with the URLs and passwords. Agents may read quorate-system/quorate-alerts; another
+                      Secret needs a Role.
+                    properties:
+                      name:
+                        description: name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      namespace:
+                        description: namespace of the Secret.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                    required:
+                    - name
+                    - namespace
+                    type: object
+                type: object
+                x-kubernetes-validations:
+                - message: secretRef is required for a URL or a password
+                  rule: has(self.secretRef) || !has(self.receivers) || self.receivers.all(r,
+                    has(r.program) || has(r.mail) && !has(r.mail.passwordKey))
               allowedResourceTypes:
                 description: allowedResourceTypes lists what each namespace may run
                   on the hosts. Anything that no entry allows is refused.
@@ -1029,6 +1242,11 @@ spec:
                   rollCall is a random token that a manager writes when it starts to lead, and when it detects a restored API server.
                   Agents copy it to status.agent.rollCall of their Nodes, which shows that their reports do not come from a backup.
                 maxLength: 64
+                type: string
+              upgradedVersion:
+                description: upgradedVersion is the version of all components while
+                  the condition Upgraded is True.
+                maxLength: 128
                 type: string
               validation:
                 description: validation is the result of the latest check of the prerequisites

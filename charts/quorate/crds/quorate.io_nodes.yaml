@@ -401,6 +401,32 @@ spec:
                 description: agent is the report of the host's agent. Only the agent
                   writes it, and always as a whole.
                 properties:
+                  alertTest:
+                    description: alertTest has the results of `kubectl quorate alerts
+                      test` while that command runs.
+                    items:
+                      description: AgentAlertTest is the result of one test message.
+                      properties:
+                        error:
+                          description: error says why the delivery failed; empty if
+                            it succeeded.
+                          maxLength: 1024
+                          type: string
+                        receiver:
+                          description: receiver is the receiver's name.
+                          maxLength: 63
+                          type: string
+                        token:
+                          description: token of the request.
+                          maxLength: 64
+                          type: string
+                      required:
+                      - receiver
+                      - token
+                      type: object
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: atomic
                   bootID:
                     description: bootID of the host's kernel.
                     maxLength: 64
@@ -707,6 +733,28 @@ spec:
                     x-kubernetes-list-map-keys:
                     - node
                     x-kubernetes-list-type: map
+                  fingerprints:
+                    description: |-
+                      fingerprints describe the units, programs, users and configuration files of the resources that this host may
+                      run.
+                    properties:
+                      items:
+                        description: items are units, users, groups, files and directories,
+                          each as "DIGEST NAME".
+                        items:
+                          maxLength: 320
+                          type: string
+                        maxItems: 1024
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      key:
+                        description: key is the id of the heartbeat key. The digests
+                          are keyed with it, so they reveal nothing about the contents.
+                        maxLength: 8
+                        type: string
+                    required:
+                    - key
+                    type: object
                   forced:
                     description: forced is true if an operator forced that record
                       or an earlier one, and no majority of the configured votes has
@@ -1316,6 +1364,11 @@ spec:
                       description: AgentProblem is an operation that the agent cannot
                         perform.
                       properties:
+                        cause:
+                          description: cause is a CamelCase identifier that narrows
+                            the reason, such as APIUnanswered.
+                          maxLength: 64
+                          type: string
                         message:
                           description: message is a human-readable description of
                             the problem and how to fix it.

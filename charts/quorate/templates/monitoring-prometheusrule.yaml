@@ -249,4 +249,13 @@ spec:
         summary: "Node {{ "{{" }} $labels.node }} reports {{ "{{" }} $labels.reason }}"
         description: "The agents cannot connect to each other, or their decisions are not being written to the API server."
         runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quorateautonomyproblem
+    - alert: QuorateProblem
+      expr: |
+        max by (cluster, reason) (quorate_problems{severity!="Notice"}) > 0
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        summary: "Cluster {{ "{{" }} $labels.cluster }} reports {{ "{{" }} $labels.reason }}"
+        description: "The status command shows the affected objects and what to do."
+        runbook_url: https://github.com/quorate/quorate/blob/main/docs/alerts.md#quorateproblem
 {{- end }}

@@ -777,6 +777,44 @@ spec:
                 - Online
                 - Offline
                 type: string
+              failoverChecks:
+                description: |-
+                  failoverChecks adjusts the checks that a failover would work. A change restarts nothing. See docs/how-
+                  to/failover-checks.md.
+                properties:
+                  files:
+                    description: files are additional files or directories that must
+                      be equal on all possible owners.
+                    items:
+                      maxLength: 256
+                      pattern: ^/[^/]
+                      type: string
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: set
+                  ignore:
+                    description: |-
+                      ignore lists what is not checked: a path or path pattern with all below it, "unit NAME", "user NAME", "group
+                      NAME" or "port NUMBER". All but a port are then ignored for other resources too.
+                    items:
+                      maxLength: 256
+                      pattern: ^(/.+|(unit|user|group) \S+|port [0-9]+)$
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
+                  ports:
+                    description: ports are additional TCP ports that must be reachable
+                      at the group's virtual IP.
+                    items:
+                      format: int32
+                      maximum: 65535
+                      minimum: 1
+                      type: integer
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
               fileShare:
                 description: fileShare is a directory that clients use over SMB or
                   NFS.
@@ -3098,6 +3136,13 @@ spec:
                 the resource that serves clients'
               rule: '!has(self.health) || self.type in [''GenericService'', ''GenericApplication'',
                 ''Container'', ''OCF'', ''Custom'', ''PostgreSQL'', ''FileShare'']'
+            - fieldPath: .failoverChecks
+              message: 'only GenericService, GenericApplication, OCF and Custom compare
+                files: for other types, name only ports'
+              rule: '!has(self.failoverChecks) || self.type in [''GenericService'',
+                ''GenericApplication'', ''OCF'', ''Custom''] || !has(self.failoverChecks.files)
+                && (!has(self.failoverChecks.ignore) || self.failoverChecks.ignore.all(i,
+                i.startsWith(''port '')))'
           status:
             description: status is the observed state.
             properties:

@@ -155,7 +155,7 @@ func (im *importer) ocf(p *primitive) {
 		return
 	}
 	ocf.Promotable = &v1alpha1.OCFPromotable{Failover: v1alpha1.OCFFailoverManual}
-	im.report.add(Todo, p.at, "promote the current primary with kubectl quorate promote; for automatic failover as in Pacemaker, "+
+	im.report.add(Todo, p.at, manual.Commands("promote the current primary with kubectl quorate promote; for automatic failover as in Pacemaker, ")+
 		"set ocf.promotable.failover to TrustScores, which loses unreplicated writes ("+manual.URL+"resources/ocf-agents.md)",
 		"%s became a promotable resource with failover: Manual: Quorate promotes no instance by itself, even after a host failure", p.id)
 	if p.isDRBD() {
@@ -182,7 +182,7 @@ func (im *importer) ocfParameters(p *primitive, ocf *v1alpha1.OCF) {
 		}
 	}
 	for _, a := range p.params[len(p.params)-p.inherited:] {
-		im.report.add(Todo, a.at, "remove it if kubectl quorate ocf describe does not list it: Quorate refuses parameters that an agent does not declare",
+		im.report.add(Todo, a.at, manual.Commands("remove it if kubectl quorate ocf describe does not list it: Quorate refuses parameters that an agent does not declare"),
 			"%s inherits the parameter %s from its group or clone", p.id, plain(a.name))
 	}
 	if len(secrets) > 0 {

@@ -24,12 +24,13 @@ func (im *importer) makeCluster() {
 		},
 	}
 	spec := &im.result.Cluster.Spec
-	im.report.add(Todo, nil, "create it: kubectl -n "+v1alpha1.SystemNamespace+" create secret generic "+spec.Heartbeat.KeySecretRef.Name+
+	im.report.add(Todo, nil, manual.Commands("create it: kubectl -n ")+v1alpha1.SystemNamespace+" create secret generic "+spec.Heartbeat.KeySecretRef.Name+
 		" --from-file=key=FILE, with a FILE of 32 random bytes (head -c 32 /dev/urandom), and allow agents to read it (config/rbac/heartbeat_key.yaml)",
 		"the import does not create the heartbeat key Secret, and does not reuse corosync's key")
 	im.requireClasses(spec)
 	im.requireFencing(spec)
 	im.allow(spec)
+	im.addAlerts(spec)
 	im.reportGuesses()
 	im.writeNetworks(spec)
 	for p := range im.c.primitives() {

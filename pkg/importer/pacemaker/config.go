@@ -193,12 +193,6 @@ func (c *config) sectionsWithout() {
 				"CIB access control lists do not apply to Quorate: %s", quote(e))
 		}
 	}
-	for _, alerts := range c.root.all("alerts") {
-		for _, e := range alerts.all("alert") {
-			c.report.add(NotImported, e, "watch Events and conditions instead, for instance with an Event exporter",
-				"Quorate calls no alert agents: %s", quote(e))
-		}
-	}
 }
 
 func (c *config) primitives() iter.Seq[*primitive] {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 const (
@@ -144,7 +145,7 @@ func (im *importer) onFail(p *primitive, o *operation) {
 		im.report.add(Changed, at, "", "on-fail=%s for the stop of %s: a host that cannot stop a resource fences itself", plain(policy), p.id)
 	case o.name == actionMonitor && (policy == "block" || policy == "stop"):
 		p.made.Spec.Restart.Policy = v1alpha1.RestartNever
-		im.report.add(Changed, at, "after a failure, repair the resource and run kubectl quorate online "+p.made.Spec.GroupName,
+		im.report.add(Changed, at, manual.Commands("after a failure, repair the resource and run kubectl quorate online ")+p.made.Spec.GroupName,
 			"on-fail=%s for the monitor of %s became restart.policy: Never: after a failure it stays Failed until you bring its group online", policy, p.id)
 	default:
 		im.report.add(NotImported, at, "", "on-fail=%s for %s of %s: Quorate handles a failure by restart and failover", plain(policy), o.name, p.id)

@@ -15,6 +15,7 @@ import (
 	"github.com/distribution/reference"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // PullSecretKey is the key of a Secret of type kubernetes.io/dockerconfigjson.
@@ -53,7 +54,7 @@ func parseLogins(content []byte) (map[string]login, error) {
 		Auths map[string]login `json:"auths"`
 	}
 	if json.Unmarshal(content, &config) != nil || len(config.Auths) == 0 {
-		return nil, errors.New("key " + PullSecretKey + " must hold JSON with an auths object: use `kubectl create secret docker-registry`")
+		return nil, errors.New("key " + PullSecretKey + manual.Commands(" must hold JSON with an auths object: use `kubectl create secret docker-registry`"))
 	}
 	for _, registry := range slices.Sorted(maps.Keys(config.Auths)) {
 		auth := config.Auths[registry].Auth

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
@@ -143,7 +144,7 @@ func recordSubPath(inst *resourcetype.Instance, m v1alpha1.ContainerMount) error
 		return err
 	}
 	if _, err := root.Exists(m.SubPath); err != nil {
-		return fmt.Errorf("the container's next start will fail: %w", err)
+		return problem.WithCode(problem.NextStartFails, fmt.Errorf("the container's next start will fail: %w", err))
 	}
 	return nil
 }

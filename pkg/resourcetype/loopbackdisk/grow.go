@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
@@ -29,7 +30,8 @@ func (t *Type) Maintain(ctx context.Context, inst *resourcetype.Instance) error 
 	place := r.place(p, inst.RunDir)
 	if grows(p) && !place.ReadOnly {
 		if err := t.grow(ctx, inst, p, place); err != nil {
-			return fmt.Errorf("disk %s: %w", p.File, err)
+			err = fmt.Errorf("disk %s: %w", p.File, err)
+			return errors.Join(place.Room(), problem.WithCode(problem.ResizeFailed, err))
 		}
 	}
 	return place.Room()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/crm"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
@@ -306,7 +307,7 @@ func (i *local) report(failure error) resourcetype.InstanceState {
 // obstacle says why the scores do not allow this instance's promotion, or "". The first promotion decides whose data is kept, so it
 // waits for the scores of all instances and needs the best one.
 func (i *local) obstacle() string {
-	const force = "; kubectl quorate promote overrules this, and loses any writes that this node lacks"
+	force := manual.Commands("; kubectl quorate promote overrules this, and loses any writes that this node lacks")
 	score := i.score(i.clone.Self)
 	if score <= 0 {
 		return fmt.Sprintf("%s has given this instance the promotion score %d, which is not positive%s", i.agent, score, force)

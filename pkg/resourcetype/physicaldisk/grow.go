@@ -2,8 +2,10 @@ package physicaldisk
 
 import (
 	"context"
+	"errors"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
@@ -18,11 +20,11 @@ func (t *Type) Maintain(ctx context.Context, inst *resourcetype.Instance) error 
 	if p.Resize == v1alpha1.ResizeGrow && !place.ReadOnly {
 		fs, err := diskfault.FileSystem(inst, p.FSType)
 		if err != nil {
-			return err
+			return errors.Join(place.Room(), problem.WithCode(problem.ResizeFailed, err))
 		}
 		grown, err := fs.Grow(ctx, place, func() error { return t.mayWrite(ctx, inst) }, inst.Report)
 		if err != nil {
-			return err
+			return errors.Join(place.Room(), problem.WithCode(problem.ResizeFailed, err))
 		}
 		if grown.To > grown.From {
 			inst.Log.Info("The file system has grown", "mountPath", place.Path, "fromBytes", grown.From, "toBytes", grown.To)

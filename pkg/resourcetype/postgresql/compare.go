@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
@@ -141,7 +143,7 @@ func (s *server) askAll(ctx context.Context, goal *resourcetype.Goal, wait time.
 
 // worthRepeating is false for an answer, and for the refusal of an older agent.
 func worthRepeating(err error) bool {
-	return err != nil && !errors.Is(err, resourcetype.ErrNotInView) && !isUnknownRequest(err)
+	return err != nil && !errors.Is(err, resourcetype.ErrNotInView) && !problem.IsUnknownRequest(err)
 }
 
 // catchUp copies the WAL by which a peer is ahead on this copy's timeline, and returns the new position. Standbys often differ by the
@@ -163,7 +165,7 @@ func (i *instance) catchUp(ctx context.Context, w *walFiles, own lineage.Copy, p
 // refusePromotion makes the instance unfit until it has caught up with a primary.
 func (i *instance) refusePromotion(better []string, why string) error {
 	i.missingWrites = why + ". It may be damaged or come from a snapshot, and is repaired once a complete copy is promoted. " +
-		"kubectl quorate promote would give up the missing writes"
+		manual.Commands("kubectl quorate promote would give up the missing writes")
 	return &resourcetype.RefusedError{Better: better, Err: errors.New(i.missingWrites)}
 }
 

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wal"
@@ -132,7 +133,7 @@ func (i *instance) conflictsWith(ctx context.Context, status standbyStatus, src 
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
 	answer, err := askWAL(ctx, &i.goal, src.upstream.Node, walRequest{Operation: walCompare, Tail: w.tail(own.Position)})
-	if isUnknownRequest(err) {
+	if problem.IsUnknownRequest(err) {
 		return false, nil
 	}
 	return answer.Conflict, err

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -177,7 +178,7 @@ func (s *server) wasPutBack() bool { return exists(filepath.Join(s.spec.DataDire
 func (i *instance) reportPutBack(state resourcetype.InstanceState) resourcetype.InstanceState {
 	state.Ready, state.Forcible = false, true
 	state.Reason, state.DataID = v1alpha1.InstanceReasonDiverged, i.dataID()
-	state.Message = "this copy was restored from kept data, and is served read-only. kubectl quorate promote loses " +
-		"all newer writes; kubectl quorate reinitialize replaces the copy"
+	state.Message = manual.Commands("this copy was restored from kept data, and is served read-only. kubectl quorate promote loses ") +
+		manual.Commands("all newer writes; kubectl quorate reinitialize replaces the copy")
 	return state
 }

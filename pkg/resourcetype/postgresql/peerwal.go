@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/kept"
@@ -65,11 +64,6 @@ type walAnswer struct {
 	Condition lineage.Condition `json:"condition,omitzero"`
 	Layout    layout            `json:"layout,omitzero"`
 	Pages     []pages.Map       `json:"pages,omitempty"`
-}
-
-// isUnknownRequest recognizes the refusal of an older agent, which arrives as text.
-func isUnknownRequest(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "unknown request")
 }
 
 func askWAL(ctx context.Context, goal *resourcetype.Goal, node string, request walRequest) (answer walAnswer, err error) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/internal/problem"
 )
 
 // reasonRepairBlocked: a rewind or a new copy waits for an operator, and has changed nothing.
@@ -76,7 +77,7 @@ func (s *server) describeLayout(ctx context.Context) layout {
 func (j *copyJob) preflight(ctx context.Context) error {
 	node := j.src.upstream.Node
 	answer, err := askWAL(ctx, &j.goal, node, walRequest{Operation: walLayout})
-	if err != nil && !isUnknownRequest(err) {
+	if err != nil && !problem.IsUnknownRequest(err) {
 		return err
 	}
 	j.layout = answer.Layout

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -103,7 +104,7 @@ func (i *instance) reconcileData(ctx context.Context, kind dataKind) (resourcety
 
 func (i *instance) discard(ctx context.Context) error {
 	i.inst.Log.Info("Discarding the data directory at an operator's request", "resource", i.inst.Resource.String(), "directory", i.spec.DataDirectory)
-	return i.vacate(ctx, kept.Request{Reason: "replaced by kubectl quorate reinitialize"})
+	return i.vacate(ctx, kept.Request{Reason: manual.Commands("replaced by kubectl quorate reinitialize")})
 }
 
 // vacate stops the server and sets its data aside. The next copy uses the same volumes.
@@ -190,7 +191,7 @@ func (s *server) describeData(kind dataKind) string {
 	case dataUnclaimed:
 		return dir + " holds a database that Quorate has not created or adopted"
 	case dataRecovering:
-		return dir + " has a recovery.signal, so someone has begun a restore by hand; use kubectl quorate restore-database instead"
+		return dir + manual.Commands(" has a recovery.signal, so someone has begun a restore by hand; use kubectl quorate restore-database instead")
 	case dataDamaged:
 		return "a rewind of " + dir + " was interrupted, so it needs a new copy from a primary"
 	default:
@@ -201,7 +202,7 @@ func (s *server) describeData(kind dataKind) string {
 // refuse reports data that is kept until an operator decides.
 func (i *instance) refuse(state resourcetype.InstanceState, what string) resourcetype.InstanceState {
 	state.Reason, state.DataID, state.Again = v1alpha1.InstanceReasonForeignData, i.dataID(), 0
-	state.Message = what + ". The data is kept. Save what you need, then move the directory away, or run kubectl quorate reinitialize, " +
+	state.Message = what + manual.Commands(". The data is kept. Save what you need, then move the directory away, or run kubectl quorate reinitialize, ") +
 		"which sets it aside and copies the primary's data"
 	return state
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
@@ -107,7 +108,7 @@ func (i *instance) overwrite(ctx context.Context, state resourcetype.InstanceSta
 	if err := i.checkDisposable(src, r); err != nil {
 		state.Reason, state.DataID, state.Again = v1alpha1.InstanceReasonDiverged, i.dataID(), 0
 		state.Message = fmt.Sprintf("this copy keeps writes that the primary %s lacks and clients may have seen (%v). "+
-			"kubectl quorate reinitialize loses them; kubectl quorate promote loses the primary's newer writes", src.upstream.Node, err)
+			manual.Commands("kubectl quorate reinitialize loses them; kubectl quorate promote loses the primary's newer writes"), src.upstream.Node, err)
 		return state, nil
 	}
 	return i.beginCopyJob(state, src, r)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/replicas"
 )
@@ -70,7 +70,7 @@ func (i *instance) mayRestart(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
 	_, err := i.goal.Call(ctx, i.goal.Primary, []byte(requestRestart))
-	if err == nil || strings.Contains(err.Error(), "unknown request") {
+	if err == nil || problem.IsUnknownRequest(err) {
 		return true
 	}
 	i.standby.limitsAt, i.checkRestartUntil = time.Time{}, time.Now().Add(reloadTime)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
@@ -173,7 +174,7 @@ func (j *verifyJob) run(ctx context.Context) error {
 }
 
 func (j *verifyJob) damaged(what string, losesRows bool) *finding {
-	advice := ": check the disk, then replace this copy with kubectl quorate reinitialize"
+	advice := manual.Commands(": check the disk, then replace this copy with kubectl quorate reinitialize")
 	if j.state.Promoted {
 		advice = ": move the group to an intact copy, or see quorate-agent kept list on the other hosts"
 	}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/pages"
 )
@@ -125,7 +126,7 @@ func (j *verifyJob) compareWithPrimary(ctx context.Context) error {
 		return answer.Pages, err
 	}
 	found, err := j.comparePages(ctx, primary, j.firstExtents(false), true)
-	if isUnknownRequest(err) { // the primary's agent is older
+	if problem.IsUnknownRequest(err) { // the primary's agent is older
 		return nil
 	}
 	for n := 0; n < confirmations && len(found) > 0; n++ {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // programsPrefix, followed by a major version, is a link in the work directory to that version's programs.
@@ -80,9 +81,9 @@ func (i *instance) reportVersion() {
 	if wanted.Version == present {
 		return
 	}
-	next := "run kubectl quorate upgrade-database"
+	next := manual.Commands("run kubectl quorate upgrade-database")
 	if wanted.Version < present {
-		next = "undo an upgrade with kubectl quorate upgrade-database --rollback"
+		next = manual.Commands("undo an upgrade with kubectl quorate upgrade-database --rollback")
 	}
 	if err := checkInstalled(wanted); err != nil {
 		next = err.Error() + "; then " + next

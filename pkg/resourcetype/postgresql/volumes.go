@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -196,7 +197,7 @@ func (i *instance) awaitVolume(ctx context.Context, missing error) (resourcetype
 	}
 	i.notes.reload()
 	state.Reason, state.DataID = reasonVolumeMissing, id
-	state.Message = fmt.Sprintf("%v: mount the volume. If it is lost, kubectl quorate reinitialize takes a new copy; "+
+	state.Message = fmt.Sprintf(manual.Commands("%v: mount the volume. If it is lost, kubectl quorate reinitialize takes a new copy; ")+
 		"if you have moved the data, create %s", missing, i.workPath(movedMark))
 	return state, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/blocks"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/lvm"
@@ -39,7 +40,7 @@ func (d *disk) dataID(fingerprint string) string {
 }
 
 func (d *disk) command(verb string) string {
-	return fmt.Sprintf("`kubectl quorate %s %s --node %s -n %s`", verb, d.inst.Resource.Name, d.inst.NodeName, d.inst.Resource.Namespace)
+	return fmt.Sprintf(manual.Commands("`kubectl quorate %s %s --node %s -n %s`"), verb, d.inst.Resource.Name, d.inst.NodeName, d.inst.Resource.Namespace)
 }
 
 func describe(kind string) string {

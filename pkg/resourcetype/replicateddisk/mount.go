@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/model"
@@ -214,15 +215,14 @@ func (d *disk) frozen() bool {
 // Maintain implements resourcetype.Maintainer: it grows the device and its file system, and reports a full one.
 func (t *Type) Maintain(ctx context.Context, inst *resourcetype.Instance) error {
 	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
+		var growErr error
 		if d.spec.Resize == v1alpha1.ResizeGrow {
-			if err := d.grow(ctx); err != nil {
-				return err
-			}
+			growErr = problem.WithCode(problem.ResizeFailed, d.grow(ctx))
 		}
 		if d.spec.MountPath == "" {
-			return nil
+			return growErr
 		}
-		return d.place().Room()
+		return errors.Join(d.place().Room(), growErr)
 	})
 }
 

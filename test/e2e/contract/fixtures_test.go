@@ -46,6 +46,8 @@ type fixture struct {
 	missing fault
 	// broken makes every start fail. Its symptom is a word of the workload's output.
 	broken fault
+	// warning leaves the resource Online, but needs attention. Its symptom is the problem's code.
+	warning fault
 	// exempt says, by rule, why the rule does not apply to the type.
 	exempt map[string]string
 }
@@ -147,6 +149,8 @@ func fileShare(protocol string, port int, directory, program, settings, use stri
 	}
 }
 
+var diskFull = fault{cause: "! cat /dev/zero >$MOUNT/fill", repair: "rm $MOUNT/fill", symptom: "DataDiskFull"}
+
 var postgresBin = "/usr/lib/postgresql/" + replicatedpg.Version() + "/bin/"
 
 var fixtures = []*fixture{
@@ -234,6 +238,7 @@ END`,
 			repair: crash, symptom: listening,
 		},
 		missing: hidden("/usr/lib/quorate/drivers/httpd", "httpd"),
+		warning: hidden("/usr/lib/quorate/drivers/httpd", "ResourceWarning"),
 		broken:  gateFails,
 	},
 	fileShare("SMB", 445, "/usr/sbin/", "smbd", "smb: {usersSecretRef: {name: users}}",
@@ -278,7 +283,7 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 		exempt:  map[string]string{anyOf: promoted},
 	},
 	{
-		kind: v1alpha1.TypeLoopbackDisk, local: true,
+		kind: v1alpha1.TypeLoopbackDisk, warning: diskFull, local: true,
 		install: "wrap /usr/sbin/e2fsck",
 		prepare: `truncate -s 0 $STATE/e2fsck.hooks; intercept e2fsck '*' fsck
 [ "$(hostname)" != node-a ] || mkfs.ext4 -q $DISK`,
@@ -351,7 +356,7 @@ until grep -q begin $STATE/$NAME.stop.log; do sleep 0.2; done`,
 		},
 	},
 	{
-		kind: v1alpha1.TypePhysicalDisk, inGuest: true, local: true,
+		kind: v1alpha1.TypePhysicalDisk, warning: diskFull, inGuest: true, local: true,
 		prepare:      "shared_disk; intercept e2fsck \"*/dev/$device\\ *|*$NAME*\" fsck",
 		spec:         "physicalDisk: {device: /dev/disk/by-partlabel/$NAME, fsType: ext4, mountPath: $MOUNT, fsck: Force}",
 		use:          "writable",
@@ -366,7 +371,7 @@ until grep -q begin $STATE/$NAME.stop.log; do sleep 0.2; done`,
 		exempt:       map[string]string{anyOf: reserved},
 	},
 	{
-		kind: v1alpha1.TypeReplicatedDisk, inGuest: true, local: true, replicated: true,
+		kind: v1alpha1.TypeReplicatedDisk, warning: diskFull, inGuest: true, local: true, replicated: true,
 		prepare: `local_disk; intercept e2fsck "*/dev/drbd$OCTET\ *" fsck`,
 		spec: `possibleOwners: [node-a, node-b]
 replicatedDisk: {device: /dev/disk/by-partlabel/$NAME, minor: $OCTET, port: $PORT, fsType: ext4, mountPath: $MOUNT, fsck: Force}`,

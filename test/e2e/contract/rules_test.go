@@ -32,6 +32,7 @@ var rules = []rule{
 	{name: serving, phases: []phase{
 		func(f *fixture) []check { return only(len(f.outages) > 0, "outages", checkOutages) },
 		func(f *fixture) []check { return only(f.server, "probes", checkProbes) },
+		func(f *fixture) []check { return only(f.warning.cause != "", "warning", checkWarning) },
 	}},
 	// The operator's timeout is honoured. No default caps it.
 	{name: timeouts, phases: []phase{
@@ -105,6 +106,15 @@ func checkOutages(c *cell) {
 		c.on(home, outage)
 		c.await("serving again after: "+outage, c.answers)
 	}
+}
+
+func checkWarning(c *cell) {
+	c.createGroup()
+	c.addSubject(restartInPlace)
+	c.setGroup(v1alpha1.DesiredOnline)
+	c.await("the first start", c.groupOnline(home))
+	c.inject(c.warning, home)
+	c.await("status shows the warning", c.prints([]string{"status", "-o", "wide"}, c.name, c.warning.symptom))
 }
 
 // checkProbes points each kind of probe at a second server, so that nothing but the probe can notice when that server stops.

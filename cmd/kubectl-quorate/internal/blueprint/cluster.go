@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 const defaultMountRoot = "/srv/quorate"
@@ -157,7 +158,7 @@ func (d *draft) newAllowList() []v1alpha1.AllowedResourceTypes {
 	for _, namespace := range namespaces {
 		if namespace != "*" {
 			d.checkLabel("allow-namespace", namespace)
-			commands = append(commands, "kubectl create namespace "+namespace)
+			commands = append(commands, manual.Commands("kubectl create namespace ")+namespace)
 		}
 	}
 	if len(commands) > 0 {

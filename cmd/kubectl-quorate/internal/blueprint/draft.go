@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/nearest"
 )
 
@@ -176,7 +177,7 @@ func (d *draft) secretName(field, name string) string {
 
 // needSecret tells the user how to create a Secret and let the agents read it. source holds flags of `kubectl create secret`.
 func (d *draft) needSecret(text, namespace, name, source, verbs string) {
-	kubectl := "kubectl -n " + namespace + " create "
+	kubectl := manual.Commands("kubectl -n ") + namespace + " create "
 	d.prepare(text,
 		kubectl+"secret generic "+name+" "+source,
 		kubectl+"role "+name+" --verb="+verbs+" --resource=secrets --resource-name="+name,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/fencedriver"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 const fencingKind = "fencing"
@@ -61,7 +62,7 @@ func buildFencing(d *draft) {
 	slices.SortFunc(n.Spec.Fencing, func(a, b v1alpha1.FencingLevel) int { return cmp.Compare(a.Level, b.Level) })
 	d.add("Node", n)
 	d.prepare("Make sure that the device cuts all power of " + n.Name + ". If it switches another host, a failover can corrupt data.")
-	d.Usage = Instruction{Text: "A node that cannot use the device reports FencingNotUsable:", Commands: []string{"kubectl quorate status"}}
+	d.Usage = Instruction{Text: "A node that cannot use the device reports FencingNotUsable:", Commands: []string{manual.Commands("kubectl quorate status")}}
 }
 
 func (d *draft) fencingLevel() v1alpha1.FencingLevel {

@@ -131,6 +131,6 @@ func (d *draft) needAgents(nodes ...*v1alpha1.Node) {
 	}
 	if len(hosts) > 0 {
 		d.prepare("Run the agent on each new host. Label a Kubernetes node as below; for any other host, see "+manual.URL+"install.md.",
-			"kubectl label node "+strings.Join(hosts, " ")+" quorate.io/agent=true")
+			manual.Commands("kubectl label node ")+strings.Join(hosts, " ")+" quorate.io/agent=true")
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/kballard/go-shellquote"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 func postgreSQLWizard() *Wizard {
@@ -83,7 +84,7 @@ func buildPostgreSQL(d *draft) {
 		server.Users = []v1alpha1.PostgreSQLUser{{Name: owner, PasswordSecretKeyRef: v1alpha1.SecretKeyReference{Name: secret.Name, Key: "password"}}}
 		server.Databases = []v1alpha1.PostgreSQLDatabase{{Name: database, Owner: owner}}
 		d.Usage = Instruction{Text: "Read the password, and connect:", Commands: []string{
-			fmt.Sprintf("kubectl -n %s get secret %s -o jsonpath='{.data.password}' | base64 -d", d.namespace(), secret.Name),
+			fmt.Sprintf(manual.Commands("kubectl -n %s get secret %s -o jsonpath='{.data.password}' | base64 -d"), d.namespace(), secret.Name),
 			shellquote.Join("psql", "-h", d.groupAddress().String(), "-p", d.get("port"), "-U", owner, database),
 		}}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -63,7 +64,7 @@ func deleteHint(object client.Object) string {
 	case *v1alpha1.ResourceGroup, *v1alpha1.Resource:
 		return ", or stop and remove it with `" + operation.DeleteCommand(object) + "`"
 	case *v1alpha1.Cluster:
-		return ", or complete it with `kubectl quorate create node` and `kubectl quorate create quorum`"
+		return manual.Commands(", or complete it with `kubectl quorate create node` and `kubectl quorate create quorum`")
 	}
 	return ""
 }

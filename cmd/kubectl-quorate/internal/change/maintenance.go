@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -49,7 +50,7 @@ them.
 
 func (s *runner) maintenance(o *snapshot.Objects, args []string) (*operation.Plan, error) {
 	if !slices.Contains([]string{"on", "off"}, args[0]) {
-		return nil, fmt.Errorf("the first argument must be on or off, not %q: kubectl quorate maintenance on|off %s", args[0], maintenanceTarget(o, args[0]))
+		return nil, fmt.Errorf(manual.Commands("the first argument must be on or off, not %q: kubectl quorate maintenance on|off %s"), args[0], maintenanceTarget(o, args[0]))
 	}
 	on := args[0] == "on"
 	var ref cli.Ref

@@ -20,7 +20,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/remedy"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/apiservers"
 )
 
@@ -39,7 +39,7 @@ func (env *Env) ExplainOutage(err error) error {
 		return fmt.Errorf("%w; while the API server is unreachable, run `quorate-agent status` on a host", err)
 	}
 	return fmt.Errorf("the cluster's API is unreachable; workloads do not need it: see `quorate-agent status` on a host\nnext: %s\ncause: %w",
-		remedy.ForStandaloneAPIError(apiservers.Reason(err)), err)
+		problem.ForAPIError(apiservers.Reason(err), true), err)
 }
 
 // RESTConfig returns the client configuration. Its transport fails over between the API servers in the kubeconfig,

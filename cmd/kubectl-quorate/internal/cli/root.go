@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -63,7 +64,9 @@ func AddGroups(c *cobra.Command) {
 func Execute(ctx context.Context, root *cobra.Command) int {
 	explainArguments(root)
 	if root.Name() == standaloneName {
-		respellOutput(root)
+		manual.SetStandalone(true)
+		defer manual.SetStandalone(false)
+		spellHelp(root)
 	}
 	err := root.ExecuteContext(ctx)
 	// A refused impersonation first hits API discovery, where client-go drops the server's message.

@@ -26,17 +26,17 @@ func (draw Drawing) Render(out io.Writer) (string, error) {
 		return "", err
 	}
 	if safe := printable.Text(plain.String()); safe != plain.String() || !UseColour(out) {
-		return respell(out, safe), nil
+		return safe, nil
 	}
 	err := draw(&painted, true)
-	return respell(out, painted.String()), err
+	return painted.String(), err
 }
 
 // WriteColoured writes a report, in colour if UseColour allows it.
 func WriteColoured(out io.Writer, draw Drawing) error {
 	text, err := draw.Render(out)
 	if err == nil {
-		_, err = io.WriteString(Unfiltered(out), text)
+		_, err = io.WriteString(printable.Unfiltered(out), text)
 	}
 	return err
 }
@@ -72,5 +72,5 @@ func IsTerminal(stream any) bool {
 
 // UseColour reports whether out is a terminal and NO_COLOR (no-color.org) is unset.
 func UseColour(out io.Writer) overview.Paint {
-	return overview.Paint(IsTerminal(Unfiltered(out)) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb")
+	return overview.Paint(IsTerminal(printable.Unfiltered(out)) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb")
 }

@@ -162,7 +162,7 @@ func (o *options) readCluster(c *cobra.Command) (*snapshot.Objects, error) {
 	case err != nil:
 		return nil, err
 	case objects.Cluster == nil:
-		return nil, cli.BadInput(fmt.Errorf("there is no Cluster %q: create it with `kubectl quorate create cluster`", objects.Name))
+		return nil, cli.BadInput(fmt.Errorf(manual.Commands("there is no Cluster %q: create it with `kubectl quorate create cluster`"), objects.Name))
 	}
 	return objects, o.WarnIfStale(c, objects)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/blueprint"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/whatif"
 	"github.com/quorate/quorate/pkg/whatif/show"
@@ -29,7 +30,7 @@ func (o *options) run(c *cobra.Command, args []string) error {
 	result := form.Build()
 	if err := inputErrors(form, result); err != nil {
 		if result.NotAllowed && o.Live() {
-			err = fmt.Errorf("%w\nto change what is allowed: kubectl edit clusters.quorate.io %s", err, objects.Name)
+			err = fmt.Errorf(manual.Commands("%w\nto change what is allowed: kubectl edit clusters.quorate.io %s"), err, objects.Name)
 		}
 		return cli.BadInput(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
 	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/policy"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -106,7 +107,7 @@ func checkGroup(g *v1alpha1.ResourceGroup) error {
 	case snapshot.MoveRequest(g) != nil:
 		return errors.New("a move is already requested")
 	case st.State != v1alpha1.GroupOnline || st.Assignment == nil:
-		return fmt.Errorf("it is %s, and a drill needs all resources online; see: kubectl quorate tree %s -n %s",
+		return fmt.Errorf(manual.Commands("it is %s, and a drill needs all resources online; see: kubectl quorate tree %s -n %s"),
 			cmp.Or(st.State, v1alpha1.GroupOffline), g.Name, g.Namespace)
 	case !meta.IsStatusConditionTrue(st.Conditions, v1alpha1.ConditionReady):
 		return errors.New("it is not healthy: " + await.NotReady(st.Conditions))
@@ -163,7 +164,7 @@ func (p *Plan) findRoute(now time.Time, limit int) error {
 	}
 	if len(p.Route) > limit {
 		p.Warnings = slices.Insert(p.Warnings, 0, fmt.Sprintf("the cluster is large, so effects on other groups are predicted for only %d of %d standbys; "+
-			"to check another, run: kubectl quorate move %s NODE -n %s --dry-run", limit, len(p.Route), p.group.Name, p.group.Namespace))
+			manual.Commands("to check another, run: kubectl quorate move %s NODE -n %s --dry-run"), limit, len(p.Route), p.group.Name, p.group.Namespace))
 	}
 	return p.checkReturn(world)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/nearest"
 	"github.com/quorate/quorate/pkg/overview"
@@ -73,7 +74,7 @@ Exit codes:
 
 func (l *balancerOptions) run(c *cobra.Command) error {
 	if l.watch && l.output.Format != report.Table {
-		return errors.New("flag --watch requires -o table; for JSON, use kubectl get --watch -o json")
+		return errors.New(manual.Commands("flag --watch requires -o table; for JSON, use kubectl get --watch -o json"))
 	}
 	clusters, err := l.clusters(c)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -58,7 +59,7 @@ func (s *screen[T]) draw(look T) error {
 	before, first := s.last, !s.drawn
 	s.last, s.drawn = look, true
 	draw := cli.Drawing(func(w io.Writer, paint overview.Paint) error { return s.write(w, look, paint) })
-	if tty := cli.Unfiltered(s.out); cli.IsTerminal(tty) {
+	if tty := printable.Unfiltered(s.out); cli.IsTerminal(tty) {
 		text, err := draw.Render(s.out)
 		if err != nil {
 			return err

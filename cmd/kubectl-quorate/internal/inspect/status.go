@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -33,6 +34,8 @@ func statusCommand(env *cli.Env) *cobra.Command {
 		Short:   "Show cluster health: problems with next steps, quorum, nodes and groups",
 		Long: `Shows each cluster on one screen: first the problems, each with a reason and a next step, then
 quorum, nodes and groups. -o wide shows everything, and -n limits the groups to one namespace.
+STANDBYS are the hosts that are ready to take a group, the best first, followed by the others with
+their reasons. With more than 100 groups, only -o wide shows them.
 
 The data comes from the statuses that managers and agents write. If either stops reporting, nodes
 and groups appear as Unknown within 10 s.
@@ -69,10 +72,10 @@ func (o *statusOptions) run(c *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		return o.show(c.OutOrStdout(), withOrphans(load.Overviews(clusters, nil, nil, o.Now()), o.SavedOrphans()))
+		return o.show(c.OutOrStdout(), withOrphans(o.evaluate(clusters, nil, true), o.SavedOrphans()))
 	}
 	if o.watch && o.output.Format != report.Table && o.output.Format != wide {
-		return errors.New("flag --watch requires -o table or -o wide; for JSON, use kubectl get --watch -o json")
+		return errors.New(manual.Commands("flag --watch requires -o table or -o wide; for JSON, use kubectl get --watch -o json"))
 	}
 	return o.runLive(c)
 }
@@ -86,7 +89,7 @@ func (o *statusOptions) runLive(c *cobra.Command) error {
 	if o.output.Format == report.Table && !o.watch {
 		g.Summary = api
 	}
-	clusters, err := g.List(c.Context())
+	clusters, whole, err := g.ListWhole(c.Context(), api.Reader, o.output.Format == wide)
 	if _, unreached := errors.AsType[*url.Error](err); unreached {
 		return o.ExplainOutage(err)
 	}
@@ -100,11 +103,24 @@ func (o *statusOptions) runLive(c *cobra.Command) error {
 		screen := o.screen(c.OutOrStdout())
 		source := &load.Watch{Source: &o.Source, Clusters: clusters, FindOrphans: true, Orphans: g.Orphans}
 		err := screen.follow(c.Context(), source, func(clusters []*snapshot.Objects) ([]*overview.Overview, error) {
-			return withOrphans(load.Overviews(clusters, o.Fresh, nil, o.Now()), source.Orphans), nil
+			return withOrphans(o.evaluate(clusters, nil, whole), source.Orphans), nil
 		})
 		return cmp.Or(err, healthExit(screen.last))
 	}
-	return o.show(c.OutOrStdout(), withOrphans(load.Overviews(clusters, o.Fresh, g.Omitted, o.Now()), g.Orphans))
+	return o.show(c.OutOrStdout(), withOrphans(o.evaluate(clusters, g.Omitted, whole), g.Orphans))
+}
+
+// evaluate returns the overviews. whole says that the objects are complete enough to judge the standbys.
+func (o *statusOptions) evaluate(
+	clusters []*snapshot.Objects, omitted map[string]*overview.Others, whole bool,
+) []*overview.Overview {
+	looks := load.Overviews(clusters, o.Fresh, omitted, o.Now())
+	if whole {
+		for i, look := range looks {
+			look.AddTakeovers(clusters[i], o.Now())
+		}
+	}
+	return looks
 }
 
 // withOrphans adds the findings about objects of no cluster to the first overview, so that each appears once.

@@ -137,6 +137,9 @@ func (im *importer) makeCluster() {
 		Autonomy: v1alpha1.AutonomyEnabled, // keepalived needs no control plane either
 		Networks: im.clusterNetworks(),
 	}
+	if len(im.receivers) > 0 {
+		spec.Alerts = &v1alpha1.Alerts{Receivers: im.receivers}
+	}
 	var types []string
 	for _, r := range im.result.Resources {
 		types = append(types, string(r.Spec.Type))
@@ -149,7 +152,7 @@ func (im *importer) makeCluster() {
 		TypeMeta: typeMeta("QuorumConfig"), ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec: v1alpha1.QuorumConfigSpec{ClusterName: name, Mode: v1alpha1.QuorumNodeMajority},
 	}
-	im.add(report.Todo, nil, "kubectl -n "+key.Namespace+" create secret generic "+key.Name+" --from-file=key=FILE, with 32 random bytes in FILE; "+
+	im.add(report.Todo, nil, manual.Commands("kubectl -n ")+key.Namespace+" create secret generic "+key.Name+" --from-file=key=FILE, with 32 random bytes in FILE; "+
 		"let the agents read it (config/rbac/heartbeat_key.yaml)", "the import does not create the heartbeat key Secret")
 	if len(im.hosts) == 2 {
 		im.add(report.Todo, nil, "add a witness ("+manual.URL+"how-to/witness.md) or a third node",

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/importer/naming"
 	"github.com/quorate/quorate/internal/importer/report"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 const maxDependencies = 16
@@ -187,7 +188,7 @@ func (im *importer) trackerResources(g *group, name string) (required, weighted 
 		for i := range trackers {
 			t := &trackers[i]
 			if t.kind == trackFile && t.weight != 0 {
-				im.drop(&g.scope, report.NotImported, t.at, "use weight 0 if any value but 0 means a failure; else use kubectl quorate move",
+				im.drop(&g.scope, report.NotImported, t.at, manual.Commands("use weight 0 if any value but 0 means a failure; else use kubectl quorate move"),
 					"the content of a file cannot change the order of preferredOwners")
 				continue
 			}
@@ -221,7 +222,7 @@ func (im *importer) reportTracker(t *tracker, moves bool) {
 			"the weight %d alone does not make another host take over, so a failure is only reported", t.weight)
 		return
 	}
-	im.add(report.Changed, nil, "move the group back with kubectl quorate move, or shorten failover.period",
+	im.add(report.Changed, nil, manual.Commands("move the group back with kubectl quorate move, or shorten failover.period"),
 		"checks run only on a group's owner: the group may try a host whose check fails, and does not fail back to it for 10 h")
 	if t.weight != 0 {
 		im.add(report.Changed, t.at, "", "the weight %d became a failover on any host; if the check fails on all hosts, the addresses stay online on one", t.weight)

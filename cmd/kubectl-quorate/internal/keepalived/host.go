@@ -73,6 +73,7 @@ type address struct {
 func (im *importer) readHost(h *host) error {
 	im.read[h.root] = &im.everything
 	for _, global := range im.all(h.root, "global_defs") {
+		im.readMail(h, global)
 		if s := im.one(global, 2, "script_user"); s != nil {
 			h.scriptUser = im.account(s, s.Args)
 		}

@@ -61,10 +61,11 @@ func (r *Result) Manifests() []runtime.Object {
 // importer is the working state of one import.
 type importer struct {
 	ledger
-	opts     Options
-	result   Result
-	hosts    []*host
-	networks []*network
+	opts      Options
+	result    Result
+	hosts     []*host
+	networks  []*network
+	receivers []v1alpha1.AlertReceiver
 	// everything is the scope that all groups need.
 	everything scope
 	// groupScopes has the scope of each group of the result.

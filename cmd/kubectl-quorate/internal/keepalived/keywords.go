@@ -54,8 +54,12 @@ var verdicts = []verdict{
 	},
 	{anyOf("notify_deleted *notify_priority_changes"), report.NotImported, false, "Quorate has no such event", ""},
 	{
-		anyOf("smtp_* notification_email* no_email_faults no_checker_emails enable_snmp* enable_traps snmp_* enable_dbus dbus_*"), report.NotImported, false,
-		"Quorate has no mail, SNMP or D-Bus interface", "use its Events and Prometheus alerts (" + manual.URL + "alerts.md)",
+		anyOf("smtp_* notification_email* no_email_faults no_checker_emails"), report.Note, false,
+		"mail is set for the whole cluster; the server and addresses are imported if smtp_alert is on", "",
+	},
+	{
+		anyOf("enable_snmp* enable_traps snmp_* enable_dbus dbus_*"), report.NotImported, false,
+		"Quorate has no SNMP or D-Bus interface", "send traps with a program (" + manual.URL + "how-to/notifications.md)",
 	},
 	{anyOf("enable_script_security"), report.Changed, false, "Quorate does not check who can modify a script", "let only root modify the scripts"},
 	{anyOf("init_file"), report.NotImported, false, "Quorate does not write the file; a missing file counts as 0", "create the file at boot if it needs another value"},

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/manifest"
 )
 
@@ -36,7 +37,7 @@ func (f *finder) readKustomization(in *input) bool {
 	}
 	if changes {
 		f.Notes = append(f.Notes, fmt.Sprintf("%s was not applied, so the files are read as they are written, without its patches; "+
-			"to use its result, pipe the output of `kubectl kustomize %s` to this command, with - as the file", in.Name, directory))
+			manual.Commands("to use its result, pipe the output of `kubectl kustomize %s` to this command, with - as the file"), in.Name, directory))
 	}
 	return true
 }

@@ -27,6 +27,8 @@ type partialNode struct {
 			Version   string                   `json:"version"`
 			Problems  []v1alpha1.AgentProblem  `json:"problems"`
 			Instances []v1alpha1.AgentInstance `json:"instances"`
+			View      *v1alpha1.AgentView      `json:"view"`
+			Host      *v1alpha1.AgentHost      `json:"host"`
 		} `json:"agent"`
 	} `json:"status"`
 }
@@ -37,7 +39,9 @@ func (l *partialNode) node() v1alpha1.Node {
 	n.Status.State, n.Status.ID, n.Status.JoinedAt, n.Status.Conditions = l.Status.State, l.Status.ID, l.Status.JoinedAt, l.Status.Conditions
 	n.Status.DuplicateAgent = l.Status.DuplicateAgent
 	if a := l.Status.Agent; a != nil {
-		n.Status.Agent = &v1alpha1.AgentStatus{Version: a.Version, Problems: a.Problems, Instances: a.Instances}
+		n.Status.Agent = &v1alpha1.AgentStatus{
+			Version: a.Version, Problems: a.Problems, Instances: a.Instances, View: a.View, Host: a.Host,
+		}
 	}
 	return n
 }

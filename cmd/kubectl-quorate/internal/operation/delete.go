@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/deletion"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/whatif"
 )
@@ -39,7 +40,7 @@ func Delete(object client.Object, cascade bool) *Plan {
 
 // DeleteCommand returns the command line that deletes a group or a resource with its dependents.
 func DeleteCommand(object client.Object) string {
-	return "kubectl quorate delete " + reference(object) + " --cascade"
+	return manual.Commands("kubectl quorate delete ") + reference(object) + " --cascade"
 }
 
 // adopt describes a deletion in the terms of a Plan.
@@ -79,7 +80,7 @@ func unfinished(p *deletion.Plan) string {
 	for _, o := range p.Objects {
 		switch o.Progress {
 		case deletion.Deleting:
-			fmt.Fprintf(&b, "  %s will be gone when it has stopped; see kubectl quorate status\n", o.Ref)
+			fmt.Fprintf(&b, manual.Commands("  %s will be gone when it has stopped; see kubectl quorate status\n"), o.Ref)
 		case deletion.Planned:
 			fmt.Fprintf(&b, "  %s is unchanged\n", o.Ref)
 		case deletion.Deleted, deletion.Kept:

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -41,7 +42,7 @@ func whyNotMoved(g *v1alpha1.ResourceGroup, node, target string) string {
 	case node == "" || snapshot.Balanced(g):
 		return ""
 	case target == v1alpha1.MoveToBest:
-		return fmt.Sprintf("%s is already on its best node, %s; to move it anyway, name a node: kubectl quorate move %[1]s NODE", snapshot.Key(g), node)
+		return fmt.Sprintf(manual.Commands("%s is already on its best node, %s; to move it anyway, name a node: kubectl quorate move %[1]s NODE"), snapshot.Key(g), node)
 	}
 	return fmt.Sprintf("%s is already on %s", snapshot.Key(g), node)
 }
@@ -177,7 +178,7 @@ func resourceProgress(r *v1alpha1.Resource, g *v1alpha1.ResourceGroup, desired v
 		}
 		st.Text, st.Done = string(cmp.Or(r.Status.State, v1alpha1.ResourceOffline)), !up
 	case g.Spec.DesiredState == v1alpha1.DesiredOffline:
-		st.Text, st.Final = fmt.Sprintf("its group's desired state is Offline; run: kubectl quorate online %s -n %s", g.Name, g.Namespace), true
+		st.Text, st.Final = fmt.Sprintf(manual.Commands("its group's desired state is Offline; run: kubectl quorate online %s -n %s"), g.Name, g.Namespace), true
 	default:
 		st.Text, st.Done = await.DescribeResource(r, r.Spec.GroupName)
 	}

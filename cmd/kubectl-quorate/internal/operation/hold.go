@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/tick"
 )
 
@@ -33,7 +34,7 @@ func (r *Plan) Hold(ctx context.Context, api client.Reader, out io.Writer, perio
 		now := runsOf(res)
 		if slices.ContainsFunc(runsOf(before[i]), func(old run) bool { return !slices.Contains(now, old) }) {
 			state, _ := await.DescribeResource(res, res.Spec.GroupName)
-			failures += fmt.Sprintf("\n  %s is now %s; see `kubectl quorate logs %s`", Describe(res), state, reference(res))
+			failures += fmt.Sprintf(manual.Commands("\n  %s is now %s; see `kubectl quorate logs %s`"), Describe(res), state, reference(res))
 		}
 	}
 	if failures != "" {

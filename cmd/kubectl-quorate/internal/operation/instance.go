@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/internal/replication"
 	"github.com/quorate/quorate/pkg/replica"
@@ -40,7 +41,7 @@ func targetOf(o *snapshot.Objects, res *v1alpha1.Resource, node string) (*target
 	case !replication.Wanted(t.group, res):
 		return nil, fmt.Errorf("%s has no running instances: bring it and its group online first", t.name())
 	case o.View() == nil:
-		return nil, errors.New("the state of the instances is unknown, because no node reports quorum: see kubectl quorate quorum")
+		return nil, errors.New(manual.Commands("the state of the instances is unknown, because no node reports quorum: see kubectl quorate quorum"))
 	}
 	t.set = replication.Of(o).Instances(t.group, effective, t.siblings())
 	if t.instance = t.set.On(node); t.instance == nil {
@@ -159,7 +160,7 @@ func (r *Plan) request(requests []request, progress func(context.Context, client
 			return errors.Join(err, left)
 		}
 		if err != nil {
-			return fmt.Errorf("%w\nThe request was withdrawn. A step that the agent had already begun may still finish: see kubectl quorate status", err)
+			return fmt.Errorf(manual.Commands("%w\nThe request was withdrawn. A step that the agent had already begun may still finish: see kubectl quorate status"), err)
 		}
 		_, err = io.WriteString(a.Out, "Done. The request's annotation was removed.\n")
 		return err
@@ -182,7 +183,7 @@ func withdraw(ctx context.Context, api client.Client, requests []request) error 
 			return api.Patch(ctx, edited, client.MergeFromWithOptions(now, client.MergeFromWithOptimisticLock{}))
 		})
 		if err != nil {
-			failures = append(failures, fmt.Errorf("the request is still in effect: %w\nremove it with: kubectl annotate resources.quorate.io/%s -n %s %s-",
+			failures = append(failures, fmt.Errorf(manual.Commands("the request is still in effect: %w\nremove it with: kubectl annotate resources.quorate.io/%s -n %s %s-"),
 				err, q.res.Name, q.res.Namespace, q.annotation))
 		}
 	}

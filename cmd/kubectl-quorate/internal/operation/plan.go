@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/deletion"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/whatif"
@@ -122,7 +123,7 @@ func (r *Plan) Command() string {
 	if r.args == "" {
 		return ""
 	}
-	return "kubectl quorate " + strings.TrimSpace(r.args)
+	return manual.Commands("kubectl quorate ") + strings.TrimSpace(r.args)
 }
 
 // Needs returns the requests that Apply makes.

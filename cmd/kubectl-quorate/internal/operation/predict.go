@@ -42,7 +42,7 @@ func (r *Plan) simulate(o *snapshot.Objects, now time.Time, live bool) error {
 	r.Follows = result.Steps[len(result.Steps)-1]
 	for _, a := range r.Follows.Actions {
 		if a.Reason == string(model.ReasonMoveRefused) {
-			return fmt.Errorf("%s cannot be moved: %s", a.Group, strings.TrimPrefix(a.Message, "the move was refused: "))
+			return fmt.Errorf("%s cannot be moved: %s", a.Group, cmp.Or(a.Refusal, a.Message))
 		}
 	}
 	if r.Changes == nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/replication"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -67,13 +68,13 @@ func (t *target) checkPromotion() error {
 	case primary != nil && primary.Node == node:
 		return fmt.Errorf("%s is already the primary of %s", node, t.name())
 	case t.instance.Fit:
-		return fmt.Errorf("%s is fit for promotion, so nothing has to be forced: run kubectl quorate move %s %s -n %s", node, key.Name, node, key.Namespace)
+		return fmt.Errorf(manual.Commands("%s is fit for promotion, so nothing has to be forced: run kubectl quorate move %s %s -n %s"), node, key.Name, node, key.Namespace)
 	case t.res.Spec.PostgreSQL != nil && t.instance.Reason == v1alpha1.InstanceReasonDiverged: // it never catches up, and may be the better copy
 	case primary != nil && t.res.Status.State != v1alpha1.ResourceFailed:
-		return fmt.Errorf("the primary of %s runs on %s, and %s lacks its writes: wait until %[3]s has caught up, then run kubectl quorate move",
+		return fmt.Errorf(manual.Commands("the primary of %s runs on %s, and %s lacks its writes: wait until %[3]s has caught up, then run kubectl quorate move"),
 			t.name(), primary.Node, node)
 	case !slices.ContainsFunc(t.set, func(i v1alpha1.ResourceInstance) bool { return !i.Empty }):
-		return fmt.Errorf("no node has data of %s: restore its data (for PostgreSQL, with kubectl quorate restore-database), or delete the resource and create it again to start empty", t.name())
+		return fmt.Errorf(manual.Commands("no node has data of %s: restore its data (for PostgreSQL, with kubectl quorate restore-database), or delete the resource and create it again to start empty"), t.name())
 	}
 	return nil
 }

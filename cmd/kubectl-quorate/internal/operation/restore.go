@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/internal/replication"
 	"github.com/quorate/quorate/internal/restore"
@@ -113,7 +114,7 @@ func (t *target) checkRestore(wanted restore.Request, now time.Time) error {
 	case t.unavailable():
 		return fmt.Errorf("%s is down, paused, drained or in maintenance: resume it, or choose another --node", t.instance.Node)
 	case t.res.Annotations[v1alpha1.PrepareRestoreAnnotation] != "":
-		return fmt.Errorf("another restore or upgrade of %s has been requested: wait for it, or cancel it with kubectl annotate resources.quorate.io/%s -n %s %s-",
+		return fmt.Errorf(manual.Commands("another restore or upgrade of %s has been requested: wait for it, or cancel it with kubectl annotate resources.quorate.io/%s -n %s %s-"),
 			t.name(), t.res.Name, t.res.Namespace, v1alpha1.PrepareRestoreAnnotation)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/replication"
 	"github.com/quorate/quorate/internal/restore"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -51,7 +52,7 @@ func upgradeNode(instances replication.Set, named string, change restore.Change)
 	case change == restore.Rollback:
 		return cmp.Or(named, forced.Node), nil
 	case primary == nil:
-		return "", errors.New("an upgrade needs a running primary: see kubectl quorate status")
+		return "", errors.New(manual.Commands("an upgrade needs a running primary: see kubectl quorate status"))
 	case named != "" && named != primary.Node:
 		return "", fmt.Errorf("an upgrade runs on the primary %s: leave out --node, or move the group", primary.Node)
 	}

@@ -65,9 +65,8 @@ func importPacemakerCommand(env *cli.Env) *cobra.Command {
 	o := &importOptions{Env: env}
 	var corosync string
 	c := &cobra.Command{
-		Use:         "pacemaker CIB",
-		Annotations: map[string]string{cli.PrintsData: "true"},
-		Short:       "Convert a Pacemaker CIB to manifests and report what has no equivalent",
+		Use:   "pacemaker CIB",
+		Short: "Convert a Pacemaker CIB to manifests and report what has no equivalent",
 		Long: `Reads a CIB, as printed by "cibadmin --query" (- for standard input), and prints manifests for the
 Cluster, QuorumConfig, Nodes, ResourceGroups and Resources. Settings that have no equivalent or
 behave differently are reported on standard error, with their XML id, line and a suggested action.

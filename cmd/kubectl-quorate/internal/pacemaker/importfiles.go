@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // maxStreamBytes limits a pipe, which must be held in memory before its size is known.
@@ -120,7 +121,7 @@ func wrongFormat(content []byte, importer string) error {
 		if format.importer == importer {
 			return nil
 		}
-		return errors.New(format.advice)
+		return errors.New(manual.Commands(format.advice))
 	}
 	return nil
 }

@@ -21,9 +21,8 @@ func importKeepalivedCommand(env *cli.Env) *cobra.Command {
 	o := &importOptions{Env: env}
 	var ids map[string]string
 	c := &cobra.Command{
-		Use:         "keepalived [NODE=]FILE...",
-		Annotations: map[string]string{cli.PrintsData: "true"},
-		Short:       "Convert the keepalived.conf of each host to manifests and report what has no equivalent",
+		Use:   "keepalived [NODE=]FILE...",
+		Short: "Convert the keepalived.conf of each host to manifests and report what has no equivalent",
 		Long: `Reads one keepalived.conf for each host (- for standard input), matches their VRRP instances, and
 prints manifests for the Cluster, QuorumConfig, Nodes, ResourceGroups and Resources. Settings that
 have no equivalent or behave differently are reported on standard error, with their file, line and

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/internal/arbiter"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
 )
@@ -40,7 +41,7 @@ type arbiterPlan struct {
 // planArbiter refuses what the manager would. The caller sets the interval.
 func planArbiter(o *snapshot.Objects, e arbiter.Endpoint) (*arbiterPlan, error) {
 	if o.Cluster == nil || o.Quorum == nil {
-		return nil, errors.New("the cluster has no QuorumConfig: create one with `kubectl quorate create quorum`")
+		return nil, errors.New(manual.Commands("the cluster has no QuorumConfig: create one with `kubectl quorate create quorum`"))
 	}
 	p := &arbiterPlan{before: o.Quorum, after: o.Quorum.DeepCopy(), key: e.Key}
 	p.record, _ = voteRecord(o)

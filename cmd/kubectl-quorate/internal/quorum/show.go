@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
@@ -142,7 +143,7 @@ func (q *summary) write(out io.Writer) error {
 		return err
 	}
 	_, err := fmt.Fprint(out, "\nBring more nodes back. If they are permanently lost, power them off to prevent split brain, then force quorum\n"+
-		"on a surviving node: kubectl quorate quorum force NODE --reason TEXT\n")
+		manual.Commands("on a surviving node: kubectl quorate quorum force NODE --reason TEXT\n"))
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/printable"
 )
 
 func backupCommand(env *cli.Env) *cobra.Command {
@@ -61,7 +62,7 @@ func save(c *cobra.Command, env *cli.Env, path string) error {
 		return err
 	}
 	if path == "-" {
-		_, err = cli.Unfiltered(c.OutOrStdout()).Write(raw)
+		_, err = printable.Unfiltered(c.OutOrStdout()).Write(raw)
 		return err
 	}
 	if err := mayReplace(path, file); err != nil {

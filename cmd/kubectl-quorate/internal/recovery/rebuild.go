@@ -71,7 +71,7 @@ func (r *rebuilder) rebuild(ctx context.Context, refill bool) error {
 	if err := r.takeOver(ctx); err != nil {
 		return fmt.Errorf("%w\nThe hosts keep running their groups. Run the command again to finish", err)
 	}
-	r.say("Cluster %s has its identity back. Check it with: kubectl quorate status", r.file.Cluster.Name)
+	r.say(manual.Commands("Cluster %s has its identity back. Check it with: kubectl quorate status"), r.file.Cluster.Name)
 	return nil
 }
 
@@ -96,7 +96,7 @@ func (r *rebuilder) refill(ctx context.Context, all contents, wanted bool) error
 	hasGroups := slices.ContainsFunc(all.of(r.file.Cluster.Name).Groups, func(g *v1alpha1.ResourceGroup) bool { return !isCore(g) })
 	if !wanted && hasGroups && len(missing) > 0 {
 		return refused(fmt.Errorf("the API server has this cluster, but lacks these objects of the copy; they may have been deleted on purpose, "+
-			"so create them with kubectl quorate restore:%s", list(labels(missing))))
+			manual.Commands("so create them with kubectl quorate restore:%s"), list(labels(missing))))
 	}
 	r.say("The API server has this cluster, so its existing objects stay as they are.%s", list(differences(r.file, all)))
 	if r.dryRun {

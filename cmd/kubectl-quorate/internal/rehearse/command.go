@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/drill"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -207,7 +208,7 @@ func (o *options) execute(c *cobra.Command, api client.Client, plan *drill.Plan,
 				c.PrintErrf("returning the group to %s; press Ctrl-C again to exit without waiting\n", plan.Home)
 			case duplicateInterrupt:
 			case secondInterrupt:
-				c.PrintErrf("quorate: the group may not be on %s; to return it, run: kubectl quorate move %s %[1]s\n", plan.Home, plan.Group)
+				c.PrintErrf(manual.Commands("quorate: the group may not be on %s; to return it, run: kubectl quorate move %s %[1]s\n"), plan.Home, plan.Group)
 				return nil, cli.ExitError(exitNotHome)
 			}
 		}

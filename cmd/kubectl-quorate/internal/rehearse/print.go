@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/drill"
 	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/overview"
 )
 
@@ -73,7 +74,7 @@ func writeResult(out io.Writer, r *drill.Result) error {
 	}
 	fmt.Fprintf(&b, "\n%s: %s\n", r.Outcome, r.Message)
 	if r.Outcome == drill.Abandoned || r.Outcome == drill.Stranded {
-		fmt.Fprintf(&b, "The group was last seen %s on %s. Check it with: kubectl quorate status\n", cmp.Or(string(r.State), "missing"), cmp.Or(r.Owner, "no node"))
+		fmt.Fprintf(&b, manual.Commands("The group was last seen %s on %s. Check it with: kubectl quorate status\n"), cmp.Or(string(r.State), "missing"), cmp.Or(r.Owner, "no node"))
 	}
 	for _, note := range r.Notes {
 		fmt.Fprintf(&b, "Note: %s\n", note)

@@ -92,7 +92,7 @@ func (o *options) checkCommand(c *cobra.Command, args []string) error {
 	case o.abort:
 		return nil
 	case len(args) == 0 || c.ArgsLenAtDash() != 0:
-		return errors.New("put the command last, after --, as in `kubectl quorate roll -- ssh {host} apt-get -y upgrade`")
+		return errors.New(manual.Commands("put the command last, after --, as in `kubectl quorate roll -- ssh {host} apt-get -y upgrade`"))
 	case !c.Flags().Changed("reboot") && slices.ContainsFunc(args, mentionsReboot.MatchString):
 		return errors.New("the command seems to reboot the host: add --reboot, or --reboot=false if it does not always do so")
 	case o.dryRun || strings.Contains(args[0], "{"):
@@ -117,7 +117,7 @@ func (o *options) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	command := &hostCommand{words: args, stdin: c.InOrStdin(), stdout: cli.Unfiltered(c.OutOrStdout()), stderr: cli.Unfiltered(c.ErrOrStderr())}
+	command := &hostCommand{words: args, stdin: c.InOrStdin(), stdout: printable.Unfiltered(c.OutOrStdout()), stderr: printable.Unfiltered(c.ErrOrStderr())}
 	r := &roller{settings: o.settings, cluster: live, execute: command.run, server: server}
 	r.log = func(text string) { c.Printf("%s  %s\n", o.env.Now().Format(time.TimeOnly), printable.Line(text)) }
 	if r.record, err = o.startingRecord(objects); err != nil {
@@ -264,7 +264,7 @@ func (o *options) discard(c *cobra.Command, live *liveCluster) error {
 	}
 	c.Println("The roll is aborted.")
 	if t := r.Current; t != nil {
-		c.Printf("%s may still be drained. When it can run groups again: kubectl quorate resume %s\n", t.Node, t.Node)
+		c.Printf(manual.Commands("%s may still be drained. When it can run groups again: kubectl quorate resume %s\n"), t.Node, t.Node)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/overview"
 )
 
@@ -65,7 +66,7 @@ func decodeRecord(text string) (record, error) {
 	default:
 		return r, nil
 	}
-	return record{}, fmt.Errorf("cannot read the Cluster's annotation %s: %w; remove it with `kubectl quorate roll --abort --force`", annotation, err)
+	return record{}, fmt.Errorf(manual.Commands("cannot read the Cluster's annotation %s: %w; remove it with `kubectl quorate roll --abort --force`"), annotation, err)
 }
 
 func (t *turn) valid() bool {

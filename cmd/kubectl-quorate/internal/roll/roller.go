@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -221,6 +222,6 @@ func (r *roller) stop(ctx context.Context, cause error) error {
 	if r.store(ctx, stopped.encode(), r.holds) != nil {
 		force = " --force"
 	}
-	return fmt.Errorf("%w\nthe roll has stopped; not done: %s\nrepeat the command line with --continue%s, or run `kubectl quorate roll --abort%s`",
+	return fmt.Errorf(manual.Commands("%w\nthe roll has stopped; not done: %s\nrepeat the command line with --continue%s, or run `kubectl quorate roll --abort%s`"),
 		cause, cmp.Or(strings.Join(stopped.remaining(), ", "), "releasing the lock"), force, force)
 }

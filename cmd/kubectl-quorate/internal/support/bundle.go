@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/pkg/bundle"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/policy"
@@ -78,7 +79,7 @@ func writeBundle(c *cobra.Command, env *cli.Env, path string) error {
 	b.decisions(c.Context(), clusters)
 	b.logs(c.Context())
 	if path == "-" {
-		return bundle.Write(cli.Unfiltered(c.OutOrStdout()), name, b.files, now)
+		return bundle.Write(printable.Unfiltered(c.OutOrStdout()), name, b.files, now)
 	}
 	env.DelayExit()
 	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)

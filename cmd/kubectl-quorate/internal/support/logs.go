@@ -23,8 +23,9 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/output"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/printable"
-	"github.com/quorate/quorate/internal/remedy"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
@@ -46,10 +47,9 @@ type logsOptions struct {
 func logsCommand(env *cli.Env) *cobra.Command {
 	o := &logsOptions{Env: env}
 	c := &cobra.Command{
-		Use:         "logs [GROUP | res/NAME | NODE]",
-		Annotations: map[string]string{cli.PrintsData: "true"},
-		GroupID:     cli.GroupInspect,
-		Short:       "Show the output of a group or resource, or the logs of managers and agents",
+		Use:     "logs [GROUP | res/NAME | NODE]",
+		GroupID: cli.GroupInspect,
+		Short:   "Show the output of a group or resource, or the logs of managers and agents",
 		Long: `With a group or a resource, shows the last output of its processes on the nodes that run it, standbys
 included. After a failover, --node shows the output on the former owner. The agents return at most
 128 KiB for each resource, through the API server. This needs the verbs create, get and delete on
@@ -92,7 +92,7 @@ func (o *logsOptions) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	if len(args) == 0 && o.node != "" {
-		return errNodeFlag
+		return errors.New(manual.Commands(misplacedNode))
 	}
 	if len(args) == 0 {
 		return withHostHint(o.managers(c, api, own), "if the manager runs as a service, run on its host: journalctl -u quorate-manager")
@@ -108,12 +108,12 @@ func (o *logsOptions) run(c *cobra.Command, args []string) error {
 	case w != nil:
 		return o.showWorkload(c, api, w)
 	case o.node != "":
-		return errNodeFlag
+		return errors.New(manual.Commands(misplacedNode))
 	}
 	return withHostHint(o.agent(ctx, out, api, own, ref.Name), "if the agent runs as a service, run on "+ref.Name+": journalctl -u quorate-agent")
 }
 
-var errNodeFlag = errors.New("--node needs a group or a resource; for an agent's log, run kubectl quorate logs NODE")
+const misplacedNode = "--node needs a group or a resource; for an agent's log, run kubectl quorate logs NODE"
 
 // resolve returns the group or resource that an argument names, or nil for a node.
 func (o *logsOptions) resolve(ctx context.Context, api client.Reader, ref cli.Ref) (*workload, error) {
@@ -156,7 +156,7 @@ func (o *logsOptions) managers(c *cobra.Command, api client.Client, own *podClie
 	if len(managers) == 0 {
 		if w := o.controlPlane(ctx, api); w != nil {
 			if o.follow || o.since > 0 {
-				return errors.New("--follow and --since do not apply to a standalone cluster's manager; on the API's host, run: tail -f " + remedy.ControlPlaneLog)
+				return errors.New("--follow and --since do not apply to a standalone cluster's manager; on the API's host, run: tail -f " + problem.ControlPlaneLog)
 			}
 			return o.showWorkload(c, api, w)
 		}
@@ -275,7 +275,7 @@ func hostCommand(r *v1alpha1.Resource, nodes []string) string {
 		name := r.Namespace + "." + cmp.Or(r.Status.GroupName, r.Spec.GroupName) + "." + strings.ToLower(string(r.Spec.FileShare.Protocol))
 		fmt.Fprintf(&b, "To read the log of its server, run on %s: tail -n 100 %s/shares/%s.log\n", where, agentRunDir, name)
 	default:
-		fmt.Fprintf(&b, "The resource has no processes of its own (%s). To read its agent's log: kubectl quorate logs %s\n", r.Spec.Type, nodes[0])
+		fmt.Fprintf(&b, manual.Commands("The resource has no processes of its own (%s). To read its agent's log: kubectl quorate logs %s\n"), r.Spec.Type, nodes[0])
 	}
 	return b.String()
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/output"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -127,7 +128,7 @@ func (o *logsOptions) showWorkload(c *cobra.Command, api client.Client, w *workl
 	output.Fetch(c.Context(), api, sections, lines)
 	shown := output.WithOutput(sections)
 	if len(shown) == 0 {
-		_, err := fmt.Fprintf(c.OutOrStdout(), "%s%s has no processes of its own. To read its agent's log: kubectl quorate logs %s\n",
+		_, err := fmt.Fprintf(c.OutOrStdout(), manual.Commands("%s%s has no processes of its own. To read its agent's log: kubectl quorate logs %s\n"),
 			statesOf(w.resources), w.name, sections[0].Node)
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/apiservers"
 	"github.com/quorate/quorate/pkg/kube"
@@ -139,7 +140,7 @@ func (c *Connection) Run(ctx context.Context) {
 				c.recordFault(err, time.Now())
 			}
 			if failures == probeFailures {
-				c.cfg.Log.Info("The API server is unreachable; resources keep running", "reason", err.Error())
+				logging.Warn(c.cfg.Log, "The API server is unreachable; resources keep running", "reason", err.Error())
 				c.reached.Store(false)
 				c.cfg.Observer.ReachabilityChanged(ctx, false)
 			}

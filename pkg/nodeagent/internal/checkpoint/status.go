@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
@@ -145,7 +146,7 @@ func (w *worker) pendingMessage() string {
 			"TCP is allowed on the Cluster's heartbeat.port"
 	}
 	if w.machine.AwaitsWitness() {
-		return "the latest save is not stored on the witness: check the witness with kubectl quorate quorum show"
+		return manual.Commands("the latest save is not stored on the witness: check the witness with kubectl quorate quorum show")
 	}
 	if w.watch.dirty {
 		return "a file changes whenever it is read: keep it on a disk of the group"

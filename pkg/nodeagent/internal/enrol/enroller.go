@@ -12,6 +12,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -162,7 +163,7 @@ func (e *Enroller) sync(ctx context.Context, w *apicache.Reader) bool {
 	}
 	e.cfg.Problems.SetOne(v1alpha1.ProblemWrongCluster, "", "")
 	if !w.Describes(known) {
-		e.logWaiting(fmt.Sprintf("Cluster %s does not have this cluster's id %s; groups keep running (see kubectl quorate recover)", cluster.Name, known.ClusterID))
+		e.logWaiting(fmt.Sprintf(manual.Commands("Cluster %s does not have this cluster's id %s; groups keep running (see kubectl quorate recover)"), cluster.Name, known.ClusterID))
 		e.syncAgainIn(time.Second)
 		return false
 	}
@@ -274,7 +275,8 @@ func (e *Enroller) refreshKeys(ctx context.Context, w *apicache.Reader, cluster 
 			e.keys = before.Keys
 		}
 		if e.keys == nil || !apicache.IsOutage(err) {
-			e.cfg.Problems.SetOne(v1alpha1.ProblemNoKey, ref.Namespace+"/"+ref.Name, err.Error())
+			p := apicache.SecretProblem(v1alpha1.ProblemNoKey, ref.Namespace+"/"+ref.Name, err)
+			e.cfg.Problems.Set(p.Reason, []v1alpha1.AgentProblem{p})
 		}
 		return
 	}

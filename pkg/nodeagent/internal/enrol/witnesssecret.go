@@ -64,7 +64,8 @@ func (e *Enroller) refreshWitnessSecret(ctx context.Context, w *apicache.Reader,
 	if now >= s.due {
 		if content, err := entry.read(ctx, w); err != nil {
 			if hasCopy := s.content != nil || stored != nil; !hasCopy || !apicache.IsOutage(err) {
-				e.cfg.Problems.SetOne(state.ProblemKubeconfig, entry.Namespace+"/"+entry.Name, err.Error())
+				p := apicache.SecretProblem(state.ProblemKubeconfig, entry.Namespace+"/"+entry.Name, err)
+				e.cfg.Problems.Set(p.Reason, []v1alpha1.AgentProblem{p})
 			}
 			s.due = now + keyRetry
 		} else {

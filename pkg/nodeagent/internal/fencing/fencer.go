@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/pkg/fenceplan"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -75,6 +76,8 @@ type Fencer struct {
 	verdicts []fenceplan.Verdict
 	// claims are the orders that wait for the journal, by node (J16).
 	claims map[string]v1alpha1.AgentFencing
+	// devices are the results of WatchDevices, by level.
+	devices map[string]deviceCheck
 }
 
 // New returns a fencer. Call Load next.
@@ -186,12 +189,12 @@ func (f *Fencer) begin(ctx context.Context, order fenceplan.Order) {
 	f.mu.Lock()
 	var levels []powerfence.Level
 	for _, l := range f.usable[order.Node] {
-		if slices.Contains(order.Levels, l.Number) {
+		if slices.Contains(order.Levels, l.Number) && !f.wrongPlug(order.Node, l) {
 			levels = append(levels, l)
 		}
 	}
 	f.mu.Unlock()
-	f.cfg.Log.Info("Powering off a node", "node", order.Node, "generation", order.Target.Generation, "levels", order.Levels, "reason", order.Reason)
+	logging.Warn(f.cfg.Log, "Powering off a node", "node", order.Node, "generation", order.Target.Generation, "levels", order.Levels, "reason", order.Reason)
 	f.record(order, func(r *v1alpha1.AgentFencing) {
 		r.State, r.Level, r.Driver, r.Message = v1alpha1.FencingRunning, 0, "", order.Reason
 		r.Attempts = appendTime(r.Attempts, *r.Time)

@@ -5,11 +5,10 @@ import (
 	"hash/crc32"
 	"maps"
 	"reflect"
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/kube"
 )
 
@@ -55,7 +54,7 @@ func problemDigest(agent *v1alpha1.AgentStatus) (digest int64) {
 		return 0
 	}
 	for _, p := range agent.Problems {
-		if p.Reason == v1alpha1.ProblemMissingImage || slices.Contains(typespec.CannotRunReasons, p.Reason) {
+		if p.Reason == v1alpha1.ProblemMissingImage || problem.PreventsRunning(p.Reason) {
 			digest += int64(crc32.ChecksumIEEE([]byte(p.Reason + p.Object)))
 		}
 	}

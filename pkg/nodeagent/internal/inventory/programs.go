@@ -5,10 +5,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
@@ -18,7 +18,7 @@ import (
 
 // attribute makes sure that placement can tell which resource a problem of its host check keeps from running.
 func attribute(p v1alpha1.AgentProblem, r *v1alpha1.Resource) v1alpha1.AgentProblem {
-	if slices.Contains(typespec.CannotRunReasons, p.Reason) && !typespec.Prevents(&p, r) {
+	if problem.PreventsRunning(p.Reason) && !typespec.Prevents(&p, r) {
 		p.Object = typespec.ProblemObject(r)
 	}
 	return p

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/heartbeat"
@@ -78,6 +79,8 @@ type Scanner struct {
 	images     []v1alpha1.AgentImage
 	// named are the images of all containers of the cluster at the last look.
 	named map[string]bool
+	// unfinished counts the intervals since the last complete scan.
+	unfinished int
 }
 
 // New returns a scanner with an empty inventory.
@@ -128,9 +131,26 @@ func (s *Scanner) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
+			s.reportOverdue()
 		case <-s.wake:
 		}
 	}
+}
+
+// reportOverdue keeps the results of an old scan from passing for current.
+func (s *Scanner) reportOverdue() {
+	const limit = int(2 * time.Minute / scanInterval)
+	if s.cfg.Objects() == nil {
+		return
+	}
+	s.mu.Lock()
+	s.unfinished++
+	message := ""
+	if s.unfinished > limit {
+		message = "the check of this host's disks, images and programs does not finish"
+	}
+	s.mu.Unlock()
+	s.cfg.Problems.SetOne(problem.ChecksOverdue, "", message)
 }
 
 // scanInterfaces finds the interface of each network on which this node has an address.
@@ -249,7 +269,8 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 	images, before := found.images.list(), s.imagesBefore(w)
 	dated(images, before, time.Now())
 	s.mu.Lock()
-	same := equality.Semantic.DeepEqual(s.disks, disks) && reflect.DeepEqual(s.images, images)
+	s.unfinished = 0
+	same := s.named != nil && equality.Semantic.DeepEqual(s.disks, disks) && reflect.DeepEqual(s.images, images)
 	s.disks, s.images, s.named = disks, images, named
 	s.mu.Unlock()
 	if !same {
@@ -315,7 +336,9 @@ func (s *Scanner) checkResource(ctx context.Context, r *v1alpha1.Resource, found
 	if device != "" {
 		if s.outages.hides(r, disk.Visible, time.Now()) {
 			disk.Visible, disk.Message = false, "the disk answers again after an outage; waiting for its owner to recover first"
-			found.problems = append(found.problems, v1alpha1.AgentProblem{Reason: v1alpha1.ProblemMissingDevice, Object: device, Message: disk.Message})
+			found.problems = append(found.problems, v1alpha1.AgentProblem{
+				Reason: v1alpha1.ProblemMissingDevice, Cause: problem.Recovering, Object: device, Message: disk.Message,
+			})
 		}
 		found.disks[device] = s.describe(ctx, r, disk)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
@@ -304,20 +305,21 @@ func (l *Loop) events(events []membership.Event) {
 			for _, lost := range e.Lost {
 				l.detect = max(l.detect, lost.Silent)
 			}
-			l.cfg.Log.Info("View installed", "view", e.View.ID.String(), "members", e.View.Members, "lost", e.Lost, "joined", e.Joined)
+			l.cfg.Log.Info("View installed", "view", e.View.ID.String(), "members", e.View.Members, "lost", e.Lost, "joined", e.Joined,
+				logging.WarningKey, len(e.Lost) > 0)
 		case membership.QuorumGained:
 			l.cfg.Log.Info("Quorum gained", "view", e.View.ID.String())
 		case membership.Suspended:
-			l.cfg.Log.Info("Quorum lost during the challenge for the witness; dropping the traffic of virtual IPs and delaying the stop",
+			logging.Warn(l.cfg.Log, "Quorum lost during the challenge for the witness; dropping the traffic of virtual IPs and delaying the stop",
 				"view", e.View.ID.String(), "until", (e.Until - e.At).String())
 		case membership.BlackoutBegan:
-			l.cfg.Log.Info("Quorum lost; dropping the traffic of virtual IPs and freezing or stopping all groups",
+			logging.Warn(l.cfg.Log, "Quorum lost; dropping the traffic of virtual IPs and freezing or stopping all groups",
 				"view", e.View.ID.String(), "timeout", (e.Until - e.At).String())
 		case membership.BlackoutEnded:
 			l.cfg.Log.Info("Quorum returned before any node took over; resuming all groups", "after", e.Lasted.String())
 		case membership.QuorumLost:
 			l.cfg.Lease.setStopping()
-			l.cfg.Log.Info("Quorum lost; stopping all resources on this node", "burntGeneration", e.Burnt, "generation", e.Generation)
+			logging.Warn(l.cfg.Log, "Quorum lost; stopping all resources on this node", "burntGeneration", e.Burnt, "generation", e.Generation)
 		case membership.RecordCommitted:
 			l.cfg.Log.Info("Vote record committed", "record", e.Record.String())
 		case membership.Left:
@@ -372,7 +374,7 @@ func (l *Loop) publish() {
 	}
 	l.shown, l.news = l.cfg.Now(), false
 	if before := l.current.Swap(s); s.Excluded && !before.Excluded {
-		l.cfg.Log.Info("This node blocked the other members and has left the cluster; check its state disk, TCP connections and API access")
+		logging.Warn(l.cfg.Log, "This node blocked the other members and has left the cluster; check its state disk, TCP connections and API access")
 	}
 	if k := keyOf(s); !k.equal(l.lastKey) {
 		l.lastKey = k

@@ -39,6 +39,8 @@ type Observation struct {
 	StorageTest   *v1alpha1.AgentStorageTest
 	Forcing       *v1alpha1.AgentForcing
 	Shutdown      *v1alpha1.AgentShutdown
+	Fingerprints  *v1alpha1.AgentFingerprints
+	AlertTest     []v1alpha1.AgentAlertTest
 	// APIError is this agent's own; PeerAPIErrors are those that other members have sent.
 	APIError      state.APIError
 	PeerAPIErrors map[model.NodeID]state.APIError
@@ -60,6 +62,7 @@ func AgentStatus(o *Observation) *v1alpha1.AgentStatus {
 		Generation: int64(s.Self.Generation), Incarnation: int64(s.Incarnation),
 		Peers: peersOf(s), Interfaces: o.Interfaces, Images: o.Images, UnusedDisks: o.Unused, Problems: o.Problems, View: viewOf(o),
 		CanFence: o.CanFence, Fencings: o.Fencings, Confirmations: o.Confirmations, Clearings: o.Clearings, Forcing: o.Forcing, Shutdown: o.Shutdown,
+		Fingerprints: o.Fingerprints, AlertTest: o.AlertTest,
 	}
 	if s.Settings != nil {
 		out.ClusterID, out.NodeID = s.Settings.ClusterID, int32(s.Settings.Self)

@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
@@ -217,7 +218,7 @@ func (c *Cache) refresh(ctx context.Context, w *apicache.Reader) bool {
 	}
 	c.cfg.Problems.Set("secrets", problems)
 	c.mu.Lock()
-	c.known, c.current = next, current
+	c.known, c.current = maps.Clone(next), current
 	c.mu.Unlock()
 	if !reflect.DeepEqual(c.kept, next) { // a start may have read one that was not known yet
 		if err := state.WriteDurable(c.cfg.Path, next); err != nil {
@@ -243,6 +244,8 @@ type secretRef struct {
 	fences bool
 	// smbUsers is true for the users of an SMB share.
 	smbUsers bool
+	// notifies is true for the URLs and passwords of receivers.
+	notifies bool
 }
 
 func (r *secretRef) check(data map[string][]byte) error {
@@ -275,12 +278,17 @@ func (r *secretRef) check(data map[string][]byte) error {
 }
 
 func (r *secretRef) problem(err error) v1alpha1.AgentProblem {
-	p := v1alpha1.AgentProblem{Reason: v1alpha1.ProblemSecret, Object: r.key.String(), Message: "this node cannot set variables from the Secret: " + err.Error()}
+	p := apicache.SecretProblem(v1alpha1.ProblemSecret, r.key.String(), err)
+	p.Message = "this node cannot set variables from the Secret: " + err.Error()
 	if r.pulls {
 		p.Message = "this node cannot use the Secret to pull images: " + err.Error()
 	}
 	if r.smbUsers {
 		p.Message = "this node cannot read the users of an SMB share from the Secret: " + err.Error()
+	}
+	if r.notifies {
+		p.Reason = problem.ReceiverFailing
+		p.Message = "this node cannot refresh the credentials of the receivers: " + err.Error()
 	}
 	if r.fences {
 		p.Reason, p.Message = v1alpha1.ProblemFencing, "this node cannot refresh the credentials of a fence device: "+err.Error()
@@ -318,6 +326,9 @@ func secretRefs(w *apicache.Reader, cluster string, self *state.Settings) ([]*se
 	}
 	for _, ref := range fencing {
 		at(ref.Namespace, ref.Name).fences = true
+	}
+	for _, ref := range alertSecrets(w, cluster) {
+		at(ref.Namespace, ref.Name).notifies = true
 	}
 	owners := state.PossibleOwners(resources)
 	for _, r := range resources {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/internal/problem"
 )
 
 // Reasons of problems that several components report, or that the API has no constant for.
@@ -80,7 +81,27 @@ func (p *Problems) List() []v1alpha1.AgentProblem {
 	list := slices.SortedFunc(maps.Values(byKey), func(a, b v1alpha1.AgentProblem) int {
 		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Object, b.Object))
 	})
-	return list[:min(len(list), maxProblems)]
+	return withinLimit(list)
+}
+
+// withinLimit shortens a list that is sorted by reason. It keeps one problem of each reason, then those that affect
+// placement, so that many warnings of one kind hide nothing else.
+func withinLimit(list []v1alpha1.AgentProblem) []v1alpha1.AgentProblem {
+	if len(list) <= maxProblems {
+		return list
+	}
+	var first, placing, rest []v1alpha1.AgentProblem
+	for i, p := range list {
+		switch {
+		case i == 0 || list[i-1].Reason != p.Reason:
+			first = append(first, p)
+		case !problem.Of(p).KeepsReady || problem.Of(p).Placement == problem.Avoided:
+			placing = append(placing, p)
+		default:
+			rest = append(rest, p)
+		}
+	}
+	return slices.Concat(first, placing, rest)[:maxProblems]
 }
 
 // Truncate makes a text one printable line of at most limit bytes, without splitting a character.

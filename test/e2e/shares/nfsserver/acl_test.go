@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/typespec/nfsconf"
 )
 
 func allowACLs(s *v1alpha1.FileShare) { s.NFS.AllowUnenforcedACLs = true }
@@ -25,7 +24,7 @@ func TestPOSIXACLs(t *testing.T) {
 		must(t, errors.Join(shares.Maintain(ctx, served), shares.Online(ctx, g.share("new"))))
 		return
 	}
-	wantError(t, shares.Maintain(ctx, served), nfsconf.ACLWarning)
+	wantError(t, shares.Maintain(ctx, served), "POSIX ACLs are not enforced")
 	for range 2 { // a refused share stays new
 		g.refused(g.share("new"), g.mount+"/new/deep/f")
 	}
@@ -33,7 +32,7 @@ func TestPOSIXACLs(t *testing.T) {
 	g.shell("setfacl -Rb served new")
 	must(t, errors.Join(shares.Maintain(ctx, served), shares.Online(ctx, g.share("new"))))
 	g.shell("setfacl -m u:1000:- new/deep/f")
-	wantError(t, shares.Maintain(ctx, g.share("new")), nfsconf.ACLWarning)
+	wantError(t, shares.Maintain(ctx, g.share("new")), "POSIX ACLs are not enforced")
 
 	g.shell("mkdir large; cd large; seq 2500 | xargs touch")
 	large, searches := g.share("large"), 0

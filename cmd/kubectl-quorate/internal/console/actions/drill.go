@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/console/web"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/drill"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -81,7 +82,7 @@ func (a *Actions) drill(r *web.Request) (*web.Page, error) {
 
 func (a *Actions) planDrill(r *web.Request, c cluster, g *v1alpha1.ResourceGroup, d *rehearsal) {
 	p := d.Preview
-	p.Command = fmt.Sprintf("kubectl quorate drill %s -n %s", g.Name, g.Namespace)
+	p.Command = fmt.Sprintf(manual.Commands("kubectl quorate drill %s -n %s"), g.Name, g.Namespace)
 	if running, _ := a.activities.snapshot(func(t *activity) bool { return t.Running() && t.Title == d.Title() && t.Subject == d.Object }); len(running) > 0 {
 		p.Err = errors.New("a drill of this group is already running; see Activity")
 		return

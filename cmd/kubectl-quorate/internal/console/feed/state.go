@@ -10,7 +10,6 @@ import (
 	eventsv1 "k8s.io/api/events/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -69,23 +68,14 @@ func (l *Lazy[T]) Get(compute func() T) T {
 func (s *State) Overview() *overview.Overview {
 	return s.overview.Get(func() *overview.Overview {
 		o := overview.Of(s.Objects, overview.Options{Now: time.Now(), Silence: s.Silence})
-		o.Findings = s.respell(append(o.Findings, s.Orphans...))
+		o.AddTakeovers(s.Objects, time.Now())
+		o.Findings = append(o.Findings, s.Orphans...)
 		return o
 	})
 }
 
 // Stale returns the reasons why the statuses cannot be trusted.
-func (s *State) Stale() []overview.Finding { return s.respell(overview.Stale(s.Objects, s.Silence)) }
-
-// respell makes the next steps name the command that a standalone cluster has.
-func (s *State) respell(list []overview.Finding) []overview.Finding {
-	if s.Objects.Standalone() {
-		for i := range list {
-			list[i].Next = cli.StandaloneSpelling(list[i].Next)
-		}
-	}
-	return list
-}
+func (s *State) Stale() []overview.Finding { return overview.Stale(s.Objects, s.Silence) }
 
 // ResourcesOf returns the resources of a group, sorted by name. A resource whose move to another group is not in effect yet
 // counts for its old group.

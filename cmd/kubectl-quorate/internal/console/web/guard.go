@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+
+	"github.com/quorate/quorate/internal/manual"
 )
 
 const (
@@ -89,7 +91,8 @@ func (s *Server) checkSession(r *http.Request) *Error {
 			return nil
 		}
 	}
-	return Refuse(http.StatusForbidden, "Open the full address that `kubectl quorate ui` printed. Its token changes with every start.")
+	return Refuse(http.StatusForbidden, "%s",
+		manual.Commands("Open the full address that `kubectl quorate ui` printed. Its token changes with every start."))
 }
 
 func (s *Server) checkForm(w http.ResponseWriter, r *http.Request) *Error {

@@ -1,53 +1,37 @@
 package web
 
 import (
+	"cmp"
 	"net/url"
-	"regexp"
-	"strings"
+	"slices"
+
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/pkg/overview"
 )
 
-var (
-	// bareCommand matches a command without backquotes, up to the punctuation or the word that continues the sentence.
-	bareCommand = regexp.MustCompile(`(^|: |; |run |with |then )((?:kubectl|quorate|quorate-agent|systemctl|etcdctl) [^;,(` + "`" +
-		`]*?)($|[;,]| \(| on | for | lists )`)
-	// objectCommand captures the verb, the kind, the name and the namespace in a command about a group or a resource.
-	objectCommand = regexp.MustCompile(`(?:quorate|kubectl) (logs|online|move|events|explain|tree|describe|promote|reinitialize|nlb resume) ` +
-		`(?:(rg|res)[/ ])?([-a-z0-9.]+)[^;,]*? -n ([-a-z0-9]+)`)
-)
+// stepText returns a finding's advice with its commands in backquotes.
+func stepText(s overview.Step) string { return problem.Step(s).Markdown() }
 
-// quoteCommands puts backquotes around the commands in a finding's next step, which is written for a terminal.
-func quoteCommands(next string) string { return bareCommand.ReplaceAllString(next, "$1`$2`$3") }
-
-// stepButtons returns a button for each command in a next step that has a page in the console.
-func stepButtons(next string) Toolbar {
+// stepButtons returns a button for each command of the advice that has a page in the console.
+func stepButtons(s overview.Step) Toolbar {
+	group := GroupPath(s.Namespace, s.Group)
+	resource := ResourcePath(s.Namespace, s.Resource)
+	buttons := map[string]Button{
+		"{logs}":             {Label: "Logs", Href: "/logs" + resource},
+		"{online}":           {Label: "Bring online", Href: "/actions/online" + group},
+		"{onlineResource}":   {Label: "Bring online", Href: "/actions/online" + resource},
+		"{move}":             {Label: "Move", Href: "/actions/move" + group},
+		"{events}":           {Label: "Events", Href: "/events?q=" + url.QueryEscape(s.Namespace+"/"+s.Group)},
+		"{describeResource}": {Label: "Details", Href: resource},
+		"{promote}":          {Label: "Instances", Href: resource},
+		"{reinitialize}":     {Label: "Instances", Href: resource},
+		"{choices}":          {Label: "Instances", Href: resource},
+		"{resume}":           {Label: "Members", Href: resource},
+		"{validate}":         {Label: "Validation", Href: "/validation"},
+	}
 	var bar Toolbar
-	for _, m := range objectCommand.FindAllStringSubmatch(next, -1) {
-		bar = append(bar, stepButton(m[1], m[2], m[3], m[4]))
+	for _, command := range problem.Step(s).Commands() {
+		bar = append(bar, cmp.Or(buttons[command], Button{Label: "Details", Href: group}))
 	}
-	if strings.Contains(next, "quorate validate") {
-		bar = append(bar, Button{Label: "Validation", Href: "/validation"})
-	}
-	return bar
-}
-
-func stepButton(verb, kind, name, namespace string) Button {
-	path := GroupPath(namespace, name)
-	if kind == "res" {
-		path = ResourcePath(namespace, name)
-	}
-	switch verb {
-	case "logs":
-		return Button{Label: "Logs", Href: "/logs" + path}
-	case "online":
-		return Button{Label: "Bring online", Href: "/actions/online" + path}
-	case "move":
-		return Button{Label: "Move", Href: "/actions/move" + path}
-	case "events":
-		return Button{Label: "Events", Href: "/events?q=" + url.QueryEscape(namespace+"/"+name)}
-	case "promote", "reinitialize":
-		return Button{Label: "Instances", Href: ResourcePath(namespace, name)}
-	case "nlb resume":
-		return Button{Label: "Members", Href: ResourcePath(namespace, name)}
-	}
-	return Button{Label: "Details", Href: path}
+	return slices.Compact(bar)
 }

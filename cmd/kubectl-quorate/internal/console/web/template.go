@@ -24,7 +24,7 @@ func parseShared() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"nodePath": NodePath, "groupPath": GroupPath, "resourcePath": ResourcePath, "objectPath": ObjectPath,
 		"tone": Tone, "join": strings.Join, "count": overview.Count, "duration": Duration, "code": codeSpans,
-		"quoteCommands": quoteCommands, "stepButtons": stepButtons,
+		"stepText": stepText, "stepButtons": stepButtons,
 		"quantity": func(q resource.Quantity) string { return q.String() },
 		"at":       func(t time.Time) *metav1.Time { return &metav1.Time{Time: t} },
 		"age":      func(at *metav1.Time) string { return overview.Age(time.Now(), at) },

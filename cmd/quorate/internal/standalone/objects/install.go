@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/config"
 	"github.com/quorate/quorate/config/crd"
 	"github.com/quorate/quorate/internal/join"
+	"github.com/quorate/quorate/internal/pki"
 )
 
 const (
@@ -30,8 +31,10 @@ const (
 	APIPort = 6443
 	// WebhookPort is the manager's TCP port.
 	WebhookPort = 9443
+	// MetricsPort is the TCP port of the manager's metrics.
+	MetricsPort = 9346
 	// User is the only user that may change the control plane's group.
-	User = "quorate:control-plane"
+	User = pki.ControlPlaneUser
 	// FieldManager owns the fields that the package defines.
 	FieldManager = "quorate-control-plane"
 )

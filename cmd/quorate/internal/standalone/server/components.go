@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -53,14 +54,14 @@ func (s *Server) apiServer() component {
 	if s.settings.Address.Addr().Is6() {
 		services = "fd00:10:96::/112"
 	}
-	return component{name: "kube-apiserver", args: append(s.pki.APIServerFlags(),
+	return component{name: "kube-apiserver", args: append(slices.Concat(s.pki.APIServerFlags(), s.auditFlags()),
 		"--etcd-servers=unix://"+filepath.Join(RunDir, etcdSocket),
 		"--etcd-healthcheck-timeout=20s", "--etcd-readycheck-timeout=20s", // a restart does not help a slow disk
 		"--secure-port="+strconv.Itoa(objects.APIPort), "--permit-address-sharing",
 		"--advertise-address="+s.settings.Address.Addr().String(),
 		"--service-cluster-ip-range="+services, "--endpoint-reconciler-type=none",
 		"--runtime-config=apps/v1=false,batch/v1=false,autoscaling/v1=false,autoscaling/v2=false",
-		"--profiling=false",
+		"--profiling=false", "--event-ttl="+eventLifetime.String(),
 	)}
 }
 
@@ -72,7 +73,7 @@ func (s *Server) controllerManager() component {
 }
 
 func (s *Server) manager() component {
-	return component{name: "quorate-manager", grace: time.Second, args: append(s.pki.ManagerFlags(),
+	return component{name: "quorate-manager", grace: time.Second, args: append(slices.Concat(s.pki.ManagerFlags(), s.metricsFlags()),
 		"--node="+s.Node, "--enrol-label=",
 		"--webhook-port="+strconv.Itoa(objects.WebhookPort), "--webhook-name=127.0.0.1",
 	)}

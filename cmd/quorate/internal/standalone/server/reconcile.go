@@ -10,7 +10,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -31,11 +31,10 @@ type reconciler struct {
 
 // client loads the kubeconfig each time, because its certificate is renewed.
 func (r *reconciler) client() (client.Client, error) {
-	cfg, err := adminConfig()
+	cfg, err := clientcmd.BuildConfigFromFlags(LocalURL, r.pki.OwnKubeconfig())
 	if err != nil {
 		return nil, err
 	}
-	cfg.Impersonate = rest.ImpersonationConfig{UserName: objects.User, Groups: []string{"system:masters"}}
 	return objects.NewClient(cfg)
 }
 

@@ -92,6 +92,7 @@ func (s *Server) run(ctx context.Context, onApplied func()) error {
 			return err
 		}
 	}
+	go s.every(ctx, pruneInterval, "delete the oldest Events", r.pruneEvents)
 	s.every(ctx, time.Second, "update the control plane's objects", r.step)
 	return context.Cause(ctx)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -154,7 +155,7 @@ func (m *Machine) succeed(r *Record) {
 		m.request.forced, m.request.restores = true, m.restoring()
 		m.takeOver(m.forcedRecord())
 	default:
-		m.refuse(unrecorded)
+		m.refuse(manual.Commands(unrecorded))
 	}
 }
 
@@ -199,7 +200,7 @@ func (m *Machine) findRecord() bool {
 		m.request.waiting = "waiting for " + strings.Join(silent, ", ") + " to answer: check the TCP connection between the agents, or power it off"
 	case len(missing) > 0:
 		m.request.waiting = fmt.Sprintf("waiting for %s, which may have newer data: bring it back to lose nothing, or accept the loss of "+
-			"any newer writes with kubectl quorate promote", strings.Join(missing, ", "))
+			manual.Commands("any newer writes with kubectl quorate promote"), strings.Join(missing, ", "))
 		if !m.store.Patient(m.now) {
 			m.doubt = doubt{view: m.cluster.View, version: m.version(), message: m.request.waiting}
 		}

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 const unrecorded = "this node has data, but the cluster has no record of a primary: choose the node with the newest data with kubectl quorate promote"
@@ -90,7 +91,7 @@ func (m *Machine) recordObstacle(creating bool) (reason, message string) {
 	case m.forced(), r == nil && (creating || s.Elected) && !m.doubted():
 		return "", ""
 	case r == nil && !creating:
-		return v1alpha1.InstanceReasonUnrecorded, unrecorded
+		return v1alpha1.InstanceReasonUnrecorded, manual.Commands(unrecorded)
 	case m.doubted():
 		return v1alpha1.InstanceReasonOutOfSync, m.doubt.message
 	case r.allows(m.self), r.Has(m.self) && m.cluster.Up(r.Primary):

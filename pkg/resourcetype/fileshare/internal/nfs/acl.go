@@ -15,7 +15,7 @@ import (
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
-	"github.com/quorate/quorate/internal/typespec/nfsconf"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/datadir"
@@ -91,8 +91,10 @@ func refuseACLs(ctx context.Context, stateDir string, share *backend.Share, prog
 	if found == "" {
 		return nil
 	}
-	return fmt.Errorf("%s by this host's NFS-Ganesha, so clients can get access that the ACL of %.300q forbids: remove the share's ACLs, "+
-		"install a build that enforces them, or set nfs.allowUnenforcedACLs", nfsconf.ACLWarning, found)
+	return problem.WithCode(problem.ACLsNotEnforced, fmt.Errorf(
+		"POSIX ACLs are not enforced by this host's NFS-Ganesha, so clients can get access that the ACL of %.300q "+
+			"forbids: remove the share's ACLs, install a build that enforces them, or set nfs.allowUnenforcedACLs",
+		found))
 }
 
 // searchACLs returns the path of the share's first file or directory with an ACL, or "".

@@ -1,0 +1,226 @@
+package problem
+
+import "github.com/quorate/quorate/internal/manual"
+
+// Cluster has the problems of a Cluster and its QuorumConfig.
+var Cluster = newTable([]Definition{{
+	Severity: Error,
+	Meaning:  "Any other reason of `Ready=False`.",
+	Risk:     "no group can start or fail over",
+	Advice:   restoreQuorum,
+}, {
+	Code: "NoQuorum", Urgency: Urgent,
+	Meaning: "The hosts have no quorum.",
+	Risk:    "hosts without quorum freeze or stop their groups",
+	Advice:  restoreQuorum,
+}, {
+	Code:    "ReporterSilent",
+	Meaning: "Quorum is lost, or no member reaches the API server.",
+	Advice:  "on a host, `quorate-agent status` shows the last API error; without quorum, " + restoreQuorum,
+}, {
+	Code:    "ClusterNotFound",
+	Meaning: "There is no such Cluster.",
+	Advice:  "apply its manifest",
+}, {
+	Code: "Unknown", Urgency: Transient,
+	Meaning:    "No manager has reconciled the cluster.",
+	Advice:     checkManagers,
+	Standalone: checkControlPlane,
+}, {
+	Code:    "RecoveryNeeded",
+	Meaning: "The API server has lost the cluster's objects.",
+	Advice: "[kubectl quorate recover --host USER@HOST] (see " + manual.URL + "how-to/recover.md); the groups " +
+		"keep running, so do not reboot the hosts",
+}, {
+	Code:    "NoQuorumConfig",
+	Meaning: "No QuorumConfig has the Cluster's name.",
+	Advice:  "apply a QuorumConfig named {cluster}",
+}, {
+	Code:    "Forming",
+	Meaning: "The cluster has not formed yet. Also `WaitingForNodes`.",
+	Advice:  "wait for the cluster to form; if it does not, run `quorate-agent status` on the hosts",
+}, {
+	Code: "Forming", Cause: "SilentAgents",
+	Advice: "start quorate-agent on {detail}",
+}, {
+	Code: "APIUnreachable", Urgency: Transient, Risk: riskControl,
+	Meaning: "The API server does not respond, so the health is unknown.",
+	Advice:  "run `quorate-agent status` on a host",
+}, {
+	Code: "ManagerSilent", Urgency: Transient, Risk: riskControl,
+	Meaning:    "No manager renews its Lease, so the health is [unknown](../concepts/stale-status.md).",
+	Advice:     checkManagers,
+	Standalone: checkControlPlane,
+}, {
+	Code: "ManagerSilent", Cause: "Autonomy",
+	Advice:     findGroups + checkManagers,
+	Standalone: findGroups + checkControlPlane,
+}, {
+	Code: "LeaseForbidden", Severity: Notice, Unverified: true,
+	Meaning: "You may not read the manager's Lease, so the status may be stale.",
+	Risk:    "a failure may not show",
+	Advice:  "ask for permission to get leases in namespace quorate-system",
+}, {
+	Code: "NetworkDegraded", Severity: Warning, Risk: riskLink,
+	Meaning: "A network is Partitioned or Down.",
+	Advice:  "check the cables and switches between these nodes: [kubectl describe qcl {cluster}]",
+}, {
+	Code: "NotEnrolled", Severity: Warning, Risk: riskMember,
+	Meaning: "A labelled Kubernetes node could not be enrolled.",
+	Advice:  "run [kubectl describe node NAME] for each listed node",
+}, {
+	Code: "AccessNotOnline", Severity: Warning, Urgency: Transient,
+	Meaning: "The virtual IP or DNS name in `spec.access` has a problem.",
+	Risk:    "the cluster is unreachable at its own address",
+	Advice:  "[kubectl describe qcl {cluster}]",
+}, {
+	Code: "Maintenance", Severity: Notice, Urgency: Planned,
+	Meaning: "The cluster is in maintenance.",
+	Advice:  endMaintenance,
+}, {
+	Code: "MixedVersions", Severity: Notice,
+	Meaning: "The components' versions differ.",
+	Risk:    "new features are not available yet",
+	Advice:  finishUpgrade,
+}, {
+	Code: "IncompatibleVersions", Severity: Warning,
+	Meaning: "A component does not support the cluster's functional level.",
+	Risk:    "no group can fail over to a host with that version",
+	Advice:  finishUpgrade,
+}, {
+	Code: "RollUnfinished", Severity: Notice, Urgency: Planned,
+	Meaning: "A [roll](../how-to/patch-hosts.md) is running or was interrupted.",
+	Risk:    "no group can fail over to the drained host",
+	Advice:  "if it was interrupted, repeat it with --continue, or run: [kubectl quorate roll --abort]",
+}, {
+	Code: "Invalid", Severity: Warning, Risk: riskQuorum,
+	Meaning: "The QuorumConfig is [refused](#refused-specs).",
+	Advice:  "correct its manifest",
+}, {
+	Code: "WitnessFailed", Severity: Warning, Risk: riskQuorum,
+	Meaning: "No node holds the witness.",
+	Advice:  "[kubectl describe qq {cluster}]",
+}, {
+	Code: "QuorumForced", Severity: Warning,
+	Meaning: "An operator forced quorum.",
+	Risk:    "split brain, if the excluded hosts run",
+	Advice:  "bring back a majority of the nodes; forced quorum then ends automatically",
+}, {
+	Code: "NoMargin", Severity: Notice, Risk: riskQuorum,
+	Meaning:    "One more failure may cause loss of quorum.",
+	Advice:     "add a node" + orWitness,
+	Standalone: "add a node" + orArbiter,
+}, {
+	Code: "NoMargin", Cause: "Witness",
+	Advice: "add a node, or repair the witness",
+}, {
+	Code: "NoMargin", Cause: "NodeDown",
+	Advice:     bringBack + orWitness,
+	Standalone: bringBack + orArbiter,
+}, {
+	Code: "NoMargin", Cause: "NodeDownWitness",
+	Advice: bringBack + ", or repair the witness",
+}, {
+	Code: "NoMargin", Cause: "StateNotWritable",
+	Advice: "repair the disk of each node that reports StateNotWritable, and bring back any node that is down",
+}})
+
+// Node has the problems that the manager finds with a Node.
+var Node = newTable([]Definition{{
+	Severity: Warning, Risk: riskNoGroups,
+	Meaning: "Any other reason of `Ready=False`.",
+	Advice:  ReadAgentLog,
+}, {
+	Code: "Unknown", Urgency: Transient,
+	Meaning:    "No manager has reconciled the node.",
+	Advice:     checkManagers,
+	Standalone: checkControlPlane,
+}, {
+	Code: "NodeDown", Urgency: Urgent,
+	Meaning:    "The node is not in the quorate view.",
+	Risk:       "the cluster has less redundancy, and the next failure may stop groups",
+	Advice:     checkPower + checkAgent + orPod,
+	Standalone: checkPower + checkAgent,
+}, {
+	Code: "NodeDown", Cause: "Excluded",
+	Advice: "repair the problems that the node reports; it then rejoins by itself",
+}, {
+	Code: "NodeDown", Cause: "Shutdown", Urgency: Planned,
+	Meaning: "The node shut down as planned.",
+	Advice: "the node shut down as planned: wait for its reboot, power it on, or on the host: [systemctl start " +
+		"quorate-agent]",
+}, {
+	Code: "Joining", Urgency: Transient,
+	Meaning:    "The node has never been in a view.",
+	Advice:     checkAgent + orPod,
+	Standalone: checkAgent,
+}, {
+	Code:    "NotValidated",
+	Meaning: "`spec.requireValidation` keeps the node out.",
+	Advice:  "fix the checks that fail on the node: {validate}",
+}, {
+	Code:    "NodeIncompatible",
+	Meaning: "The agent does not support the cluster's functional level.",
+	Advice:  "install the version that the other nodes run; [kubectl quorate version] lists them",
+}, {
+	Code:    "NodeIDsExhausted",
+	Meaning: "The cluster has used all node ids.",
+	Advice:  "add the host to another Cluster",
+}, {
+	Code:    "UngracefulExits",
+	Meaning: "The node is quarantined.",
+	Advice: "find out why the node kept failing, then run: [kubectl annotate nodes.quorate.io {node} " +
+		"quorate.io/clear-quarantine=yes]",
+}, {
+	Code: "NoAPI", Urgency: Transient,
+	Meaning: "The agent cannot use the API server, and no peer has relayed [why](#api-errors).",
+	Advice:  "run `quorate-agent status` on the host: it shows the last API error and its cure",
+}, {
+	Code: "NotChecked", Severity: Notice, Unverified: true, Urgency: Transient,
+	Meaning: "The agent has not yet checked the host against the resources.",
+	Risk:    "problems of this host do not show",
+	Advice:  "wait a few seconds; if this lasts, " + ReadAgentLog,
+}, {
+	Code: "Maintenance", Severity: Notice, Urgency: Planned,
+	Meaning: "The node is in maintenance.",
+	Risk:    "the node's groups do not fail over",
+	Advice:  endMaintenance,
+}, {
+	Code: "DeletionPending", Urgency: Transient,
+	Meaning: "A deleted Node still has groups or a vote, or a group waits for its fencing.",
+	Advice:  "check that its agent reaches the API server, and that other nodes can take its groups and its vote",
+}, {
+	Code: "DeletionPending", Cause: "Down",
+	Advice: "check that the other nodes have quorum; if a group waits for fencing, power the host off and " +
+		"confirm that",
+}, {
+	Code:    "PowerFenced",
+	Meaning: "Only in notifications: another node has powered the host off.",
+	Risk:    "the host may fail again",
+	Advice:  "find out why the host failed before you rely on it again",
+}})
+
+// API has the reasons why an agent cannot use the API server.
+var API = newTable([]Definition{{
+	Severity: Warning, Urgency: Transient, Risk: riskNoGroups,
+	Meaning: "`NoAPI`: any other cause.",
+	Advice:  "check that the API server is running, and the network between it and the host",
+	Standalone: "the hosts start the API when they have quorum and a host with its data is up; if it stays down, " +
+		"check the network, read " + ControlPlaneLog + " on that host, and see `quorate control-plane start " +
+		"--help`",
+}, {
+	Code:       "CredentialsRejected",
+	Meaning:    "The API server rejects the agent's certificate or token.",
+	Advice:     "give the agent a new certificate or token, and restart it; its groups keep running",
+	Standalone: renewCertificates,
+}, {
+	Code:    "ServerNotTrusted",
+	Meaning: "The agent cannot verify the API server's certificate.",
+	Advice:  "check the API server's certificate, the CA in the agent's kubeconfig and the host's clock",
+}, {
+	Code: "EtcdFull", Risk: riskControl,
+	Meaning: "etcd has exceeded its quota, and refuses writes. The agents treat this as an [API " +
+		"outage](../concepts/control-plane-outages.md), and the health is unknown.",
+	Advice:     "compact and defragment etcd, or raise its --quota-backend-bytes, then run: [etcdctl alarm disarm]",
+	Standalone: "wait until the control plane has compacted etcd, then delete the objects that you do not need",
+}})

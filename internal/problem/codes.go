@@ -1,0 +1,27 @@
+package problem
+
+// Codes of host problems for which the API has no constant.
+const (
+	ACLsNotEnforced = "ACLsNotEnforced"
+	ChecksOverdue   = "ChecksOverdue"
+	HostDiffers     = "HostDiffers"
+	NextStartFails  = "NextStartFails"
+	NotCompared     = "NotCompared"
+	PortUnreachable = "PortUnreachable"
+	ReceiverFailing = "ReceiverFailing"
+	ResizeFailed    = "ResizeFailed"
+	ResourceWarning = "ResourceWarning"
+)
+
+// Causes that agents report.
+const (
+	// APIUnanswered says that a Secret could not be read because of the API server.
+	APIUnanswered = "APIUnanswered"
+	// Recovering says that a disk answers again.
+	Recovering = "Recovering"
+	// NoStatus and ReportsOff are the results of asking a fence device about a host that is up.
+	NoStatus   = "NoStatus"
+	ReportsOff = "ReportsOff"
+	// Redirected says that another machine or a container answers for a served port.
+	Redirected = "Redirected"
+)

@@ -1,0 +1,159 @@
+package problem
+
+// resourceProblems are the part of the Host table that concerns single resources.
+var resourceProblems = []Definition{{
+	Code: "MissingTool", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "A program or unit that a resource needs is not installed.",
+	Advice:  "install it on the host" + orExclude,
+}, {
+	Code: "MissingTool", Cause: "ControlPlane",
+	Advice: "install it on the host",
+}, {
+	Code: "MissingDevice", Placement: LacksData, Check: OwnCheck, Risk: riskNoTakeover,
+	Meaning: "A device or file that a resource needs is missing.",
+	Advice:  "check the storage and the host's paths to it" + orExclude,
+}, {
+	Code: "MissingDevice", Cause: "ControlPlane",
+	Advice: "check the storage and the host's paths to it",
+}, {
+	Code: "MissingDevice", Cause: Recovering, Urgency: Transient,
+	Advice: "wait: this warning clears by itself",
+}, {
+	Code: "MissingImage", Placement: LacksData, Check: SoftwareCheck, Urgency: Transient, Risk: riskNoTakeover,
+	Meaning: "A container image is not on the host. See `status.agent.images`.",
+	Advice:  "pull or import the image on the host" + orExclude,
+}, {
+	Code: "ContainerdNotUsable", Placement: CannotRun, Check: SoftwareCheck,
+	Meaning: "containerd does not respond. Running containers continue.",
+	Risk:    "no container starts on this host",
+	Advice:  "run [systemctl status containerd] on the host",
+}, {
+	Code: "PortInUse", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "A server of the host listens on the NFS or SMB port on all addresses.",
+	Advice:  "disable that server, or bind it to the host's own addresses",
+}, {
+	Code: "NotExecutable", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "An application's program cannot be executed.",
+	Advice:  "correct the file's permissions on the host, or the resource's command",
+}, {
+	Code: "UserMissing", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "An application's user does not exist.",
+	Advice:  "create the user on the host, with the same id as on the other hosts",
+}, {
+	Code: "ControllerMissing", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "The host lacks a cgroup controller for an application's limits.",
+	Advice:  "enable the controller on the host, or remove the limit",
+}, {
+	Code: "UnitUnfit", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "A systemd unit is masked or otherwise unsuitable.",
+	Advice:  "change the unit on the host as the message says",
+}, {
+	Code: "AgentUnusable", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "An OCF resource agent or a custom driver cannot be used, or needs Pacemaker.",
+	Advice:  "repair or replace the file that the message names",
+}, {
+	Code: "InvalidSpec", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "The host refuses a resource's parameters.",
+	Advice:  "correct the field that the message names",
+}, {
+	Code: "Unsupported", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "The host does not support a resource's file system, device or kernel module.",
+	Advice:  "provide the support on the host, or change the resource",
+}, {
+	Code: "SecretNotUsable", Placement: NoEffect, Risk: riskStart,
+	Meaning: "A Secret that a resource needs is unreadable or lacks the key.",
+	Advice:  "check that the Secret has the keys in use and that the agents may read it",
+}, {
+	Code: "SecretNotUsable", Cause: APIUnanswered, Urgency: Transient, Advice: apiUnanswered,
+}, {
+	Code: "NameKeyNotUsable", Placement: NoEffect, Risk: riskDNS,
+	Meaning: "The TSIG Secret of a network name is unreadable or invalid.",
+	Advice:  "check that the Secret holds a TSIG key and that the agents may read it",
+}, {
+	Code: "NameKeyNotUsable", Cause: APIUnanswered, Urgency: Transient, Advice: apiUnanswered,
+}, {
+	Code: "NameNotRegistered", Placement: NoEffect, Risk: riskDNS,
+	Meaning: "An online network name is missing or wrong in DNS.",
+	Advice:  "check the DNS server and its update policy",
+}, {
+	Code: "NameNotRemoved", Placement: NoEffect, Risk: riskDNS,
+	Meaning: "An offline network name is still in DNS.",
+	Advice:  "check the DNS server, or delete the records",
+}, {
+	Code: "MountBusy", Placement: Avoided, Risk: riskStart,
+	Meaning: "Processes or mounts still hold an offline disk's file system.",
+	Advice:  "stop the holders that the message names",
+}, {
+	Code: "MountPointOccupied", Placement: Avoided, Risk: riskStart,
+	Meaning: "Files in the mount point prevent the disk's first mount on that path.",
+	Advice:  "move the files out of the mount point",
+}, {
+	Code: "MountPointNotEmpty", Placement: NoEffect, KeepsReady: true,
+	Meaning: "The disk hides, or would hide, [files of the host](../concepts/recovery.md#files-in-a-mount-point).",
+	Risk:    "data that was written there is not on the group's disk",
+	Advice:  "find out what wrote these files on the host, and move them away; they do not block a failover",
+}, {
+	Code: "ReloadFailed", Placement: NoEffect, KeepsReady: true, Risk: riskStart,
+	Meaning: "A running unit has rejected its configuration.",
+	Advice:  "correct the configuration, and reload the unit before the group moves or restarts",
+}, {
+	Code: "StrayCopy", Placement: Avoided, KeepsReady: true, Risk: riskTwice,
+	Meaning: "A resource runs on this node, where it should be stopped. The agent [leaves it " +
+		"alone](../concepts/stray-copies.md), or has failed to stop it.",
+	Advice: "unless this copy is intended, stop it on the host, and find out what started it",
+}, {
+	Code: "StrayCopyStopped", Placement: NoEffect, KeepsReady: true, Risk: riskTwice,
+	Meaning: "The agent stopped a copy that was started outside Quorate. Shown for 10 minutes.",
+	Advice: "find out what started it on the host, such as a package script, a timer or an operator; this " +
+		"warning clears by itself",
+}, {
+	Code: "UnitEnabled", Placement: NoEffect, KeepsReady: true, Risk: riskTwice,
+	Meaning: "The unit of a GenericService is enabled, or another unit starts it.",
+	Advice:  "run the command in the message on the host, so that only Quorate starts the unit",
+}, {
+	Code: "DataDiskFull", Placement: NoEffect, KeepsReady: true, Metric: WarningMetric,
+	Meaning: "A disk resource has used at least 95% of its space or inodes.",
+	Risk:    "writes to the disk fail when it is full",
+	Advice:  "delete files on the disk, or make it larger; moving the group does not help",
+}, {
+	Code: ResizeFailed, Placement: NoEffect, KeepsReady: true,
+	Meaning: "A disk or its file system could not be enlarged.",
+	Risk:    "the added space is not available",
+	Advice:  "remove the cause that the message names; the agent retries",
+}, {
+	Code: NextStartFails, Placement: NoEffect, KeepsReady: true, Risk: riskStart,
+	Meaning: "A running resource has lost a directory that it needs to start.",
+	Advice:  "restore the directory before the group moves or restarts",
+}, {
+	Code: ACLsNotEnforced, Placement: NoEffect, KeepsReady: true, Check: SoftwareCheck,
+	Meaning: "An NFS share has POSIX ACLs that the server ignores.",
+	Risk:    "clients can get access that an ACL forbids",
+	Advice:  "remove the ACLs, install an NFS-Ganesha that enforces them, or set nfs.allowUnenforcedACLs",
+}, {
+	Code: ResourceWarning, Placement: NoEffect, KeepsReady: true,
+	Meaning: "An online resource or its application reports another warning.",
+	Risk:    "the resource may not work as specified",
+	Advice:  "remove the cause that the message names",
+}, {
+	Code: HostDiffers, Placement: RanksLower, KeepsReady: true,
+	Meaning: "A standby's unit, program, user or configuration [differs](../how-to/failover-checks.md) from the " +
+		"owner's.",
+	Risk:   "after a failover to this host, the service may fail or behave differently",
+	Advice: "make the hosts equal, or list an intended difference in spec.failoverChecks.ignore of the Resource",
+}, {
+	Code: NotCompared, Placement: NoEffect, KeepsReady: true,
+	Meaning: "A file could not be compared with the owner's, or there are too many.",
+	Risk:    "a difference between the hosts goes unnoticed",
+	Advice:  "make it readable, or list it in spec.failoverChecks.ignore of the Resource",
+}, {
+	Code: PortUnreachable, Placement: NoEffect, KeepsReady: true,
+	Meaning: "This host cannot connect to a port that another host [serves](../how-to/failover-checks.md).",
+	Risk:    "clients may not reach the service",
+	Advice: "check the owner's firewall and the address that the service listens on; if the port is closed on " +
+		"purpose, list it in spec.failoverChecks.ignore of the Resource",
+}, {
+	Code: PortUnreachable, Cause: Redirected,
+	Meaning: "The owner forwards the port to another machine or a container.",
+	Risk:    "clients reach another service",
+	Advice:  "remove the NAT rule or host port on the owner, or limit it to the host's own addresses",
+}}

@@ -1,0 +1,79 @@
+package nodeagent
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/receiver"
+	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/alerts"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/readiness"
+	"github.com/quorate/quorate/pkg/powerfence"
+	"github.com/quorate/quorate/pkg/systemd"
+)
+
+// initAlerts builds the notifier and the failover checks. It does no I/O.
+func (a *agent) initAlerts() {
+	var channel *peerlink.Channel
+	said := map[string]v1alpha1.ResourceStatus{}
+	a.alerts = alerts.New(alerts.Config{
+		Log: a.log.WithName("alerts"), NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot,
+		Path: a.files.StatePath(alerts.FileName), Objects: a.objectsOrStoredCopy(), Secrets: alertSecrets{a},
+		Report:   func() *autonomy.Report { return a.publisher.JournalReport(a.observe(), said) },
+		Send:     func(to model.NodeID, key string, data []byte) { channel.Send(to, key, data) },
+		Deliver:  func(ctx context.Context, t *receiver.Target, m *receiver.Message) error { return t.Send(ctx, m) },
+		Problems: a.problems, OnChange: a.nodeChanged,
+	})
+	channel = a.links.Channel(alerts.Channel, peerlink.ChannelConfig{Needed: a.alerts.InUse, OnMessage: a.alerts.Receive})
+	a.readiness = readiness.New(readiness.Config{
+		NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot, Objects: a.objects,
+		Units: systemd.New(), Problems: a.problems, OnChange: a.nodeChanged,
+	})
+}
+
+// startAlerts starts loops that the agent does not wait for when it exits.
+func (a *agent) startAlerts(ctx context.Context, now func() time.Duration) {
+	go a.alerts.Run(ctx)
+	go a.readiness.Run(ctx)
+	go a.fencer.WatchDevices(ctx, powerfence.New(), filepath.Join(a.opts.RunDir, fencing.DevicesFile), now)
+}
+
+// objectsOrStoredCopy is objects for a host that must also know the receivers if it starts without the API server.
+func (a *agent) objectsOrStoredCopy() func() *apicache.Reader {
+	const patience = 5 * time.Second // spares an ordinary start the decoding
+	started := time.Now()
+	var stored atomic.Pointer[apicache.Reader]
+	var tried atomic.Bool
+	return func() *apicache.Reader {
+		if w := a.objects(); w != nil || time.Since(started) < patience {
+			stored.Store(nil)
+			tried.Store(false)
+			return w
+		}
+		if !tried.Swap(true) {
+			raw, _ := os.ReadFile(a.files.StatePath(journal.FileName)) // the journal reports a file that it cannot read
+			if objects, err := journal.DecodeCopy(raw); err == nil {
+				stored.Store(apicache.NewCopyReader(objects.Objects(a.opts.Cluster), &a.client))
+			}
+		}
+		return stored.Load()
+	}
+}
+
+// alertSecrets implements alerts.Secrets with the cache, which is built after the notifier.
+type alertSecrets struct{ a *agent }
+
+func (s alertSecrets) Conceal(text string) string { return s.a.secrets.Conceal(text) }
+
+func (s alertSecrets) GetWithKey(ctx context.Context, r v1alpha1.SecretReference, key string) (map[string][]byte, error) {
+	return s.a.secrets.GetWithKey(ctx, r, key)
+}

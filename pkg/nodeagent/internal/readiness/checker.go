@@ -1,0 +1,139 @@
+// Package readiness keeps checking that the next failover would work. It compares this host with the owners of the
+// groups that it may take, and probes the ports that other hosts serve. It only reports problems.
+package readiness
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/systemd"
+)
+
+const (
+	interval = 10 * time.Second
+	// overdue is how long a round may take before its last results count as outdated.
+	overdue = 2 * time.Minute
+)
+
+// Units describes systemd units.
+type Units interface {
+	Unit(ctx context.Context, name string) (*systemd.Unit, error)
+}
+
+// Config configures a Checker.
+type Config struct {
+	NodeName, Cluster string
+	Snapshot          func() *state.Snapshot
+	// Objects returns the cluster's objects, or nil if none are known yet.
+	Objects  func() *apicache.Reader
+	Units    Units
+	Problems *state.Problems
+	// OnChange is called when Report has changed.
+	OnChange func()
+}
+
+// Checker runs the checks of one host.
+type Checker struct {
+	cfg    Config
+	report atomic.Pointer[v1alpha1.AgentFingerprints]
+
+	// The rest belongs to Run.
+	contents    map[string]content
+	differences suspicions
+	ports       portChecks
+}
+
+// New returns a checker.
+func New(cfg Config) *Checker { return &Checker{cfg: cfg} }
+
+// Report returns status.agent.fingerprints.
+func (c *Checker) Report() *v1alpha1.AgentFingerprints { return c.report.Load() }
+
+// Run checks until ctx ends. It can hang in a file system, so the agent must not wait for it.
+func (c *Checker) Run(ctx context.Context) {
+	const source = "failover checks"
+	for pause := time.Second; tick.Sleep(ctx, tick.Until(pause)) == nil; {
+		late := time.AfterFunc(overdue, func() {
+			c.cfg.Problems.Set(source, []v1alpha1.AgentProblem{{
+				Reason: problem.ChecksOverdue, Object: source, Message: "the comparison with the other hosts does not finish",
+			}})
+		})
+		if r := c.begin(); r != nil {
+			c.cfg.Problems.Set(source, append(c.compare(ctx, r), c.ports.check(ctx, r)...))
+			pause = interval
+		}
+		late.Stop()
+	}
+}
+
+// round holds the inputs of one round of checks.
+type round struct {
+	*snapshot.Objects
+	self    *v1alpha1.Node
+	members *state.Snapshot
+	byGroup map[model.GroupKey][]*v1alpha1.Resource
+}
+
+func (c *Checker) begin() *round {
+	w, s := c.cfg.Objects(), c.cfg.Snapshot()
+	if w == nil || s.Settings == nil || len(s.Settings.Keys) == 0 {
+		return nil
+	}
+	o, err := apicache.Objects(w, c.cfg.Cluster)
+	if err != nil || o.Node(c.cfg.NodeName) == nil {
+		return nil
+	}
+	if o.Resources, err = w.AcceptedResources(c.cfg.Cluster); err != nil {
+		return nil
+	}
+	o.Sort()
+	o.Groups = slices.DeleteFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool {
+		return snapshot.Balanced(g) || snapshot.IsControlPlane(g) || g.Spec.DesiredState == v1alpha1.DesiredOffline
+	})
+	return &round{Objects: o, self: o.Node(c.cfg.NodeName), members: s, byGroup: o.ResourcesByGroup()}
+}
+
+// ownerReports returns the fingerprints of a group's owner, or nil if they are missing or may be outdated.
+func (r *round) ownerReports(g *v1alpha1.ResourceGroup) *v1alpha1.AgentFingerprints {
+	owner := r.Node(g.Status.Owner)
+	if owner == nil || owner.Status.Agent == nil || !r.members.ReachesAPI {
+		return nil
+	}
+	if peer, _ := r.members.Peer(model.NodeID(owner.Status.ID)); !peer.ReachesAPI {
+		return nil
+	}
+	return owner.Status.Agent.Fingerprints
+}
+
+// suspicion is a problem with the number of consecutive rounds that have found it.
+type suspicion struct {
+	v1alpha1.AgentProblem
+	rounds int
+}
+
+type suspicions map[string]suspicion
+
+func (s suspicions) confirmed(rounds int) []v1alpha1.AgentProblem {
+	var list []v1alpha1.AgentProblem
+	for _, key := range slices.Sorted(maps.Keys(s)) {
+		if s[key].rounds >= rounds {
+			list = append(list, s[key].AgentProblem)
+		}
+	}
+	return list
+}
+
+func checksOf(r *v1alpha1.Resource) *v1alpha1.FailoverChecks {
+	return cmp.Or(r.Spec.FailoverChecks, &v1alpha1.FailoverChecks{})
+}

@@ -1,0 +1,259 @@
+package readiness
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"os/user"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/keyid"
+	"github.com/quorate/quorate/internal/printable"
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/internal/typespec"
+)
+
+const (
+	// maxItems and maxItemLength are within the limits of the API.
+	maxItems      = 1024
+	maxItemLength = 300
+	// maxListed is the size up to which a directory's files are published one by one.
+	maxListed = 40
+	maxFiles  = 2000
+	// Larger files are compared by their size.
+	maxFileBytes = 256 << 20
+)
+
+// leftover matches the files that editors and package managers leave behind.
+var leftover = regexp.MustCompile(`(~|\.(sw[op]|bak|orig|rpmnew|rpmsave|(dpkg|ucf)-\w+)|/\.git)$`)
+
+// content is a file's hash, with what tells whether the file has changed.
+type content struct {
+	inode   uint64
+	size    int64
+	changed syscall.Timespec
+	hash    string
+}
+
+// survey computes the fingerprints of one round.
+type survey struct {
+	key []byte
+	// ignored are users' patterns. provided are the paths that follow a group, and so differ on a standby.
+	ignored  []string
+	provided map[string]bool
+
+	previous, contents map[string]content
+	items              prints
+	listings           []prints
+	problems           []v1alpha1.AgentProblem
+}
+
+func newSurvey(key []byte, resources []*v1alpha1.Resource, previous map[string]content) *survey {
+	s := &survey{key: key, previous: previous, provided: map[string]bool{}, contents: map[string]content{}, items: prints{}}
+	for _, r := range resources {
+		d := typespec.Describe(&r.Spec)
+		for _, pattern := range checksOf(r).Ignore {
+			if d.Type.RunsAsRoot && !strings.HasPrefix(pattern, "port ") {
+				s.ignored = append(s.ignored, filepath.Clean(pattern))
+			}
+		}
+		for _, claim := range d.Claims {
+			if claim.Use == typespec.MountPoint || claim.Use == typespec.Checkpoint {
+				s.provide(claim.Path)
+			}
+		}
+		for _, p := range d.Parameters { // such as the directory of the OCF agent Filesystem
+			if filepath.IsAbs(p.Value) && !strings.HasPrefix(p.Value, "/etc/") {
+				s.provide(p.Value)
+			}
+		}
+	}
+	return s
+}
+
+func (s *survey) provide(path string) {
+	path = filepath.Clean(path)
+	s.provided[path] = true
+	if parent, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
+		s.provided[filepath.Join(parent, filepath.Base(path))] = true
+	}
+}
+
+func (s *survey) skips(item string) bool {
+	for ; item != "/" && item != "."; item = filepath.Dir(item) {
+		matches := func(pattern string) bool {
+			matched, _ := filepath.Match(pattern, item)
+			return matched || pattern == item
+		}
+		if s.provided[item] || slices.ContainsFunc(s.ignored, matches) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *survey) digest(text string) string {
+	mac := hmac.New(sha256.New, s.key)
+	mac.Write([]byte("quorate fingerprint\x00" + text))
+	return hex.EncodeToString(mac.Sum(nil)[:5])
+}
+
+func (s *survey) add(item string) { s.record(item, func() (string, error) { return s.describe(item) }) }
+
+func (s *survey) addUnit(item string, files []string) {
+	s.record(item, func() (text string, err error) {
+		for _, file := range files {
+			hash, err := s.hash(file)
+			if err != nil {
+				return "", err
+			}
+			text += hash
+		}
+		return text, nil
+	})
+}
+
+func (s *survey) record(item string, describe func() (string, error)) {
+	if s.items[item] != "" || s.skips(item) {
+		return
+	}
+	text, err := describe()
+	if len(s.items) >= maxItems || !publishable(item) {
+		err = fmt.Errorf("only %d printable names of up to %d bytes are compared", maxItems, maxItemLength)
+	}
+	if err != nil {
+		message := "not compared with the other hosts: " + err.Error()
+		s.problems = append(s.problems, v1alpha1.AgentProblem{Reason: problem.NotCompared, Object: item, Message: message})
+		return
+	}
+	s.items[item] = s.digest(text)
+}
+
+func publishable(item string) bool { return len(item) <= maxItemLength && printable.Line(item) == item }
+
+// describe returns a text that is equal on hosts with the same item. It is empty for one that does not exist.
+func (s *survey) describe(item string) (string, error) {
+	switch kind, name, _ := strings.Cut(item, " "); kind {
+	case "user":
+		if u, err := user.Lookup(name); err == nil {
+			return u.Uid + ":" + u.Gid, nil
+		}
+	case "group":
+		if g, err := user.LookupGroup(name); err == nil {
+			return g.Gid, nil
+		}
+	case "port":
+	default:
+		return s.describeTree(item)
+	}
+	return "", nil
+}
+
+func (s *survey) describeTree(root string) (string, error) {
+	target := s.resolve(root)
+	if info, _ := os.Stat(target); info == nil || !info.IsDir() {
+		return s.hash(root)
+	}
+	files := prints{}
+	visited := 0
+	err := filepath.WalkDir(target, func(path string, entry fs.DirEntry, err error) error {
+		name := root + strings.TrimPrefix(path, target)
+		skipped := s.skips(name) || s.provided[path] || leftover.MatchString(name)
+		switch visited++; {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		case err != nil:
+			return err
+		case visited > maxFiles:
+			return fmt.Errorf("it has more than %d entries", maxFiles)
+		case skipped && entry.IsDir():
+			return fs.SkipDir
+		case skipped || entry.IsDir():
+			return nil
+		}
+		hash, err := s.hash(path)
+		if hash != "" {
+			files[name] = s.digest(hash)
+		}
+		return err
+	})
+	if err != nil || len(files) == 0 {
+		return "", err
+	}
+	if len(files) <= maxListed {
+		s.listings = append(s.listings, files)
+	}
+	return fmt.Sprint(files), nil
+}
+
+// resolve follows links. It returns "" for a missing target, and for one on a group's disk: a standby lacks that
+// file, and an open file would keep the owner from unmounting the disk.
+func (s *survey) resolve(path string) string {
+	if link, err := os.Readlink(path); s.skips(path) || err == nil && filepath.IsAbs(link) && s.skips(link) {
+		return ""
+	}
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil || s.skips(target) {
+		return ""
+	}
+	return target
+}
+
+// hash returns the hash of a regular file, and "" for anything else. It reads only files that have changed.
+func (s *survey) hash(path string) (string, error) {
+	path = s.resolve(path)
+	info, _ := os.Stat(path)
+	if info == nil || !info.Mode().IsRegular() {
+		return "", nil
+	}
+	stat, known := info.Sys().(*syscall.Stat_t)
+	if !known || info.Size() > maxFileBytes {
+		return strconv.FormatInt(info.Size(), 10), nil
+	}
+	before := cmp.Or(s.contents[path], s.previous[path])
+	now := content{inode: stat.Ino, size: stat.Size, changed: stat.Ctim, hash: before.hash}
+	if now != before {
+		file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+		if err != nil {
+			return "", err
+		}
+		defer file.Close()
+		sum := sha256.New()
+		if _, err := io.Copy(sum, io.LimitReader(file, info.Size())); err != nil {
+			return "", err
+		}
+		now.hash = hex.EncodeToString(sum.Sum(nil))
+	}
+	s.contents[path] = now
+	return now.hash, nil
+}
+
+// report has all items, and the files of as many directories as fit.
+func (s *survey) report() *v1alpha1.AgentFingerprints {
+	all := maps.Clone(s.items)
+	for _, files := range s.listings {
+		if len(all)+len(files) <= maxItems/2 {
+			maps.Copy(all, files)
+		}
+	}
+	report := &v1alpha1.AgentFingerprints{Key: fmt.Sprintf("%08x", keyid.Of(s.key))}
+	for _, item := range slices.Sorted(maps.Keys(all)) {
+		if publishable(item) {
+			report.Items = append(report.Items, all[item]+" "+item)
+		}
+	}
+	return report
+}

@@ -1,0 +1,78 @@
+package overview
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/pkg/snapshot"
+)
+
+func nodeFindings(o *snapshot.Objects, n *v1alpha1.Node) []Finding {
+	s := aboutNode(o, n.Name)
+	ready := meta.FindStatusCondition(n.Status.Conditions, v1alpha1.ConditionReady)
+	list := nodeReadiness(o, n, ready)
+	if c := conditionIs(n.Status.Conditions, v1alpha1.NodeConditionQuarantined, metav1.ConditionTrue); c != nil {
+		list = append(list, s.shows(problem.Node.Find(v1alpha1.NodeReasonUngracefulExits), c))
+	}
+	if c := conditionIs(n.Status.Conditions, v1alpha1.NodeConditionAgentDisconnected, metav1.ConditionTrue); c != nil {
+		list = append(list, s.shows(apiError(o, n), c))
+	}
+	if n.Spec.Maintenance {
+		const message = "the node is in maintenance: its groups are not started, stopped or moved"
+		list = append(list, s.has(problem.Node.Find(v1alpha1.ReasonMaintenance), message))
+	}
+	excluded := snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemExcluded) // it is Down, but its agent reports
+	if agent := n.Status.Agent; agent != nil && ready != nil && (ready.Reason != v1alpha1.NodeReasonDown || excluded) {
+		for _, p := range agent.Problems {
+			list = append(list, hostFinding(o, n.Name, p))
+		}
+	}
+	return list
+}
+
+// hostFinding converts a problem that an agent reports.
+func hostFinding(o *snapshot.Objects, node string, p v1alpha1.AgentProblem) Finding {
+	switch {
+	case problem.Of(p).Cause != "":
+	case p.Object == "witness":
+		p.Cause = "Witness"
+	case o.Standalone() && concernsControlPlane(o, p):
+		p.Cause = "ControlPlane"
+	}
+	if p.Object != "" {
+		p.Message = p.Object + ": " + p.Message
+	}
+	d := problem.Of(p)
+	f := aboutNode(o, node).with(p.Object).has(d, p.Message)
+	f.Reason = p.Reason
+	if !d.KeepsReady && d.Cause == "" {
+		f.advise(f.Step.Template + "; " + problem.ReadAgentLog)
+	}
+	return f
+}
+
+// nodeReadiness says why a node is not Ready, unless another finding says it.
+func nodeReadiness(o *snapshot.Objects, n *v1alpha1.Node, ready *metav1.Condition) []Finding {
+	s := aboutNode(o, n.Name)
+	covered := []string{v1alpha1.NodeReasonNoQuorateView, v1alpha1.NodeReasonAgentProblem, v1alpha1.NodeReasonQuarantined}
+	cause := ""
+	switch {
+	case ready == nil && unseen(o):
+		return nil
+	case ready == nil:
+		return []Finding{s.has(problem.Node.Find(v1alpha1.ReasonUnknown), "no manager has reconciled the node yet")}
+	case ready.Status == metav1.ConditionTrue && unchecked(n):
+		return []Finding{s.has(problem.Node.Find("NotChecked"), "the agent has not checked the host yet")}
+	case ready.Status == metav1.ConditionTrue, recoveryNeeded(o) != nil, slices.Contains(covered, ready.Reason):
+		return nil
+	case snapshot.ShutDownAsPlanned(n, o.Nodes):
+		cause = "Shutdown"
+	case snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemExcluded):
+		cause = v1alpha1.ProblemExcluded
+	}
+	return []Finding{s.shows(problem.Node.Variant(ready.Reason, cause), ready)}
+}

@@ -1,0 +1,140 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/policy"
+	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/validation"
+)
+
+// Takeover says which possible owners could take a group if its owner failed now.
+type Takeover struct {
+	// Ready are in the order of preference.
+	Ready    []string   `json:"ready"`
+	NotReady []Obstacle `json:"notReady,omitempty"`
+}
+
+// Obstacle says why a node is not ready to take a group.
+type Obstacle struct {
+	Node    string `json:"node"`
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+	// Eligible says that the node gets the group nevertheless if there is no better one.
+	Eligible bool `json:"eligible,omitempty"`
+}
+
+// AddTakeovers judges the standbys of each group, and adds a finding for a group that has none left. It needs complete
+// objects, with all resources. It does nothing if the status is stale.
+func (v *Overview) AddTakeovers(o *snapshot.Objects, now time.Time) {
+	if v.Stale || !v.Quorum.Quorate {
+		return
+	}
+	current := *o
+	current.Fresh = true
+	s := snapshot.Build(validation.Resolve(&current).Objects(&current), snapshot.Options{})
+	judge := standbyJudge{objects: o, groups: map[model.GroupKey]*model.Group{}, standbys: policy.Standbys(s, now)}
+	judge.preempts = s.Cluster.Preempt
+	for i := range s.Groups {
+		judge.groups[s.Groups[i].Key] = &s.Groups[i]
+	}
+	for i := range v.Groups {
+		row := &v.Groups[i]
+		key := model.GroupKey{Namespace: row.Namespace, Name: row.Name}
+		if _, owned := judge.standbys[key]; !owned {
+			continue
+		}
+		row.Takeover = judge.takeover(key)
+		if g := o.Group(key); row.Ready && row.Takeover.lost() && failoverReason(g) == "" {
+			message := "no other host could take the group: " + row.Takeover.NotReady[0].Message
+			v.Findings = append(v.Findings, aboutGroup(o, g).has(problem.Group.Find("NoStandby"), message))
+		}
+	}
+}
+
+// lost reports whether the group has standbys, none of which would get it.
+func (t *Takeover) lost() bool {
+	eligible := len(t.Ready) > 0 || slices.ContainsFunc(t.NotReady, func(o Obstacle) bool { return o.Eligible })
+	return len(t.NotReady) > 0 && !eligible
+}
+
+type standbyJudge struct {
+	objects  *snapshot.Objects
+	groups   map[model.GroupKey]*model.Group
+	standbys map[model.GroupKey][]policy.Candidate
+	preempts bool
+}
+
+func (j *standbyJudge) takeover(key model.GroupKey) *Takeover {
+	t := &Takeover{Ready: []string{}}
+	for _, c := range j.standbys[key] {
+		// A required affinity is met once the other group has failed over too.
+		reasons := slices.DeleteFunc(c.Reasons, func(r model.Reason) bool { return r == model.ReasonAffinityUnmet })
+		if len(reasons) > 0 {
+			mayPreempt := j.preempts && slices.Equal(reasons, []model.Reason{model.ReasonInsufficientCapacity})
+			t.NotReady = append(t.NotReady, Obstacle{c.Node, string(reasons[0]), c.Message, mayPreempt})
+		} else if reason, message := j.doubt(j.groups[key], j.objects.Node(c.Node)); reason != "" {
+			t.NotReady = append(t.NotReady, Obstacle{c.Node, reason, message, true})
+		} else {
+			t.Ready = append(t.Ready, c.Node)
+		}
+	}
+	return t
+}
+
+// doubt says why a failover to an eligible node may not happen or not work.
+func (j *standbyJudge) doubt(g *model.Group, n *v1alpha1.Node) (reason, message string) {
+	switch instance := g.InstanceOn(n.Name); {
+	case unchecked(n):
+		return "NotChecked", "its agent has not checked the host yet"
+	case snapshot.HasProblem(n.Status.Agent, snapshot.ProblemResetPending):
+		return snapshot.ProblemResetPending, "the host is due for a reset"
+	case instance != nil && instance.Manual:
+		return v1alpha1.GroupReasonManualFailover, "replication is not synchronous, so only a move promotes it"
+	case g.Unprepared[n.Name] != "":
+		return "Unprepared", g.Unprepared[n.Name]
+	case g.Differences[n.Name] != "":
+		return problem.HostDiffers, g.Differences[n.Name]
+	}
+	for _, p := range n.Status.Agent.Problems {
+		if problem.Of(p).Placement == problem.Avoided && slices.Contains(g.Disks, p.Object) {
+			return p.Reason, p.Message
+		}
+	}
+	return "", ""
+}
+
+// unchecked reports whether nothing is known about what the host lacks.
+func unchecked(n *v1alpha1.Node) bool {
+	agent := n.Status.Agent
+	return agent == nil || agent.Host != nil && !agent.Host.Surveyed
+}
+
+// cell is the column STANDBYS.
+func (t *Takeover) cell(wide bool) string {
+	if t == nil {
+		return "-"
+	}
+	list := func(names []string) string {
+		if more := len(names) - shownAlike; more > 0 && !wide {
+			return fmt.Sprintf("%s and %d more", strings.Join(names[:shownAlike], ", "), more)
+		}
+		return strings.Join(names, ", ")
+	}
+	text := cmp.Or(list(t.Ready), "none")
+	if len(t.NotReady) == 0 {
+		return text
+	}
+	var others []string
+	for _, o := range t.NotReady {
+		others = append(others, o.Node+" ("+o.Reason+")")
+	}
+	return text + "; not " + list(others)
+}
