@@ -45,6 +45,7 @@ func (d *Daemon) spec(h *hostState, bootID string) (host.Spec, error) {
 	if err := bind(software, target, true); err != nil {
 		return spec, err
 	}
+	spec.Binds = append(spec.Binds, d.monitoringServers(h)...)
 	if h.server {
 		spec.Binds = append(spec.Binds, d.cp.Binds()...)
 		// A host that boots while the API is stopped leaves its part stopped.
@@ -82,6 +83,15 @@ func (d *Daemon) spec(h *hostState, bootID string) (host.Spec, error) {
 	}
 	err = d.addDaemons(h, &spec)
 	return spec, err
+}
+
+// monitoringServers shows the hosts outside the cluster the root file system of Postfix and Prometheus, if it is built.
+func (d *Daemon) monitoringServers(h *hostState) []host.Bind {
+	root, err := filepath.EvalSymlinks(filepath.Join(d.options.BinDir, "stock-host-monitoring"))
+	if err != nil || h.node {
+		return nil
+	}
+	return []host.Bind{{Source: root, Target: "/opt/monitoring", ReadOnly: true}}
 }
 
 // addDaemons adds what a node runs in the lab's form of installation.
