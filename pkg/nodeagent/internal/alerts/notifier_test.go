@@ -149,7 +149,7 @@ func TestSenderDiesAndReturns(t *testing.T) {
 		w.start(2, 3)
 		w.after(2 * time.Minute)
 		w.start(1)
-		w.after(2*time.Minute, "1: resolved NodeDown")
+		w.after(2*time.Minute, "2: resolved NodeDown")
 		w.kill(1, 2)
 		w.after(time.Minute, "3: firing NoQuorum")
 		w.start(1, 2)

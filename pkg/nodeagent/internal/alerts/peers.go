@@ -21,7 +21,8 @@ const (
 	// noteLifetime is how long the others rely on a host that they no longer hear. Then they send in its place.
 	noteLifetime = 12 * time.Second
 	// warmUp is how long a host that has just joined leaves the sending to the others, until it has their ledgers.
-	warmUp = 10 * time.Second
+	// It is longer than recoveryDelay, so that the sender does not change while it reports that host's return.
+	warmUp = 20 * time.Second
 )
 
 // standing is what a host says about itself.
