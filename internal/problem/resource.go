@@ -138,19 +138,20 @@ var resourceProblems = []Definition{{
 	Code: HostDiffers, Placement: RanksLower, KeepsReady: true,
 	Meaning: "A standby's unit, program, user or configuration [differs](../how-to/failover-checks.md) from the " +
 		"owner's.",
-	Risk:   "after a failover to this host, the service may fail or behave differently",
-	Advice: "make the hosts equal, or list an intended difference in spec.failoverChecks.ignore of the Resource",
+	Risk: "after a failover to this host, the service may fail or behave differently",
+	Advice: "find out which host is right and make the others equal, " +
+		"or list an intended difference in spec.failoverChecks.ignore of the Resource",
 }, {
 	Code: NotCompared, Placement: NoEffect, KeepsReady: true,
 	Meaning: "A file could not be compared with the owner's, or there are too many.",
 	Risk:    "a difference between the hosts goes unnoticed",
-	Advice:  "make it readable, or list it in spec.failoverChecks.ignore of the Resource",
+	Advice:  "correct its name or make it readable, or list it in spec.failoverChecks.ignore of the Resource",
 }, {
 	Code: PortUnreachable, Placement: NoEffect, KeepsReady: true,
 	Meaning: "This host cannot connect to a port that another host [serves](../how-to/failover-checks.md).",
 	Risk:    "clients may not reach the service",
 	Advice: "check the owner's firewall and the address that the service listens on; if the port is closed on " +
-		"purpose, list it in spec.failoverChecks.ignore of the Resource",
+		"purpose, add `port NUMBER` to spec.failoverChecks.ignore of the Resource",
 }, {
 	Code: PortUnreachable, Cause: Redirected,
 	Meaning: "The owner forwards the port to another machine or a container.",

@@ -44,7 +44,7 @@ func (t *Target) secret() string {
 // Validate checks the settings. It looks at neither the host nor the network.
 func (t *Target) Validate() error {
 	if key := SecretKey(&t.AlertReceiver); key != "" && t.secret() == "" {
-		return fmt.Errorf("the Secret has no value for the key %q", key)
+		return fmt.Errorf("the Secret of spec.alerts.secretRef has no value for the key %q", key)
 	}
 	if t.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(t.CA)) {
 		return errors.New("the CA has no certificate in PEM format")
@@ -90,6 +90,9 @@ func (t *Target) Send(ctx context.Context, m *Message) error {
 	}
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("the receiver did not finish within %s: check its address, its firewall and the kind of TLS", Timeout)
+	}
+	if _, plain := errors.AsType[tls.RecordHeaderError](err); plain && t.Mail != nil {
+		return fmt.Errorf("%w: try StartTLS on this port", err)
 	}
 	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
 		return fmt.Errorf("%w: give the receiver the server's CA", err)

@@ -102,13 +102,13 @@ func validateTemplate(template string) error {
 	}
 	// A placeholder is valid JSON only inside a string.
 	if !json.Valid([]byte(template)) {
-		return errors.New(`the template is not valid JSON; an example is {"text": "${subject}\n${text}"}`)
+		return errors.New(`the template is not valid JSON; an example, with its quotes, is '{"text": "${text}"}'`)
 	}
 	sample := &Message{Alerts: []Alert{{}}}
 	expanded := sample.expand(template, chatString)
 	if unknown := placeholder.FindString(expanded); unknown != "" || expanded == template {
-		return fmt.Errorf("the template has %s: use ${subject}, ${text}, ${status}, ${severity} or ${cluster}",
-			cmp.Or(unknown, "no placeholder"))
+		return fmt.Errorf("the template has %s: use ${subject}, ${text}, ${status}, ${severity} or ${cluster}, "+
+			"and single quotes in a shell", cmp.Or(unknown, "no placeholder"))
 	}
 	return nil
 }
@@ -159,6 +159,8 @@ func (t *Target) request(ctx context.Context, method string, body []byte) error 
 	switch code := response.StatusCode; {
 	case code == http.StatusTooManyRequests:
 		return BusyError{retryAfter(response.Header.Get("Retry-After"))}
+	case code == http.StatusBadRequest && t.Webhook != nil:
+		return errors.New("the receiver answered 400 Bad Request: a chat service needs a template with its own fields")
 	case code/100 != 2:
 		return fmt.Errorf("the receiver answered %d %s", code, http.StatusText(code))
 	}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/internal/receiver"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/model"
@@ -66,6 +68,21 @@ func (a *agent) objectsOrStoredCopy() func() *apicache.Reader {
 			}
 		}
 		return stored.Load()
+	}
+}
+
+// logProblems writes each new problem of this host, and each lost member, to the log once.
+func (a *agent) logProblems(before, now *LocalStatus) {
+	for _, p := range now.Problems {
+		same := func(other v1alpha1.AgentProblem) bool { return other.Reason == p.Reason && other.Object == p.Object }
+		if !slices.ContainsFunc(before.Problems, same) {
+			logging.Warn(a.log, "This host reports a problem", "reason", p.Reason, "object", p.Object, "problem", p.Message)
+		}
+	}
+	for _, member := range before.Members {
+		if now.Keeping && !slices.Contains(now.Members, member) {
+			logging.Warn(a.log, "A node is no longer a member", "member", member)
+		}
 	}
 }
 

@@ -142,8 +142,11 @@ const figuresInterval = 2 * time.Second
 // writeLocalStatus writes the local status when something has changed, at most a few times a second, and now and then for the figures.
 func (a *agent) writeLocalStatus(ctx context.Context) {
 	path := filepath.Join(a.files.RunDir, state.StatusFile)
-	for {
-		if err := state.WriteVolatile(path, localStatus(a.observe(), a.opts.Node, a.opts.Cluster, a.pid)); err != nil {
+	for status := new(LocalStatus); ; {
+		before := status
+		status = localStatus(a.observe(), a.opts.Node, a.opts.Cluster, a.pid)
+		a.logProblems(before, status)
+		if err := state.WriteVolatile(path, status); err != nil {
 			a.log.Error(err, "Failed to write the local status")
 		}
 		earliest := time.Now().Add(200 * time.Millisecond)

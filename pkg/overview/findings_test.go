@@ -195,6 +195,10 @@ func TestTakeovers(t *testing.T) {
 	expect("node-03; not node-02 (HostDiffers)", false)
 	o.Fresh = true
 	s := snapshot.Build(o, snapshot.Options{})
+	s.Groups[0].AntiAffinityClasses = []string{"web"}
+	rival := s.Groups[0]
+	rival.Key.Name, rival.UID, rival.Assignment.Node, rival.Assignment.ID = "rival", "rival", "node-03", 3
+	s.Groups = append(s.Groups, rival)
 	if ranked := policy.Standbys(s, decisiontest.Now)[s.Groups[0].Key]; ranked[0].Node != "node-03" {
 		t.Errorf("the host that differs is the first choice: %+v", ranked)
 	}

@@ -39,6 +39,9 @@ func (v *Overview) AddTakeovers(o *snapshot.Objects, now time.Time) {
 	}
 	current := *o
 	current.Fresh = true
+	if o.Reporter == "" && o.Cluster != nil && o.Cluster.Status.Membership != nil {
+		current.Reporter = o.Cluster.Status.Membership.Reporter // an earlier reporter's copy of the view may be outdated
+	}
 	s := snapshot.Build(validation.Resolve(&current).Objects(&current), snapshot.Options{})
 	judge := standbyJudge{objects: o, groups: map[model.GroupKey]*model.Group{}, standbys: policy.Standbys(s, now)}
 	judge.preempts = s.Cluster.Preempt
@@ -53,10 +56,18 @@ func (v *Overview) AddTakeovers(o *snapshot.Objects, now time.Time) {
 		}
 		row.Takeover = judge.takeover(key)
 		if g := o.Group(key); row.Ready && row.Takeover.lost() && failoverReason(g) == "" {
-			message := "no other host could take the group: " + row.Takeover.NotReady[0].Message
+			message := "no other host could take the group: " + row.Takeover.obstacles()
 			v.Findings = append(v.Findings, aboutGroup(o, g).has(problem.Group.Find("NoStandby"), message))
 		}
 	}
+}
+
+func (t *Takeover) obstacles() string {
+	var messages []string
+	for _, o := range t.NotReady[:min(len(t.NotReady), shownAlike)] {
+		messages = append(messages, o.Message)
+	}
+	return strings.Join(messages, "; ")
 }
 
 // lost reports whether the group has standbys, none of which would get it.

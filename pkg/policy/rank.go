@@ -54,7 +54,7 @@ type ranking struct {
 }
 
 // numRanks is how many ranks there are.
-const numRanks = 22
+const numRanks = 23
 
 // ranks is the ranking of docs/design/placement.md, in its order. A list of preferred owners gives every node a place of its own, so that what
 // comes after it in the ranking is not asked.
@@ -65,13 +65,14 @@ var ranks = [numRanks]ranking{
 	{failuresHere, afterResourceWithRules, "has seen fewer failures of the group", true},
 	{strandedFollowers, hasFollowers, "can take more of the groups that must follow this one", true},
 	{followersElsewhere, rejoinsFollowers, "has more of the groups that must follow this one", true},
+	{failuresHere, afterResourceWithDifferences, "has seen fewer failures of the group", true},
+	{differs, hasDifferences, "has the same software and configuration as the owner", true},
 	{outsideCurrentSite, leavesSite, "is in the group's current fault domain", true},
 	{outsidePreferredSite, hasSite, "is in the group's preferred fault domain", true},
 	{absentPreferred, prefersLeaders, "meets more of the group's preferred affinities", true},
 	{sharedDomain, hasDomains, "has fewer groups of the same anti-affinity class in its fault domain", false},
 	{sharedClasses, hasClasses, "has fewer groups of the same anti-affinity class", false},
 	{failuresHere, afterResource, "has seen fewer failures of the group", false},
-	{differs, hasDifferences, "has the same software and configuration as the owner", true},
 	{listOrder, hasList, "comes before it in the group's list", false},
 	{previousOwner, afterRestart, "is the group's previous owner", false},
 	{roleInEffect, scoredAtStart, "ranks higher by its effective role", false},
@@ -109,6 +110,10 @@ func unprepared(_ *planner, g *groupState, n *nodeState, _ *search) int64 {
 }
 
 func hasDifferences(_ *planner, g *groupState, _ *search) bool { return len(g.Differences) > 0 }
+
+func afterResourceWithDifferences(p *planner, g *groupState, s *search) bool {
+	return afterResource(p, g, s) && hasDifferences(p, g, s)
+}
 
 // differs comes after the count of failures, because a node that differs may be the only one that works.
 func differs(_ *planner, g *groupState, n *nodeState, _ *search) int64 {

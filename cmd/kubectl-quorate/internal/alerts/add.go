@@ -71,7 +71,7 @@ ${cluster}.`,
 	f.StringVar(&o.program.Path, "program", "", "run this program, which every host must have")
 	f.StringArrayVar(&o.program.Args, "arg", nil, "an argument of the program (repeatable)")
 	f.StringVar(&o.url, "heartbeat", "", "request this URL regularly while the cluster has quorum")
-	f.DurationVar(&o.interval, "interval", time.Minute, "time between heartbeats")
+	f.DurationVar(&o.interval, "interval", time.Minute, "time between heartbeats, from 5s to 24h")
 	f.StringVar(&o.caFile, "ca-file", "", "PEM file with the server's CA (default: each host's CAs)")
 	f.StringVar(&o.severity, "severity", "", "lowest severity to send: Error, Warning or Notice (default Warning)")
 	f.BoolVar(&o.replace, "replace", false, "replace the receiver of that name")
@@ -141,14 +141,22 @@ func (o *addOptions) target(c *cobra.Command, name string) (*receiver.Target, er
 		t.Heartbeat = &v1alpha1.HeartbeatReceiver{URLKey: key, Interval: &metav1.Duration{Duration: o.interval}}
 	default:
 		t.Program = &o.program
-		if !path.IsAbs(o.program.Path) {
-			err = errors.New("--program needs an absolute path; give its arguments with --arg")
-		}
+		err = checkProgram(t.Program)
 	}
 	if err != nil {
 		return nil, err
 	}
 	return t, t.Validate()
+}
+
+func checkProgram(p *v1alpha1.ProgramReceiver) error {
+	if !path.IsAbs(p.Path) || strings.Contains(p.Path, " -") {
+		return errors.New("--program needs an absolute path; give its arguments with --arg")
+	}
+	if slices.Contains(p.Args, "") {
+		return errors.New("an --arg is empty: put a placeholder in single quotes, or the shell removes it")
+	}
+	return nil
 }
 
 func (o *addOptions) secret(c *cobra.Command) (string, error) {
@@ -169,6 +177,8 @@ func (o *addOptions) mailReceiver(passwordKey string) (*v1alpha1.MailReceiver, e
 		return nil, errors.New("mail needs --mail ADDRESS and --smtp HOST:PORT")
 	case (o.mail.Username == "") != (passwordKey == ""):
 		return nil, errors.New("a login needs both --login and a --password-file that is not empty")
+	case o.mail.Username != "" && strings.EqualFold(o.tls, "None"):
+		return nil, errors.New("--login needs TLS, or the password would be sent in plain text")
 	}
 	mode, err := oneOf("tls", o.tls, "StartTLS", "Implicit", "None")
 	o.mail.TLS = v1alpha1.MailTLS(mode)

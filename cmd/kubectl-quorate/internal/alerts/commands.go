@@ -30,6 +30,8 @@ func Command(env *cli.Env) *cobra.Command {
 		Long: `Manages the receivers to which the agents report failovers and problems.
 See ` + manual.URL + `how-to/notifications.md.`,
 		Example: add.Example,
+		Args:    cobra.NoArgs,
+		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(add, listCommand(env), removeCommand(env), testCommand(env))
 	for _, sub := range c.Commands() {
@@ -133,7 +135,7 @@ func (s *session) list(ctx context.Context) error {
 		case r.Mail != nil:
 			destination = strings.Join(r.Mail.To, ", ") + " through " + r.Mail.Server
 		case r.Program != nil:
-			destination = r.Program.Path
+			destination = strings.Join(append([]string{r.Program.Path}, r.Program.Args...), " ")
 		case r.Heartbeat != nil:
 			severity, destination = "-", "heartbeat"
 		}

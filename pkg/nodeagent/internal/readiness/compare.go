@@ -67,6 +67,9 @@ func (c *Checker) compare(ctx context.Context, r *round) []v1alpha1.AgentProblem
 		if resources := r.byGroup[snapshot.Key(g)]; snapshot.HasInstance(g, resources, r.self) {
 			for _, resource := range resources {
 				items[resource] = itemsOf(ctx, resource, c.cfg.Units, s)
+				if items[resource] != nil && onlineOn(resource, r.self.Name) {
+					s.require(checksOf(resource).Files)
+				}
 			}
 		}
 	}

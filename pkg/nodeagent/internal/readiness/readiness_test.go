@@ -94,3 +94,12 @@ func TestServerDoesNotSeeTheProbe(t *testing.T) {
 		t.Errorf("a closed port: %v", found)
 	}
 }
+
+func TestMistypedFile(t *testing.T) {
+	dir := t.TempDir()
+	s := newSurvey(nil, nil, nil)
+	s.require([]string{dir, dir + "/*.conf"})
+	if len(s.problems) != 1 || s.problems[0].Object != dir+"/*.conf" {
+		t.Errorf("got %v", s.problems)
+	}
+}

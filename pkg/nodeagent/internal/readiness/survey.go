@@ -142,6 +142,21 @@ func (s *survey) record(item string, describe func() (string, error)) {
 	s.items[item] = s.digest(text)
 }
 
+// require reports the named files that do not exist. They would otherwise count as equal on all hosts.
+func (s *survey) require(paths []string) {
+	for _, path := range paths {
+		if s.skips(path) {
+			continue
+		}
+		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+			s.problems = append(s.problems, v1alpha1.AgentProblem{
+				Reason: problem.NotCompared, Object: path,
+				Message: "it is listed in failoverChecks.files, which takes no patterns, but does not exist on the owner",
+			})
+		}
+	}
+}
+
 func publishable(item string) bool { return len(item) <= maxItemLength && printable.Line(item) == item }
 
 // describe returns a text that is equal on hosts with the same item. It is empty for one that does not exist.
