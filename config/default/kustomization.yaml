@@ -11,4 +11,4 @@ patches:
 - path: keep.yaml
   target: {kind: "DaemonSet|ValidatingAdmissionPolicy|ValidatingAdmissionPolicyBinding"}
 - path: keep.yaml
-  target: {kind: "ServiceAccount|Role|RoleBinding|ClusterRole|ClusterRoleBinding", name: "quorate-(agent|heartbeat-key|fencing-secrets|witness-secrets)"}
+  target: {kind: "ServiceAccount|Role|RoleBinding|ClusterRole|ClusterRoleBinding", name: "quorate-(agent|heartbeat-key|alert-secrets|fencing-secrets|witness-secrets)"}

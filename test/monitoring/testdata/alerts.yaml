@@ -158,3 +158,14 @@ tests:
   - expr: count by (alertname) (ALERTS{alertstate="firing"})
     eval_time: 3m
     exp_samples: [{labels: '{alertname="QuorateNoLeader"}', value: 1}]
+
+- name: a lasting warning of status fires, and a notice does not
+  interval: 1m
+  input_series:
+  - {series: 'quorate_problems{cluster="c", reason="HostDiffers", severity="Warning"}', values: 1x20}
+  - {series: 'quorate_problems{cluster="c", reason="NoMargin", severity="Notice"}', values: 1x20}
+  promql_expr_test:
+  - expr: count by (alertname, reason) (ALERTS{alertname="QuorateProblem", alertstate="firing"})
+    eval_time: 17m
+    exp_samples:
+    - {labels: '{alertname="QuorateProblem", reason="HostDiffers"}', value: 1}

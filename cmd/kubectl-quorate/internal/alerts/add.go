@@ -164,8 +164,9 @@ func (o *addOptions) secret(c *cobra.Command) (string, error) {
 		return o.url, nil
 	}
 	text, err := readFile(c, cmp.Or(o.url, o.passwordFile))
-	text = strings.TrimRight(text, "\r\n")
-	if strings.ContainsAny(text, "\n\x00") {
+	text, rest, _ := strings.Cut(text, "\n")
+	text = strings.TrimRight(text, "\r")
+	if strings.TrimSpace(rest) != "" || strings.Contains(text, "\x00") {
 		return "", errors.New("a password or URL must be one line of text")
 	}
 	return text, err

@@ -34,8 +34,7 @@ func (s *Server) auditFlags() []string {
 	policy := filepath.Join(RunDir, "audit-policy.yaml")
 	dirErr := os.MkdirAll(filepath.Dir(auditLog), 0o700)
 	file, openErr := os.OpenFile(auditLog, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	defer file.Close()
-	if err := cmp.Or(dirErr, openErr, os.WriteFile(policy, auditPolicy, 0o600)); err != nil {
+	if err := cmp.Or(dirErr, openErr, file.Close(), os.WriteFile(policy, auditPolicy, 0o600)); err != nil {
 		s.log.Error("Failed to open the audit log; changes are not recorded until the API restarts", "error", err)
 		return nil
 	}
