@@ -244,7 +244,7 @@ func alive(pid int) bool {
 }
 
 // TestAgentOutlivesItsPod: an agent that is started in a container works on the host. When all processes of the container are killed it goes on,
-// and so does what it runs; the next pod's agent relieves it in the same life. When no pod comes it stops everything and ends.
+// and so does what it runs; the next pod's agent relieves it in the same life. When no pod comes it goes on serving.
 func TestAgentOutlivesItsPod(t *testing.T) {
 	if !onOwnHost(t) {
 		return
@@ -302,7 +302,11 @@ func TestAgentOutlivesItsPod(t *testing.T) {
 	}
 
 	two.end()
-	await(t, "the end of the agent without a pod", []*host{h}, func(*nodeagent.LocalStatus) bool { return !alive(after.PID) })
+	time.Sleep(8 * time.Second) // longer than a shutdown takes
+	if !alive(after.PID) || !alive(application) {
+		t.Error("the agent has stopped a group that no other host can take")
+	}
+	_ = syscall.Kill(after.PID, syscall.SIGTERM)
 	await(t, "the guardian to stop everything", []*host{h}, func(*nodeagent.LocalStatus) bool { return !alive(application) })
 }
 

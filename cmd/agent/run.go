@@ -107,7 +107,7 @@ func runCommand() *cobra.Command {
 		"directory with tls.crt, tls.key and ca.crt, to serve metrics over TLS only to clients with a certificate "+
 			"signed by ca.crt (default: plain HTTP on loopback)")
 	flags.DurationVar(&patience, "outlive-pod", patience,
-		"in a pod: how long the agent keeps running after its pod has ended, so that the next pod's agent takes over without a gap")
+		"in a pod: how long the agent waits for the next pod; after that it leaves once the cluster can spare it")
 	flags.BoolVar(&onHostShutdown, "on-host-shutdown", false,
 		"for quorate-shutdown.service: if the host is shutting down, have the running agent move its groups, and replace it if it dies")
 	flags.BoolVar(&opts.UnpinnedRules, "unpinned-rules", false, "keep no copy of the nftables rules that survives a firewall reload; only restore them")
@@ -117,23 +117,20 @@ func runCommand() *cobra.Command {
 
 // runAgent runs the agent under its pod, its systemd unit or neither.
 func runAgent(ctx context.Context, opts nodeagent.Options, patience time.Duration) error {
-	pod, abandoned := onhost.Join(), ctx
-	if pod != nil {
-		opts.ServiceAccount, opts.Relieve = pod.ServiceAccount, true
-		log := opts.Log.WithValues("node", opts.Node)
-		abandoned = pod.Outlive(ctx, patience, func() {
-			log.Info("The pod has ended; the agent keeps running until the next agent takes over", "patience", patience.String())
-		})
+	if pod := onhost.Join(); pod != nil {
+		return runInPod(ctx, pod, opts, patience)
 	}
-	if ok, err := resolveNode(abandoned, &opts); !ok {
+	if ok, err := resolveNode(ctx, &opts); !ok {
 		return err
 	}
-	if pod != nil {
-		ctx = shutDownWithoutPod(ctx, abandoned, opts)
-		go installPodUnit(ctx, opts)
-	} else if service := hostshutdown.OwnService(); service != nil {
+	if service := hostshutdown.OwnService(); service != nil {
 		ctx = shutDownOnStop(ctx, service, opts)
 	}
+	return runInhibiting(ctx, opts)
+}
+
+// runInhibiting runs the agent, and has a shutdown of the host wait for it.
+func runInhibiting(ctx context.Context, opts nodeagent.Options) error {
 	if inhibitor, err := hostshutdown.Inhibit(opts.RunDir); err != nil {
 		opts.Log.Error(err, "Failed to take the shutdown lock; a host shutdown may not wait for this agent")
 	} else {

@@ -121,19 +121,6 @@ func shutDownOnStop(signalled context.Context, service *hostshutdown.Service, op
 	return ctx
 }
 
-// shutDownWithoutPod returns the context for an agent that was started from a pod. It ends with signalled. When abandoned ends first, no
-// pod has replaced this one in time, and the agent exits by itself after a planned shutdown.
-func shutDownWithoutPod(signalled, abandoned context.Context, opts nodeagent.Options) context.Context {
-	ctx, cancel := context.WithCancel(signalled)
-	context.AfterFunc(abandoned, func() {
-		defer cancel()
-		if signalled.Err() == nil {
-			requestOwnShutdown(ctx, opts)
-		}
-	})
-	return ctx
-}
-
 // requestOwnShutdown holds a request until the process exits, ctx ends or the shutdown times out.
 func requestOwnShutdown(ctx context.Context, opts nodeagent.Options) {
 	request, err := hostshutdown.Request(opts.RunDir)

@@ -29,6 +29,9 @@ func main() {
 }
 
 func run(args []string) (int, error) {
+	if len(args) == 1 && args[0] == "ready" {
+		return 0, onhost.Ready()
+	}
 	self, err := os.Executable()
 	if err != nil {
 		return 0, fmt.Errorf("finding the agent binary: %w", err)

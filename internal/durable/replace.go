@@ -3,6 +3,7 @@ package durable
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +15,18 @@ import (
 // gets exactly perm, whatever the umask. A symbolic link at path is replaced, not followed.
 func Replace(path string, content []byte, perm fs.FileMode) error {
 	if err := replace(path, content, perm, (*os.File).Sync); err != nil {
+		return err
+	}
+	return SyncDir(filepath.Dir(path))
+}
+
+// ReplaceFrom is Replace for content that is too large to hold in memory.
+func ReplaceFrom(path string, content io.Reader, perm fs.FileMode) error {
+	fill := func(f *os.File) error {
+		_, err := io.Copy(f, content)
+		return errors.Join(err, f.Sync())
+	}
+	if err := replace(path, nil, perm, fill); err != nil {
 		return err
 	}
 	return SyncDir(filepath.Dir(path))

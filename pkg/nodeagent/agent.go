@@ -184,11 +184,7 @@ func (a *agent) open(now func() time.Duration) (io.Closer, *state.Settings, erro
 	if err != nil {
 		return nil, nil, err
 	}
-	settings, err := a.files.LoadSettings()
-	if err == nil && settings != nil && (settings.NodeName != a.opts.Node || settings.Cluster != a.opts.Cluster) {
-		err = fmt.Errorf("the state directory %s belongs to node %s of cluster %s, but the agent was started for node %s of cluster %s",
-			a.opts.StateDir, settings.NodeName, settings.Cluster, a.opts.Node, a.opts.Cluster)
-	}
+	settings, err := ownSettings(a.files, &a.opts)
 	if err != nil {
 		return nil, nil, errors.Join(err, lock.Close())
 	}

@@ -143,8 +143,11 @@ const figuresInterval = 2 * time.Second
 func (a *agent) writeLocalStatus(ctx context.Context) {
 	path := filepath.Join(a.files.RunDir, state.StatusFile)
 	for status := new(LocalStatus); ; {
-		before := status
-		status = localStatus(a.observe(), a.opts.Node, a.opts.Cluster, a.pid)
+		before, o := status, a.observe()
+		if a.opts.OnStanding != nil {
+			a.opts.OnStanding(a.standing(o))
+		}
+		status = localStatus(o, a.opts.Node, a.opts.Cluster, a.pid)
 		a.logProblems(before, status)
 		if err := state.WriteVolatile(path, status); err != nil {
 			a.log.Error(err, "Failed to write the local status")

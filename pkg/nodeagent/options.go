@@ -38,6 +38,8 @@ type Options struct {
 	Relieve bool
 	Version string
 	Log     logr.Logger
+	// OnStanding, if set, is called every few seconds, from one goroutine. It must not block.
+	OnStanding func(Standing)
 	// LogBlockedFor, if set, returns how long the pending write to Log has taken.
 	LogBlockedFor func() time.Duration
 }

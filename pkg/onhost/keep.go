@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"os/signal"
 	"runtime"
 	"syscall"
@@ -106,17 +105,16 @@ func (o *Options) keep() (int, error) {
 		return 0, err
 	}
 	defer program.Close()
-	account, err := openAccount()
+	account, err := openAccount(accountDir)
 	if err != nil {
 		return 0, err
 	}
-	// The agent learns of the pod's end when nobody holds the other end.
-	tie, held, err := os.Pipe()
-	if err != nil {
-		return 0, fmt.Errorf("tying the agent to its pod: %w", err)
+	marks, err := os.OpenRoot(marksDir)
+	if err == nil {
+		defer func() { _ = marks.Close() }()
 	}
-	defer held.Close()
-	log, err := newLog(o.Logs)
+	last := &lastLine{}
+	log, err := newLog(io.MultiWriter(last, o.Logs))
 	if err != nil {
 		return 0, err
 	}
@@ -132,23 +130,11 @@ func (o *Options) keep() (int, error) {
 		return 0, err
 	}
 	defer group.Close()
-	for {
-		cmd := &exec.Cmd{
-			Path: pathOf(program), Args: o.argv(), Env: append(os.Environ(), tieVariable+"="+tieTo(account)), Dir: "/",
-			Stdin: tie, Stdout: log.in, Stderr: log.in, ExtraFiles: account,
-			SysProcAttr: &syscall.SysProcAttr{Setsid: true, UseCgroupFD: true, CgroupFD: int(group.Fd())},
-		}
-		begun := time.Now()
-		err := cmd.Run()
-		if cmd.ProcessState == nil {
-			return 0, fmt.Errorf("starting the agent on the host: %w", err)
-		}
-		code, again := verdict(cmd.ProcessState.Sys().(syscall.WaitStatus), time.Since(begun))
-		if !again {
-			return code, nil
-		}
-		_, _ = fmt.Fprintf(log.in, "quorate-on-host: the agent exited (%s); restarting it\n", cmd.ProcessState)
+	s := supervisor{
+		launcher:  launcher{group: group, log: log.in, account: account},
+		groupName: o.Group, marks: marks, last: last, own: &agent{program, o.argv()},
 	}
+	return s.run()
 }
 
 // verdict is the exit code for an agent that has ended, as shells have it, and whether it is started again instead.
@@ -162,8 +148,8 @@ func verdict(status syscall.WaitStatus, lived time.Duration) (code int, again bo
 
 // openAccount opens the directory of the pod's service account. The agent reaches it through the descriptor, whatever becomes of the container;
 // a pod that has none gives its agent a kubeconfig.
-func openAccount() ([]*os.File, error) {
-	f, err := os.OpenFile(accountDir, unix.O_PATH|unix.O_DIRECTORY, 0)
+func openAccount(dir string) ([]*os.File, error) {
+	f, err := os.OpenFile(dir, unix.O_PATH|unix.O_DIRECTORY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -64,3 +64,8 @@ func (p *Pod) Outlive(ctx context.Context, patience time.Duration, gone func()) 
 	}()
 	return ctx
 }
+
+// Tell sends a report to the pod. It never waits, and does nothing if the pod has ended.
+func (*Pod) Tell(r Report) {
+	_ = unix.Send(unix.Stdin, []byte{byte(r)}, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
+}

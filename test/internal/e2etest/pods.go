@@ -16,11 +16,17 @@ import (
 // Helm runs helm in Quorate's namespace, as the administrator of Kubernetes. It must succeed.
 func (c *Test) Helm(args ...string) {
 	c.Helper()
-	cmd := c.command(filepath.Join(lab.ControlPlaneDir(), "helm"), args)
-	cmd.Env = append(cmd.Env, "HOME="+c.TempDir(), "KUBECONFIG="+c.AdminKubeconfig(), "HELM_NAMESPACE="+protocol.Namespace)
-	if out, code := c.try(cmd); code != 0 {
+	if out, code := c.TryHelm(args...); code != 0 {
 		c.Fatalf("helm %q: exit code %d\n%s", args, code, out)
 	}
+}
+
+// TryHelm returns helm's output and exit code.
+func (c *Test) TryHelm(args ...string) (string, int) {
+	c.Helper()
+	cmd := c.command(filepath.Join(lab.ControlPlaneDir(), "helm"), args)
+	cmd.Env = append(cmd.Env, "HOME="+c.TempDir(), "KUBECONFIG="+c.AdminKubeconfig(), "HELM_NAMESPACE="+protocol.Namespace)
+	return c.try(cmd)
 }
 
 // AdminKubectl is Kubectl for the administrator of Kubernetes.
@@ -46,10 +52,13 @@ func (a podAgents) Restart(host string) {
 	a.c.Host(host).Eventually("test " + AgentPID + " -ne " + old)
 }
 
-// Stop requests the shutdown that the agent would begin by itself five minutes after the end of its pod.
-func (a podAgents) Stop(host string) {
+func (a podAgents) removePod(host string) {
 	a.c.AdminKubectl("label", "node", host, "quorate.io/agent-")
 	a.onPod(host, "wait", "--for=delete")
+}
+
+func (a podAgents) Stop(host string) {
+	a.removePod(host)
 	a.c.Host(host).Run("quorate-agent shutdown")
 }
 
@@ -66,8 +75,9 @@ func (a podAgents) Misconfigure(host string) func() {
 	old := a.c.Host(host).Run("echo " + AgentPID)
 	a.c.Helm("upgrade", install.Release, Chart(), "--reuse-values",
 		"--set=agent.extraArgs={--tpyo},agent.updateStrategy.type=OnDelete")
-	a.onPod(host, "delete")
+	a.removePod(host)
 	a.c.Host(host).Run("kill " + old)
+	a.Start(host)
 	return func() { a.c.Helm("rollback", install.Release) }
 }
 

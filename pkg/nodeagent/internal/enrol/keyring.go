@@ -98,3 +98,9 @@ func readKeys(ctx context.Context, w *apicache.Reader, ref v1alpha1.SecretRefere
 }
 
 const minKeySize = 16
+
+// CheckKey says why the cluster's heartbeat key cannot be read or used.
+func CheckKey(ctx context.Context, w *apicache.Reader, cluster *v1alpha1.Cluster) error {
+	_, err := readKeys(ctx, w, cluster.Spec.Heartbeat.KeySecretRef)
+	return err
+}
