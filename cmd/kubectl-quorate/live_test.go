@@ -169,6 +169,10 @@ func managerIsSilent(t *testing.T, w *controllertest.World) {
 		lease.Spec.RenewTime = &metav1.MicroTime{Time: time.Now().Add(-before)}
 	}
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: load.ManagerLease}}
+	clitest.Renewals.Lock()
+	defer clitest.Renewals.Unlock()
+	w.Delete(lease.DeepCopy())
+	look(t, 2, "status", "look: Unknown") // as after the deletion of the namespace
 	renew(lease, time.Hour)
 	w.Create(lease)
 	time.Sleep(load.SilenceTimeout - load.Renewal) // a Lease is as old as its last write, whatever time its holder has put in it
@@ -182,7 +186,6 @@ func managerIsSilent(t *testing.T, w *controllertest.World) {
 	if err := <-renewed; err != nil {
 		t.Error(err)
 	}
-	w.Delete(lease)
 }
 
 // bundled: the bundle has the objects, and no value of a variable; what is in it can be looked at again.

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -128,7 +129,14 @@ func runCluster(t *testing.T) []byte {
 // testCommands checks the top-level members that commands print about the stored objects. TestFrozenOutput in
 // cmd/kubectl-quorate covers every field below them.
 func (a *apiServer) testCommands(t *testing.T) {
+	// Without a leading manager, the state would be unknown.
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.SystemNamespace}}
+	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: namespace.Name, Name: "quorate-manager"}}
+	must(t, client.IgnoreAlreadyExists(a.Create(t.Context(), namespace)))
+	must(t, a.Create(t.Context(), lease))
 	for _, command := range []string{"status", "tree", "disks", "events", "quorum", "nlb status", "version", "explain rg/shop -n demo"} {
+		lease.Spec.RenewTime = new(metav1.NowMicro())
+		must(t, a.Update(t.Context(), lease))
 		args := append(strings.Fields(command), "--output=json", "--kubeconfig="+a.kubeconfigFile)
 		// Some commands report the lost node in their exit code.
 		out, exit := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("QUORATE_BIN"), "kubectl-quorate"), args...).Output()

@@ -93,6 +93,9 @@ func StartAPI(t *testing.T) *controllertest.Environment {
 		if shared, err = controllertest.Start(t.Context(), filepath.Join(moduleRoot(t), "config")); err != nil {
 			t.Fatal(err)
 		}
+		if err := keepLease(shared.Admin); err != nil {
+			t.Fatal(err)
+		}
 	}
 	config, err := shared.OperatorKubeconfig()
 	if err != nil {

@@ -2,6 +2,8 @@ package load
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -154,6 +156,11 @@ func (f *Freshness) silentSources() map[string]time.Time {
 		return map[string]time.Time{"": f.answered}
 	}
 	silent := map[string]time.Time{}
+	mayExist := func(h *leaseHistory) bool { return !h.Renewal.IsZero() || h.forbidden }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(f.leases)), mayExist) {
+		// Nobody maintains the statuses, for example after the deletion of the system namespace.
+		silent[ManagerLease] = f.leases[ManagerLease].watchedSince
+	}
 	for name, h := range f.leases {
 		switch manager := f.leases[ManagerLease]; {
 		case h.silent:
