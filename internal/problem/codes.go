@@ -5,6 +5,7 @@ const (
 	ACLsNotEnforced = "ACLsNotEnforced"
 	ChecksOverdue   = "ChecksOverdue"
 	HostDiffers     = "HostDiffers"
+	NetworkConflict = "NetworkConflict"
 	NextStartFails  = "NextStartFails"
 	NotCompared     = "NotCompared"
 	PortUnreachable = "PortUnreachable"

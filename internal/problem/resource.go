@@ -135,6 +135,11 @@ var resourceProblems = []Definition{{
 	Risk:    "the resource may not work as specified",
 	Advice:  "remove the cause that the message names",
 }, {
+	Code: NetworkConflict, Severity: Notice, Placement: NoEffect, KeepsReady: true, Check: SoftwareCheck,
+	Meaning: "A kubelet, a network plug-in or a pod may take one of Quorate's addresses or ports.",
+	Risk:    "pods or groups may become unreachable",
+	Advice:  "change the setting that the message names",
+}, {
 	Code: HostDiffers, Placement: RanksLower, KeepsReady: true,
 	Meaning: "A standby's unit, program, user or configuration [differs](../how-to/failover-checks.md) from the " +
 		"owner's.",

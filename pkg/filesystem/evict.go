@@ -43,7 +43,7 @@ func (p Place) Evict(ctx context.Context) []string {
 }
 
 // unmountCopies unmounts the file system in the mount namespace of a process, and reports whether no mount is left there.
-// It runs umount(8), because a Go process cannot safely enter another mount namespace.
+// It runs nsenter(1), because a Go process cannot safely enter another mount namespace.
 func (p Place) unmountCopies(ctx context.Context, pid int) bool {
 	const maxCopies = 64
 	for range maxCopies {
@@ -55,8 +55,12 @@ func (p Place) unmountCopies(ctx context.Context, pid int) bool {
 		if root, cut := strings.CutSuffix(inside, p.Path); !cut || !isHostRoot(procPath(pid, "root")+root) {
 			return false // a container's volume: without the mount, its writes would silently go elsewhere
 		}
-		args := []string{"--namespace", strconv.Itoa(pid), "--no-canonicalize", "--no-mtab", "--internal-only", inside}
-		if proc.Run(ctx, proc.Command{Path: "umount", Args: args}) != nil {
+		// The root stays the host's, so that umount and its /proc are not the container's.
+		args := []string{
+			"--target", strconv.Itoa(pid), "--mount", "--root=/", "--wd=" + procPath(pid, "root"),
+			"umount", "--no-canonicalize", "--no-mtab", "--internal-only", "." + inside,
+		}
+		if proc.Run(ctx, proc.Command{Path: "nsenter", Args: args}) != nil {
 			return false
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/natbypass"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/readiness"
 	"github.com/quorate/quorate/pkg/powerfence"
@@ -38,7 +39,7 @@ func (a *agent) initAlerts() {
 	channel = a.links.Channel(alerts.Channel, peerlink.ChannelConfig{Needed: a.alerts.InUse, OnMessage: a.alerts.Receive})
 	a.readiness = readiness.New(readiness.Config{
 		NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot, Objects: a.objects,
-		Units: systemd.New(), Problems: a.problems, OnChange: a.nodeChanged,
+		Units: systemd.New(), KeepPorts: new(natbypass.Rules).Set, Problems: a.problems, OnChange: a.nodeChanged,
 	})
 }
 

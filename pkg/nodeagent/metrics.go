@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/pprof"
+	"os"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -147,6 +148,11 @@ func (a *agent) serveMetrics(ctx context.Context, address string) {
 }
 
 func (a *agent) listenForMetrics(ctx context.Context, address string, handler http.Handler) error {
+	if dir := a.opts.MetricsCertDir; dir != "" {
+		if files, _ := os.ReadDir(dir); len(files) == 0 {
+			return nil // nobody could read the metrics, and another program may need the port
+		}
+	}
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", address)
 	if err != nil {
 		return fmt.Errorf("listening for metrics: %w", err)

@@ -27,6 +27,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/process"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/readiness"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/repair"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/shutdown"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -34,6 +35,7 @@ import (
 	"github.com/quorate/quorate/pkg/powerfence"
 	"github.com/quorate/quorate/pkg/resourcetype/networkloadbalancer"
 	"github.com/quorate/quorate/pkg/runstate"
+	"github.com/quorate/quorate/pkg/version"
 	"github.com/quorate/quorate/pkg/watchdog"
 )
 
@@ -116,7 +118,12 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 	a.store.Store = store
 	a.initGuard(ctx, now)
 	a.balancers.Expect(store)
-	a.types = Types(a.guard, a.opts.ContainerdSocket, networkloadbalancer.New(a.guard, a.balancers.Hub(), a.balancers.Offer))
+	balancers := networkloadbalancer.New(a.guard, a.balancers.Hub(), a.balancers.Offer)
+	balancers.ListLast = func() bool { // an older agent would not recognise such an address
+		s := a.enroller.Settings()
+		return s != nil && s.FunctionalLevel >= version.Level4 && readiness.RunsPods()
+	}
+	a.types = Types(a.guard, a.opts.ContainerdSocket, balancers)
 	containDriverChecks(ctx, a.types, a.opts.CgroupRoot)
 	a.repairer.Attach(UseRegistryConfig(a.types, a.opts.RegistryConfigDir))
 	if err := a.initTickles(); err != nil {

@@ -32,6 +32,8 @@ type Config struct {
 	Mode Mode
 	// Containers are the addresses of the containers of this host that may answer, by their names in balance.Holding.
 	Containers map[string]netip.Addr
+	// ListedLast gives an IPv4 address global scope. Linux lists host scope first, and a kubelet takes the first address.
+	ListedLast bool `json:",omitempty"`
 }
 
 // Filter is one balancer in the kernel of one host. All calls can be repeated after they have failed.

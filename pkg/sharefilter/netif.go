@@ -50,6 +50,10 @@ func (p *port) entry() *netlink.Neigh {
 func (p *port) addresses() []*netlink.Addr {
 	host := func(ip netip.Addr, flags int) *netlink.Addr {
 		a := &netlink.Addr{IPNet: &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(ip.BitLen(), ip.BitLen())}, Flags: flags}
+		if ip.Is4() && p.cfg.ListedLast && !ip.IsMulticast() {
+			a.ValidLft = forever // and so deprecated, which tells it from the host's own
+			return a
+		}
 		if ip.Is4() {
 			a.Scope = unix.RT_SCOPE_HOST
 			return a
@@ -141,7 +145,8 @@ func (p *port) look() (covered bool, err error) {
 // isOurs recognises an address by the way in which addresses puts it on the interface.
 func (p *port) isOurs(a *netlink.Addr) bool {
 	return a.LinkIndex == p.link.Attrs().Index && slices.ContainsFunc(p.addresses(), func(own *netlink.Addr) bool {
-		return own.IPNet.String() == a.IPNet.String() && (a.IP.To4() == nil || a.Scope == own.Scope)
+		marked := a.Scope == own.Scope && (own.ValidLft == 0 || a.Flags&unix.IFA_F_DEPRECATED != 0)
+		return own.IPNet.String() == a.IPNet.String() && (a.IP.To4() == nil || marked)
 	})
 }
 

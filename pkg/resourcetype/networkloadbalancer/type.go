@@ -36,6 +36,9 @@ type Hub interface {
 
 // Type is the resource type NetworkLoadBalancer.
 type Type struct {
+	// ListLast, if set, supplies sharefilter.Config.ListedLast at each start.
+	ListLast func() bool
+
 	guard  addressguard.Guard
 	hub    Hub
 	strays resourcetype.StrayFinder
@@ -155,6 +158,7 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	}
 	r := record{Offer: offer, Config: sharefilter.Config{
 		ID: inst.Resource.UID, Address: address, Link: link, Mode: sharefilter.Mode(b.Mode), Containers: inst.Containers,
+		ListedLast: t.ListLast != nil && t.ListLast(),
 	}}
 	filter, err := t.filter(r.Config)
 	if err != nil {

@@ -146,7 +146,7 @@ func versionsAndReplicas(s *scene) {
 			on("node-c", "sed -i s/:3300:33:/:33:33:/ /etc/passwd; sed -i '$d' /lib/systemd/system/nginx.service"),
 		},
 		firewall("a NAT rule takes the port", "PortUnreachable .*forwards connections to 10.77.2.140", "node-a",
-			"nat hook prerouting priority -101", "tcp dport 8080 dnat to "+strings.TrimPrefix(s.inbox.URL, "http://")),
+			"nat hook prerouting priority -150", "tcp dport 8080 dnat to "+strings.TrimPrefix(s.inbox.URL, "http://")),
 		firewall("replication is blocked", "NoFitReplica", s.Owner("bookings"), filter, "iif != lo tcp dport 5433 drop"),
 	)
 }

@@ -21,13 +21,7 @@ func hostAddressesLost(s *scene) {
 // hostRouteDeleted leaves a host that receives its clients' packets but cannot answer them.
 func hostRouteDeleted(s *scene) {
 	s.Host(s.owner).Run("ip route del 10.77.2.0/24 dev lan0")
-	if s.Host(s.owner).Run("ip route show default") == "" {
-		s.servedElsewhere()
-	} else {
-		// An isolated host loses its groups after about 9 s.
-		s.KnownDefect("an owner keeps its groups although its default route drops the replies to clients",
-			s.Cluster.WaitGroup(s.Ctx, 20*time.Second, group, "online on another node", s.onlineElsewhere))
-	}
+	s.servedElsewhere()
 	s.Host(s.owner).Run("networkctl reconfigure lan0")
 }
 

@@ -106,8 +106,7 @@ func (h *hostNetwork) gatewaysOf(index int) []netip.Addr {
 	return found
 }
 
-// unrouted reports whether the kernel has no route from the host's own address to any of the targets. Any route counts, also a
-// default route over another interface.
+// unrouted reports whether the kernel has no route from the host's own address to any of the targets. A detour does not count.
 func (h *hostNetwork) unrouted(own netip.Addr, index int, targets []netip.Addr) bool {
 	answer, known := h.noRoute[own]
 	if !known {
@@ -116,13 +115,23 @@ func (h *hostNetwork) unrouted(own netip.Addr, index int, targets []netip.Addr) 
 			if target.Is4() == own.Is4() {
 				from.SrcAddr = own.AsSlice()
 			}
-			_, err := netlink.RouteGetWithOptions(target.AsSlice(), &from)
-			return !errors.Is(err, unix.ENETUNREACH)
+			routes, err := netlink.RouteGetWithOptions(target.AsSlice(), &from)
+			return !errors.Is(err, unix.ENETUNREACH) && !isDetour(routes, index, target)
 		}
 		answer = !slices.ContainsFunc(targets, routed) && !mayBeInVRF(index)
 		h.noRoute[own] = answer
 	}
 	return answer
+}
+
+// isDetour reports whether a neighbour in the interface's own subnet is routed to a gateway on another interface. The
+// default route does that when the subnet's route is lost, and gateways drop such replies.
+func isDetour(routes []netlink.Route, index int, target netip.Addr) bool {
+	if len(routes) == 0 || routes[0].Gw == nil || routes[0].LinkIndex == index {
+		return false
+	}
+	own, _ := netlink.AddrList(&netlink.Dummy{LinkAttrs: netlink.LinkAttrs{Index: index}}, netlink.FAMILY_ALL)
+	return slices.ContainsFunc(own, func(a netlink.Addr) bool { return a.Contains(target.AsSlice()) })
 }
 
 // mayBeInVRF reports whether the interface's routes may be in a table of their own, which an ordinary lookup does not search.

@@ -1,11 +1,12 @@
 // Package readiness keeps checking that the next failover would work. It compares this host with the owners of the
-// groups that it may take, and probes the ports that other hosts serve. It only reports problems.
+// groups that it may take, and probes the ports that other hosts serve. It changes nothing itself.
 package readiness
 
 import (
 	"cmp"
 	"context"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -39,6 +40,8 @@ type Config struct {
 	Objects  func() *apicache.Reader
 	Units    Units
 	Problems *state.Problems
+	// KeepPorts gets the ports whose connections no pod may take.
+	KeepPorts func([]netip.AddrPort) error
 	// OnChange is called when Report has changed.
 	OnChange func()
 }
@@ -52,6 +55,7 @@ type Checker struct {
 	contents    map[string]content
 	differences suspicions
 	ports       portChecks
+	neighbours  neighbours
 }
 
 // New returns a checker.
@@ -70,7 +74,7 @@ func (c *Checker) Run(ctx context.Context) {
 			}})
 		})
 		if r := c.begin(); r != nil {
-			c.cfg.Problems.Set(source, append(c.compare(ctx, r), c.ports.check(ctx, r)...))
+			c.cfg.Problems.Set(source, slices.Concat(c.checkNeighbours(r), c.compare(ctx, r), c.ports.check(ctx, r)))
 			pause = interval
 		}
 		late.Stop()

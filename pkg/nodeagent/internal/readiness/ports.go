@@ -146,6 +146,19 @@ func portsOf(
 	if r.Status.State != v1alpha1.ResourceOnline {
 		return nil
 	}
+	return declaredPorts(r, d, addresses, owner)
+}
+
+func lacksListener(owner *v1alpha1.AgentFingerprints, port int32) bool {
+	return owner != nil && slices.ContainsFunc(owner.Items, func(line string) bool {
+		return strings.HasSuffix(line, " "+portItem(port))
+	})
+}
+
+// declaredPorts is portsOf for a resource in any state.
+func declaredPorts(
+	r *v1alpha1.Resource, d *typespec.Description, addresses []netip.Prefix, owner *v1alpha1.AgentFingerprints,
+) []int32 {
 	ports := slices.Clone(checksOf(r).Ports)
 	for _, claim := range d.Claims {
 		if claim.Use == typespec.VirtualIPPort || claim.Use == typespec.WildcardPort {
@@ -154,10 +167,7 @@ func portsOf(
 	}
 	for port, host := range healthPorts(r) {
 		atVirtualIP := slices.ContainsFunc(addresses, func(a netip.Prefix) bool { return a.Addr() == host })
-		private := owner != nil && slices.ContainsFunc(owner.Items, func(line string) bool {
-			return strings.HasSuffix(line, " "+portItem(port))
-		})
-		if atVirtualIP || host.IsLoopback() && !private && !d.OwnNetwork {
+		if atVirtualIP || host.IsLoopback() && !lacksListener(owner, port) && !d.OwnNetwork {
 			ports = append(ports, port)
 		}
 	}

@@ -103,3 +103,17 @@ func TestMistypedFile(t *testing.T) {
 		t.Errorf("got %v", s.problems)
 	}
 }
+
+func TestNetworkConflicts(t *testing.T) {
+	address := &v1alpha1.Resource{}
+	address.Spec.Type, address.Spec.IPAddress = v1alpha1.TypeIPAddress, &v1alpha1.IPAddress{Address: "2001:db8::5/64"}
+	for command, want := range map[string]int{
+		"kubelet": 1, "kubelet --node-ip=2001:db8::1": 0, "flanneld": 1, "flanneld --public-ip=192.0.2.1": 0, "calico-node": 0,
+	} {
+		words := strings.Fields(command)
+		d := daemon{words[0], words}
+		if got := conflicts([]daemon{d, d}, []*v1alpha1.Resource{address}); len(got) != want {
+			t.Errorf("%s: %v", command, got)
+		}
+	}
+}

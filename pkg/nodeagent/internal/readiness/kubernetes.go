@@ -1,0 +1,140 @@
+package readiness
+
+import (
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/snapshot"
+)
+
+// neighbours is what concerns only a host that runs pods.
+type neighbours struct {
+	// ports are the result of the last round's ownPorts.
+	ports []netip.AddrPort
+	// daemons are the network daemons that were running at listedAt.
+	daemons  []daemon
+	listedAt time.Time
+}
+
+// RunsPods reports whether the host has a kubelet.
+func RunsPods() bool {
+	_, err := os.Stat("/var/lib/kubelet/pods")
+	return err == nil
+}
+
+func (c *Checker) checkNeighbours(r *round) []v1alpha1.AgentProblem {
+	if !RunsPods() {
+		return nil
+	}
+	n := &c.neighbours
+	ports := r.ownPorts(publicListeners())
+	// A port stays for another round, because nobody listens during a failover.
+	lasting := slices.SortedFunc(slices.Values(slices.Concat(ports, n.ports)), netip.AddrPort.Compare)
+	n.ports = ports
+	if time.Since(n.listedAt) > listenersAge {
+		n.daemons = networkDaemons()
+		n.listedAt = time.Now()
+	}
+	found := conflicts(n.daemons, r.Resources)
+	if err := c.cfg.KeepPorts(slices.Compact(lasting)); err != nil {
+		found = append(found, v1alpha1.AgentProblem{
+			Reason: problem.NetworkConflict, Object: "host ports",
+			Message: "pods can take the ports of virtual IPs; load the kernel module nft_socket: " + err.Error(),
+		})
+	}
+	return found
+}
+
+// ownPorts returns the ports at virtual IPs that the groups' own servers answer. It leaves out those that a group only
+// probes, such as an ingress controller's.
+func (r *round) ownPorts(listening map[int32]bool) (list []netip.AddrPort) {
+	for _, g := range r.Groups {
+		resources := r.byGroup[snapshot.Key(g)]
+		addresses := virtualIPs(resources)
+		var report *v1alpha1.AgentFingerprints
+		if owner := r.Node(g.Status.Owner); owner != nil && owner != r.self && owner.Status.Agent != nil {
+			report = owner.Status.Agent.Fingerprints
+		}
+		for _, resource := range resources {
+			servedElsewhere := report != nil && onlineOn(resource, g.Status.Owner)
+			for _, port := range declaredPorts(resource, typespec.Describe(&resource.Spec), addresses, nil) {
+				if listening[port] || servedElsewhere && !lacksListener(report, port) {
+					for _, a := range addresses {
+						list = append(list, netip.AddrPortFrom(a.Addr(), uint16(port)))
+					}
+				}
+			}
+		}
+	}
+	return list
+}
+
+func virtualIPs(resources []*v1alpha1.Resource) (addresses []netip.Prefix) {
+	for _, r := range resources {
+		if address, err := netip.ParsePrefix(typespec.Describe(&r.Spec).VirtualIP); err == nil {
+			addresses = append(addresses, address)
+		}
+	}
+	return addresses
+}
+
+// daemon is a process with its arguments and environment.
+type daemon struct {
+	name     string
+	settings []string
+}
+
+func (d daemon) has(prefixes ...string) bool {
+	return slices.ContainsFunc(d.settings, func(setting string) bool {
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(setting, prefix) })
+	})
+}
+
+func networkDaemons() (list []daemon) {
+	names, _ := filepath.Glob("/proc/[0-9]*/comm") // the pattern is valid
+	for _, path := range names {
+		read := func(file string) string {
+			content, _ := os.ReadFile(filepath.Join(filepath.Dir(path), file)) // the process may have exited
+			return string(content)
+		}
+		if name := strings.TrimSpace(read("comm")); slices.Contains([]string{"kubelet", "calico-node", "flanneld"}, name) {
+			list = append(list, daemon{name, strings.Split(read("cmdline")+read("environ"), "\x00")})
+		}
+	}
+	return list
+}
+
+// conflicts names the daemons that guess the host's address, and could choose one of the resources'.
+func conflicts(daemons []daemon, resources []*v1alpha1.Resource) (list []v1alpha1.AgentProblem) {
+	addresses := virtualIPs(resources)
+	hasIPv6 := slices.ContainsFunc(addresses, func(a netip.Prefix) bool { return a.Addr().Is6() })
+	hasBridge := slices.ContainsFunc(resources, func(r *v1alpha1.Resource) bool {
+		return typespec.Describe(&r.Spec).OwnNetwork
+	})
+	for _, d := range daemons {
+		p := v1alpha1.AgentProblem{Reason: problem.NetworkConflict, Object: d.name}
+		takesFirst := !d.has("IP_AUTODETECTION_METHOD=") || d.has("IP_AUTODETECTION_METHOD=first-found")
+		switch {
+		case d.name == "kubelet" && hasIPv6 && !d.has("--node-ip"):
+			p.Message = "without an IPv4 default route, the kubelet may take a virtual IPv6 address: set its --node-ip"
+		case d.name == "calico-node" && hasBridge && takesFirst:
+			p.Message = "Calico may take the address of a container bridge: " +
+				"set its IP_AUTODETECTION_METHOD to kubernetes-internal-ip"
+		case d.name == "flanneld" && len(addresses) > 0 && !d.has("--public-ip", "FLANNELD_PUBLIC_IP="):
+			p.Message = "on a host with DHCP, flannel may take a virtual IP: set its --iface and --public-ip to the node's address"
+		default:
+			continue
+		}
+		if !slices.Contains(list, p) {
+			list = append(list, p)
+		}
+	}
+	return list
+}
