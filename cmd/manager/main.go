@@ -73,6 +73,8 @@ func command() *cobra.Command {
 		"named by its value; if empty, no nodes are enrolled")
 	flags.StringVar(&opts.Credentials.PKIDir, "pki-dir", "", "in a standalone cluster, the directory with the list of trusted hosts; "+
 		"the manager then admits joining hosts and revokes evicted ones")
+	flags.DurationVar(&opts.ReleasePodsAfter, "release-pods-after", 0,
+		"fence a lost host and delete its pods once its kubelet has been silent for this long, at least 12s; 0 never does")
 	flags.BoolVar(&opts.Credentials.ApproveAgentRenewals, "approve-agent-renewals", false,
 		"approve the CertificateSigningRequests with which packaged agents renew their certificates")
 	cmd.AddCommand(checkCommand(&opts), releaseCommand(&opts), decisionsCommand(&opts))

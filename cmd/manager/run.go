@@ -38,6 +38,7 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/cmd/manager/internal/fieldowner"
 	"github.com/quorate/quorate/controllers"
 	"github.com/quorate/quorate/controllers/inventory"
 	"github.com/quorate/quorate/controllers/leadership"
@@ -77,6 +78,8 @@ type Options struct {
 	// EnrolLabel is the label that makes Kubernetes nodes Nodes; empty enrols none.
 	EnrolLabel  string
 	Credentials controllers.CredentialOptions
+	// ReleasePodsAfter is how long the kubelet of a lost host must be silent; 0 releases no pods.
+	ReleasePodsAfter time.Duration
 }
 
 // Run runs the manager until ctx ends. A manager that has lost its leadership starts anew in place: controllers cannot be stopped for
@@ -116,7 +119,8 @@ func Run(ctx context.Context, opts Options) error {
 			return err
 		}
 	}
-	if err := controllers.SetupCredentials(mgr, opts.Node, opts.Credentials); err != nil {
+	credentialsErr := controllers.SetupCredentials(mgr, opts.Node, opts.Credentials)
+	if err := cmp.Or(credentialsErr, controllers.SetupPodRelease(mgr, opts.ReleasePodsAfter)); err != nil {
 		return err
 	}
 	if err := serveWebhook(mgr, opts, reader, precedence); err != nil {
@@ -213,6 +217,8 @@ func newManager(cfg *rest.Config, servers *apiservers.Servers, opts Options, ser
 	if err != nil {
 		return nil, err
 	}
+	renamer := fieldowner.New(scheme)
+	caches.DefaultTransform = renamer.Before(caches.DefaultTransform)
 	shutdown := 3 * time.Second
 	mgr, err := ctrl.NewManager(cfg, ctrl.Options{
 		Scheme:                              scheme,
@@ -232,7 +238,11 @@ func newManager(cfg *rest.Config, servers *apiservers.Servers, opts Options, ser
 	if err != nil {
 		return nil, fmt.Errorf("creating the manager: %w", err)
 	}
-	if err := watchHosts(mgr, hosts); err != nil {
+	rename := manager.RunnableFunc(func(ctx context.Context) error {
+		renamer.Run(ctx, mgr.GetAPIReader(), mgr.GetClient())
+		return nil
+	})
+	if err := cmp.Or(mgr.Add(rename), watchHosts(mgr, hosts)); err != nil {
 		return nil, err
 	}
 	for _, add := range []func(string, healthz.Checker) error{mgr.AddHealthzCheck, mgr.AddReadyzCheck} {

@@ -31,9 +31,12 @@ func Plan(f *Facts, now time.Time) Result {
 	}
 	for i := range idle {
 		n := &idle[i]
-		if reason := p.owned(n); n.Policy == Always && reason != "" {
+		switch reason := p.owned(n); {
+		case n.Policy == Always && reason != "":
 			p.judge(n, reason, 1)
-		} else {
+		case n.PodsWait:
+			p.judge(n, "its pods are waiting for it to be fenced", 1)
+		default:
 			p.say(n, CodeNotNeeded, "no group is waiting for it to be fenced")
 		}
 	}

@@ -70,6 +70,8 @@ type Node struct {
 	Left        bool
 	Maintenance bool
 	Policy      Policy
+	// PodsWait says that its kubelet is silent too, and that its pods are released once it is off.
+	PodsWait bool
 	// StaysOff says that its power stays off after a fencing.
 	StaysOff bool
 	// Fencers are the nodes that can fence it, each with the levels that it can use, in order.

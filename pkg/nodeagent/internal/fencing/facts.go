@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/podphase"
 	"github.com/quorate/quorate/pkg/fenceplan"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -75,6 +76,8 @@ func (f *Fencer) factsFrom(o *snapshot.Objects, s *state.Snapshot, session bool)
 	can = slices.DeleteFunc(can, func(target v1alpha1.AgentFenceTarget) bool { return f.outdated(o.Node(target.Node)) })
 	for _, n := range o.Nodes {
 		node := f.nodeFacts(n, o.Nodes, newest[model.NodeID(n.Status.ID)], s, can, fencings, confirmations)
+		// Without the API server, the kubelet may have returned since the request.
+		node.PodsWait = !session && podphase.Of(n) == podphase.Fencing && int64(node.Generation) == n.Status.Generation
 		// A session lists every absent node as a possible owner (J6). Somebody may be repairing one that has long been down, so it is
 		// never switched on, and is switched off only if no other proof would do.
 		if session && longDown(n, node.Generation, f.cfg.Now()) {

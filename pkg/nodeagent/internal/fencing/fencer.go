@@ -94,6 +94,8 @@ type history struct {
 	Confirmations map[string]v1alpha1.AgentConfirmation `json:"confirmations,omitempty"`
 	// Lost are the hosts outside the view that requireFencing applies to.
 	Lost []lostHost `json:"lost,omitempty"`
+	// Held are the fenced nodes that stay off until their pods are released.
+	Held []string `json:"held,omitempty"`
 }
 
 // Load reads the fencing history. Call it before Run. An attempt that the previous agent did not finish counts as failed.
@@ -110,6 +112,7 @@ func (f *Fencer) resume(memory *history) {
 		maps.Copy(f.history.Fencings, memory.Fencings)
 		maps.Copy(f.history.Confirmations, memory.Confirmations)
 		f.history.Lost = memory.Lost
+		f.history.Held = memory.Held
 	}
 	for name, r := range f.history.Fencings {
 		if r.State == v1alpha1.FencingRunning {
@@ -148,6 +151,7 @@ func (f *Fencer) Run(ctx context.Context) {
 // pass decides once and returns when to decide again.
 func (f *Fencer) pass(ctx context.Context) time.Duration {
 	const otherwise = 5 * time.Second
+	f.endHolds(ctx)
 	w, s := f.cfg.Objects(), f.cfg.Snapshot()
 	if w == nil || s.Settings == nil || s.View == nil {
 		f.setClaims(nil)
@@ -220,16 +224,12 @@ func (f *Fencer) carryOut(ctx context.Context, order fenceplan.Order, levels []p
 	if !order.PowerOn {
 		return
 	}
-	at := slices.IndexFunc(levels, func(l powerfence.Level) bool { return l.Number == result.Level })
-	if err := f.cfg.Power.On(ctx, &levels[at]); err != nil {
-		// It is proven harmless all the same.
-		f.cfg.Log.Error(err, "Failed to power a fenced node on again", "node", order.Node)
-		f.record(order, func(r *v1alpha1.AgentFencing) {
-			r.Message = state.Truncate("the node is off, but powering it on again failed: "+err.Error(), state.MaxProblemText)
-		})
+	if f.awaitsRelease(order.Node) {
+		f.hold(order.Node)
 		return
 	}
-	f.record(order, func(r *v1alpha1.AgentFencing) { r.Cycles = appendTime(r.Cycles, metav1.NewMicroTime(f.cfg.Now())) })
+	at := slices.IndexFunc(levels, func(l powerfence.Level) bool { return l.Number == result.Level })
+	f.powerOn(ctx, order, &levels[at])
 }
 
 // still says why a life is not to be fenced any more: what was true when it was decided may have changed.
