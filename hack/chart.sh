@@ -67,13 +67,17 @@ keep() {
 only() { printf '{{- if %s }}\n' "$1"; cat; printf '{{- end }}\n'; }
 
 manager() {
-	put replicas '{{ .Values.manager.replicas }}' | put affinity '{{ toJson .Values.manager.affinity }}' |
+	sed 's#^ *runAsUser: .*#        {{- if not .Values.openshift }}\n&\n        {{- end }}#' |
+		put replicas '{{ .Values.manager.replicas }}' | put affinity '{{ toJson .Values.manager.affinity }}' |
 		put tolerations '{{ toJson .Values.manager.tolerations }}' | put resources '{{ toJson .Values.manager.resources }}' |
 		optional nodeSelector .Values.manager.nodeSelector containers | workload .Values.manager
 }
 
+# The port has a default here too, because helm upgrade --reuse-values ignores new defaults.
 agent() {
-	put updateStrategy '{{ toJson .Values.agent.updateStrategy }}' | put nodeSelector '{{ toJson .Values.agent.nodeSelector }}' |
+	sed 's#9345#{{ .Values.agent.metricsPort | default 9345 }}#' |
+		put annotations '{quorate.io/settings: {{ printf "cluster %s key %s" .Values.cluster.name .Values.cluster.heartbeatKeySecret | quote }} }' |
+		put updateStrategy '{{ toJson .Values.agent.updateStrategy }}' | put nodeSelector '{{ toJson .Values.agent.nodeSelector }}' |
 		put tolerations '{{ toJson .Values.agent.tolerations }}' | put resources '{{ toJson .Values.agent.resources }}' | workload .Values.agent | keep
 }
 
@@ -92,6 +96,7 @@ edit() { # NAME: what becomes of the file
 	manager-poddisruptionbudget) only .Values.manager.podDisruptionBudget.enabled ;;
 	manager-networkpolicy) only .Values.manager.networkPolicy.enabled ;;
 	renewal-rbac) only .Values.manager.approveAgentRenewals ;;
+	releasepods-rbac) only .Values.manager.releasePodsAfter ;;
 	agent-daemonset) agent ;;
 	rbac-heartbeat_key) secrets '(list .Values.cluster.heartbeatKeySecret)' ;;
 	rbac-fencing_secrets) secrets '(.Values.cluster.fencingSecrets | default (list "none"))' ;;
@@ -104,7 +109,7 @@ edit() { # NAME: what becomes of the file
 	esac
 }
 
-for file in config/{rbac,admission,manager,agent,monitoring,webhook,renewal}/*.yaml; do
+for file in config/{rbac,admission,manager,agent,monitoring,webhook,renewal,releasepods}/*.yaml; do
 	{ [ ! -e "$file" ] || [ "$(basename "$file")" = kustomization.yaml ]; } && continue
 	name="$(basename "$(dirname "$file")")-$(basename "$file" .yaml)"
 	{

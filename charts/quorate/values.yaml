@@ -26,6 +26,10 @@ manager:
   logLevel: info
   # Let packaged agents renew their client certificates. The manager may then approve any client certificate, which is as powerful as cluster-admin.
   approveAgentRenewals: false
+  # Fence a lost host and delete its pods once its kubelet has been silent for this long, such as 12s, the minimum. The manager may then
+  # delete any pod. If empty, pods are left to Kubernetes.
+  # @schema {pattern: "^((1[2-9]|[2-9][0-9]|[1-9][0-9]{2,})s|[1-9][0-9]*m)?$"}
+  releasePodsAfter: ""
   # Additional flags for the manager (quorate-manager --help).
   # @schema {items: {type: string}}
   extraArgs: []
@@ -56,7 +60,7 @@ agent:
   # Tolerations of the agent pods.
   # @schema {items: {type: object}}
   tolerations: [{operator: Exists}]
-  # Resource requests and limits of the agent container. A CPU limit can delay heartbeats and make the node lose its lease.
+  # Resource requests and limits of the pod's small supervisor. The agent and its workloads run outside the pod, without a limit.
   # @schema {additionalProperties: true}
   resources: {requests: {cpu: 20m, memory: 32Mi}}
   # Log level of the agent: debug, info, warn or error.
@@ -66,12 +70,18 @@ agent:
   containerdSocket: ""
   # The hosts' directory of containerd hosts.toml files (registry mirrors and certificates); empty means /etc/containerd/certs.d.
   registryConfigDir: ""
+  # Host port of the agent's metrics. It is opened only on hosts that have a certificate in /etc/quorate/metrics.
+  # @schema {minimum: 1, maximum: 65535}
+  metricsPort: 9345
   # Additional flags for the agent (quorate-agent run --help).
   # @schema {items: {type: string}}
   extraArgs: []
   # Update strategy of the agent DaemonSet; one host at a time by default. Resources keep running during an update.
   # @schema {additionalProperties: true}
   updateStrategy: {type: RollingUpdate, rollingUpdate: {maxUnavailable: 1}}
+
+# Let the agents use OpenShift's security context constraint privileged, and leave the manager's user ID to OpenShift.
+openshift: false
 
 cluster:
   # Name of the Cluster that this installation's agents belong to.

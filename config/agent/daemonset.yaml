@@ -10,6 +10,7 @@ metadata:
 spec:
   selector:
     matchLabels: {app.kubernetes.io/name: quorate-agent}
+  minReadySeconds: 3
   updateStrategy:
     # One host at a time. The agent outlives its pod until the next one relieves it, so nothing stops and nobody looks away for long.
     type: RollingUpdate
@@ -17,6 +18,8 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: quorate-agent, app.kubernetes.io/part-of: quorate}
+      # A change of these names replaces the pods, so that the first new agent checks them.
+      annotations: {quorate.io/settings: "cluster demo key demo-heartbeat-key"}
     spec:
       serviceAccountName: quorate-agent
       priorityClassName: system-node-critical
@@ -45,6 +48,13 @@ spec:
           valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
         - name: CLUSTER_NAME
           valueFrom: {configMapKeyRef: {name: quorate-agent, key: cluster}}
+        # The pod is ready once its agent has shown that it works. The kubelet must never kill it for being late.
+        startupProbe:
+          exec: {command: [/usr/local/bin/quorate-on-host, ready]}
+          periodSeconds: 2
+          timeoutSeconds: 5
+          failureThreshold: 100000000
+        terminationMessagePolicy: FallbackToLogsOnError
         resources:
           requests: {cpu: 20m, memory: 32Mi}
         securityContext: {privileged: true, runAsUser: 0}

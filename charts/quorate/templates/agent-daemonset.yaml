@@ -12,10 +12,13 @@ metadata:
 spec:
   selector:
     matchLabels: {app.kubernetes.io/name: quorate-agent}
+  minReadySeconds: 3
   updateStrategy: {{ toJson .Values.agent.updateStrategy }}
   template:
     metadata:
       labels: {app.kubernetes.io/name: quorate-agent, app.kubernetes.io/part-of: quorate}
+      # A change of these names replaces the pods, so that the first new agent checks them.
+      annotations: {quorate.io/settings: {{ printf "cluster %s key %s" .Values.cluster.name .Values.cluster.heartbeatKeySecret | quote }} }
     spec:
       serviceAccountName: quorate-agent
       priorityClassName: system-node-critical
@@ -40,17 +43,24 @@ spec:
         - --node=$(NODE_NAME)
         - --cluster=$(CLUSTER_NAME)
         # Metrics are served to clients with a certificate, once the files are in this directory of the host (docs/reference/metrics.md).
-        - --metrics-bind-address=:9345
+        - --metrics-bind-address=:{{ .Values.agent.metricsPort | default 9345 }}
         - --metrics-cert-dir=/etc/quorate/metrics
         {{- range (include "quorate.arguments" .Values.agent | fromJsonArray) }}
         - {{ toJson . }}
         {{- end }}
         ports:
-        - {name: metrics, containerPort: 9345}
+        - {name: metrics, containerPort: {{ .Values.agent.metricsPort | default 9345 }}}
         env:
         - name: NODE_NAME
           valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
         - name: CLUSTER_NAME
           valueFrom: {configMapKeyRef: {name: quorate-agent, key: cluster}}
+        # The pod is ready once its agent has shown that it works. The kubelet must never kill it for being late.
+        startupProbe:
+          exec: {command: [/usr/local/bin/quorate-on-host, ready]}
+          periodSeconds: 2
+          timeoutSeconds: 5
+          failureThreshold: 100000000
+        terminationMessagePolicy: FallbackToLogsOnError
         resources: {{ toJson .Values.agent.resources }}
         securityContext: {privileged: true, runAsUser: 0}

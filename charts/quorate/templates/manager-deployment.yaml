@@ -24,7 +24,9 @@ spec:
       tolerations: {{ toJson .Values.manager.tolerations }}
       securityContext:
         runAsNonRoot: true
+        {{- if not .Values.openshift }}
         runAsUser: 65532
+        {{- end }}
         seccompProfile: {type: RuntimeDefault}
       {{- with .Values.manager.nodeSelector }}
       nodeSelector: {{ toJson . }}

@@ -17,7 +17,9 @@ spec:
   tolerations: {{ toJson .Values.manager.tolerations }}
   securityContext:
     runAsNonRoot: true
+    {{- if not .Values.openshift }}
     runAsUser: 65532
+    {{- end }}
     seccompProfile: {type: RuntimeDefault}
   containers:
   - name: check

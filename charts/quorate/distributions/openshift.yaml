@@ -1,0 +1,2 @@
+# OpenShift. It has no containerd, so resources of type Container cannot run.
+openshift: true

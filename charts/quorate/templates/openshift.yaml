@@ -1,0 +1,11 @@
+{{- if .Values.openshift }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  annotations: {helm.sh/resource-policy: keep}
+  name: quorate-agent-privileged
+  namespace: quorate-system
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "system:openshift:scc:privileged"}
+subjects:
+- {kind: ServiceAccount, name: quorate-agent, namespace: quorate-system}
+{{- end }}
