@@ -166,6 +166,10 @@ stage_fresh() { gate -check "fresh root: $*" -- hack/fresh.sh "$@"; }
 # e2e:NAME runs the package test/e2e/NAME.
 stage_e2e() { go_test "./test/e2e/${1:-}"; }
 
+stage_kubernetes() { go_test ./test/e2e/kubernetes -skip '^TestReleasePods$'; }
+
+stage_release_pods() { go_test ./test/e2e/kubernetes -run '^TestReleasePods$'; }
+
 # lab:I:N runs every Nth test of ./test/e2e, starting with the Ith.
 stage_lab() {
   # shellcheck disable=SC2046

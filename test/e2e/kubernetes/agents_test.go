@@ -1,0 +1,97 @@
+package kubernetes
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/pkg/nodeagent"
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/lab/install"
+)
+
+const bootUnit = "/etc/systemd/system/multi-user.target.wants/quorate-pod-agent.service"
+
+func upgrade(values string, more ...string) []string {
+	return append([]string{"upgrade", install.Release, e2etest.Chart(), "--reuse-values", "--set", values}, more...)
+}
+
+func agentPods(path string) []string {
+	return []string{"get", "pods", "-n", "quorate-system", "-l", "app.kubernetes.io/name=quorate-agent", "-o", "jsonpath=" + path}
+}
+
+// haltedWith checks that the rollout has stopped at one pod, whose description has the cause, and rolls it back.
+func haltedWith(c *e2etest.Test, cause string) {
+	defer c.Helm("rollback", install.Release, "--wait", "--timeout=2m")
+	awaitKubectl(c, cause, "describe", "pods", "-n", "quorate-system", "-l", "app.kubernetes.io/name=quorate-agent")
+	counts := c.AdminKubectl("get", "ds/quorate-agent", "-n", "quorate-system",
+		"-o", "jsonpath={.status.updatedNumberScheduled} new, {.status.numberReady} ready")
+	if counts != "1 new, 2 ready" {
+		c.Errorf("the DaemonSet has %s", counts)
+	}
+}
+
+func TestBadUpgrade(t *testing.T) {
+	c := bed.Begin(t)
+	defer undisturbed(c)()
+	for _, bad := range []struct{ name, values, cause string }{
+		{"name", "cluster.name=other", "belongs to node node-. of cluster demo"},
+		{"flag", "agent.extraArgs={--tpyo}", "unknown flag: --tpyo"},
+		{"directory", "agent.extraArgs={--run-dir=/run/other}", "--run-dir differs"},
+		{"secret", "cluster.heartbeatKeySecret=other", "demo-heartbeat-key.*forbidden"},
+		{"image", "image.tag=missing,image.pullPolicy=Never", "ErrImageNeverPull"},
+	} {
+		c.Step(bad.name, func(c *e2etest.Test) {
+			if _, code := c.TryHelm(upgrade(bad.values, "--wait", "--timeout=20s")...); code == 0 {
+				c.Error("helm has reported success")
+			}
+			haltedWith(c, bad.cause)
+		})
+		if !e2etest.Full() {
+			return
+		}
+	}
+	c.Step("selector", func(c *e2etest.Test) {
+		if out, code := c.TryHelm(upgrade("agent.nodeSelector.zone=a")...); code == 0 || !strings.Contains(out, "zone=a") {
+			c.Errorf("exit code %d: %s", code, out)
+		}
+	})
+	c.Step("crash", crashAfterTakeover)
+}
+
+func crashAfterTakeover(c *e2etest.Test) {
+	const runsNew = `grep -q level=warn /proc/` + e2etest.AgentPID + `/cmdline`
+	c.Helm(upgrade("agent.logLevel=warn")...)
+	host := awaitKubectl(c, `^node-.$`, agentPods(`{.items[?(@.status.containerStatuses[0].started==false)].spec.nodeName}`)...)
+	c.Host(host).Eventually(runsNew)
+	c.Host(host).Run("sleep 2; kill -9 " + e2etest.AgentPID)
+	c.Host(host).Eventually("grep -q 'running the previous agent' /var/log/pods/*/agent/*.log")
+	c.Host(host).Run("sleep 2; ! " + runsNew)
+	c.AwaitAgent(host, "it has the pod's credentials", func(s *nodeagent.LocalStatus) bool { return s.ReachesAPI })
+	haltedWith(c, "signal: killed.*the previous agent runs instead")
+}
+
+func TestColdStartWithoutAPI(t *testing.T) {
+	e2etest.Long(t)
+	c := bed.BeginUnaudited(t, "all hosts and the API server are down")
+	for _, host := range c.Hosts {
+		c.Host(host).Eventually("test -e " + bootUnit + " && zcat /var/lib/quorate/journal.gz | grep -q shop-web")
+	}
+	c.Must(c.StopAPI(c.Ctx))
+	c.PowerCut(c.Hosts...)
+	for _, host := range c.Hosts {
+		c.Must(c.Start(c.Ctx, host))
+	}
+	c.Served(beside.News, "")
+	owner := c.Served(beside.Shop, "").Host
+
+	c.Must(c.Reboot(c.Ctx, owner))
+	c.Served(beside.Shop, owner)
+	c.Host(owner).Eventually("test -s /var/lib/quorate/departure.json && pgrep -f '^quorate-agent run'")
+
+	c.Must(c.StartAPI(c.Ctx))
+	for _, host := range c.Hosts {
+		c.AwaitAgent(host, "the pod's agent takes over", func(s *nodeagent.LocalStatus) bool { return s.ReachesAPI })
+		c.Host(host).Eventually("! systemctl is-active quorate-pod-agent")
+	}
+}

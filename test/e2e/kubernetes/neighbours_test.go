@@ -1,0 +1,68 @@
+package kubernetes
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/lab"
+)
+
+// ingress takes host ports as the ingress controllers of k3s and RKE2 do. Its view of the host's root gets no unmounts.
+const ingress = `
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: ingress, namespace: default}
+spec:
+  selector: {matchLabels: {app: ingress}}
+  template:
+    metadata: {labels: {app: ingress}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+      - name: web
+        image: quorate.test/pause:1
+        command: [/bin/busybox, httpd, -f, -p, "80", -h, /host/usr/lib]
+        ports: [{containerPort: 80, hostPort: 80}]
+        volumeMounts: [{name: host, mountPath: /host, readOnly: true}]
+      volumes: [{name: host, hostPath: {path: /}}]
+`
+
+func TestNeighbours(t *testing.T) {
+	c := bed.Begin(t)
+	for _, host := range c.Hosts {
+		c.Host(host).Run("! ss -ltn | grep :9345")
+		c.Host(host).Eventually("nft list table inet quorate-ports >/run/saved; grep '10.77.2.101 . 80' /run/saved")
+		c.Host(host).Run("nft --check -f /run/saved")
+	}
+	check := undisturbed(c)
+	create(c, ingress)
+	for _, pod := range []string{"10.77.2.11", "10.77.2.12", "10.77.2.13", "10.77.2.101:30080", "10.77.2.101:10080"} {
+		c.Host(lab.Client).Eventually("curl -fsS --max-time 2 http://$1/os-release | grep Debian", pod)
+	}
+	check()
+	c.Move(beside.Shop.Group, "node-c")
+	c.Served(beside.Shop, "node-a")
+	c.Move(beside.Shop.Group, "node-a")
+	time.Sleep(3 * time.Second)
+	restarts := c.AdminKubectl("get", "pods", "-n", "default", "-l", "app=ingress", "-o", "jsonpath={..restartCount}")
+	if restarts != "0 0 0" {
+		t.Errorf("the move has restarted pods: %s", restarts)
+	}
+}
+
+// TestNodeAddress moves the default route, from which a kubelet takes its address, to the balancer's network.
+func TestNodeAddress(t *testing.T) {
+	c := bed.Begin(t)
+	create(c, c.ReadFile(e2etest.Sample("balancer.yaml")))
+	c.Host("node-c").Eventually("ip addr show lan0 | grep 10.77.2.130")
+	c.Host(lab.Client).Eventually("for i in $(seq 20); do curl -fsS --max-time 2 http://10.77.2.130:8091/; done")
+	c.Host("node-c").Run("ip route prepend default via 10.77.2.250")
+	defer c.Host("node-c").Run("ip route del default via 10.77.2.250")
+	addresses := awaitKubectl(c, `10\.77\.2\.`, "get", "node/node-c", "-o", "jsonpath={.status.addresses}")
+	if !strings.Contains(addresses, `"10.77.2.13"`) {
+		t.Errorf("the kubelet reports %s", addresses)
+	}
+}
