@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/controllers/internal/podrelease"
 )
 
-// SetupPodRelease has a lost host fenced and its pods deleted once its kubelet has been silent for delay. 0 disables it.
+// SetupPodRelease has a lost host fenced and its pods deleted once its kubelet has been silent for delay.
+// A delay of 0 disables that.
 func SetupPodRelease(mgr ctrl.Manager, delay time.Duration) error {
 	if delay == 0 {
 		return nil

@@ -35,7 +35,7 @@ func prometheusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "prometheus --output-dir DIR",
 		Short: "Write a configuration, alert rules and credentials for Prometheus",
-		Long: "Write a configuration, alert rules and a client certificate with which Prometheus reads the cluster's metrics.\n" +
+		Long: "Write a configuration, alert rules and a client certificate with which Prometheus reads the metrics.\n" +
 			"The certificate has no rights in the API. It works until it expires or this host is evicted.",
 	}
 	dir := cmd.Flags().String("output-dir", "", "directory to create")

@@ -89,7 +89,8 @@ func (t *Target) Send(ctx context.Context, m *Message) error {
 		err = t.request(ctx, http.MethodGet, nil)
 	}
 	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("the receiver did not finish within %s: check its address, its firewall and the kind of TLS", Timeout)
+		return fmt.Errorf("the receiver did not finish within %s: check its address, its firewall and the kind of TLS",
+			Timeout)
 	}
 	if _, plain := errors.AsType[tls.RecordHeaderError](err); plain && t.Mail != nil {
 		return fmt.Errorf("%w: try StartTLS on this port", err)

@@ -92,6 +92,8 @@ type alertSecrets struct{ a *agent }
 
 func (s alertSecrets) Conceal(text string) string { return s.a.secrets.Conceal(text) }
 
-func (s alertSecrets) GetWithKey(ctx context.Context, r v1alpha1.SecretReference, key string) (map[string][]byte, error) {
+func (s alertSecrets) GetWithKey(
+	ctx context.Context, r v1alpha1.SecretReference, key string,
+) (map[string][]byte, error) {
 	return s.a.secrets.GetWithKey(ctx, r, key)
 }

@@ -15,6 +15,7 @@
 //   - logserver: answers to LogRequests
 //   - diagnosis: API errors of peers, expiring certificates and cloned hosts
 //   - alerts, readiness: notifications; comparison with the owners, and probes of their ports
+//   - natbypass: keeps host ports from taking a group's connections
 //   - storageprobe: the steps of validate --storage
 //   - inventory, netwatch, hosthealth: disks and images; networks; the agent's own directories and logs
 //   - secrets, nlb, repair: the Secret cache; load balancers; repair of network configuration

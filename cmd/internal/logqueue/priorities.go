@@ -14,7 +14,8 @@ var priorities = map[string]string{`{"level":"error"`: "<3>", `{"level":"warn"`:
 // WithPriorities returns a writer that passes the level of each JSON line to the journal, if that is where out leads.
 func WithPriorities(out *os.File) io.Writer {
 	var stat syscall.Stat_t
-	if syscall.Fstat(int(out.Fd()), &stat) != nil || os.Getenv("JOURNAL_STREAM") != fmt.Sprintf("%d:%d", stat.Dev, stat.Ino) {
+	err := syscall.Fstat(int(out.Fd()), &stat)
+	if err != nil || os.Getenv("JOURNAL_STREAM") != fmt.Sprintf("%d:%d", stat.Dev, stat.Ino) {
 		return out
 	}
 	return journal{out}

@@ -114,7 +114,8 @@ func (r *Releaser) advance(ctx context.Context, n *v1alpha1.Node, p *progress, l
 		return nil
 	}
 	var lease coordinationv1.Lease
-	if err := r.Direct.Get(ctx, client.ObjectKey{Namespace: corev1.NamespaceNodeLease, Name: host.Name}, &lease); err != nil {
+	key := client.ObjectKey{Namespace: corev1.NamespaceNodeLease, Name: host.Name}
+	if err := r.Direct.Get(ctx, key, &lease); err != nil {
 		return err
 	}
 	f := &facts{node: n, host: host, silent: p.lease.silence(lease.ResourceVersion, now()) >= r.Delay}

@@ -59,7 +59,9 @@ func (s *session) patch(
 		}
 		after := before.DeepCopy()
 		settings := cmp.Or(after.Spec.Alerts, &v1alpha1.Alerts{})
-		settings.Receivers = slices.DeleteFunc(settings.Receivers, func(r v1alpha1.AlertReceiver) bool { return r.Name == name })
+		settings.Receivers = slices.DeleteFunc(settings.Receivers, func(r v1alpha1.AlertReceiver) bool {
+			return r.Name == name
+		})
 		if target != nil {
 			settings.Receivers = append(settings.Receivers, target.AlertReceiver)
 			if len(target.Secret) > 0 {

@@ -20,7 +20,9 @@ var Renewals sync.Mutex
 func renewLease(ctx context.Context, api client.Client) error {
 	Renewals.Lock()
 	defer Renewals.Unlock()
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "quorate-manager"}}
+	lease := &coordinationv1.Lease{
+		ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "quorate-manager"},
+	}
 	_, err := controllerutil.CreateOrUpdate(ctx, api, lease, func() error {
 		lease.Spec.RenewTime = new(metav1.NowMicro())
 		return nil

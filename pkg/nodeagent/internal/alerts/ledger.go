@@ -29,7 +29,7 @@ type entry struct {
 }
 
 // ledger has a receiver's entries by alert. The hosts exchange their ledgers, and the later entry wins, so any host can
-// continue where another has stopped. A lost entry causes a repeated message or a missing recovery, never a missing alert.
+// continue where another has stopped. A lost entry repeats a message or omits a recovery, but hides no alert.
 type ledger map[string]entry
 
 func (l ledger) merge(other ledger) {

@@ -91,7 +91,9 @@ func (n *Notifier) observe(w *apicache.Reader, s *state.Snapshot, now time.Time)
 }
 
 // findings are those of `status`. They do not depend on the manager or the API server, which may have died too.
-func (n *Notifier) findings(o *snapshot.Objects, w *apicache.Reader, s *state.Snapshot, now time.Time) []overview.Finding {
+func (n *Notifier) findings(
+	o *snapshot.Objects, w *apicache.Reader, s *state.Snapshot, now time.Time,
+) []overview.Finding {
 	if !quorate(s) {
 		return n.withoutQuorum(o, s)
 	}

@@ -128,7 +128,8 @@ func conflicts(daemons []daemon, resources []*v1alpha1.Resource) (list []v1alpha
 			p.Message = "Calico may take the address of a container bridge: " +
 				"set its IP_AUTODETECTION_METHOD to kubernetes-internal-ip"
 		case d.name == "flanneld" && len(addresses) > 0 && !d.has("--public-ip", "FLANNELD_PUBLIC_IP="):
-			p.Message = "on a host with DHCP, flannel may take a virtual IP: set its --iface and --public-ip to the node's address"
+			p.Message = "on a host with DHCP, flannel may take a virtual IP: " +
+				"set its --iface and --public-ip to the node's address"
 		default:
 			continue
 		}

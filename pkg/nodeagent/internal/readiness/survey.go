@@ -62,7 +62,9 @@ type survey struct {
 }
 
 func newSurvey(key []byte, resources []*v1alpha1.Resource, previous map[string]content) *survey {
-	s := &survey{key: key, previous: previous, provided: map[string]bool{}, contents: map[string]content{}, items: prints{}}
+	s := &survey{
+		key: key, previous: previous, provided: map[string]bool{}, contents: map[string]content{}, items: prints{},
+	}
 	for _, r := range resources {
 		d := typespec.Describe(&r.Spec)
 		for _, pattern := range checksOf(r).Ignore {

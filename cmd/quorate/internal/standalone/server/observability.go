@@ -75,7 +75,7 @@ func (r *reconciler) pruneEvents(ctx context.Context) error {
 	return nil
 }
 
-// surplusEvents returns the expired Events, because etcd restarts their lifetime whenever it starts. Beyond the limit, it
+// surplusEvents returns the expired Events, because etcd restarts their lifetime at each start. Beyond the limit, it
 // adds the oldest Events of the objects that have the most, so that a noisy one does not erase the others' history.
 func surplusEvents(events []corev1.Event, limit int, now time.Time) (surplus []corev1.Event) {
 	slices.SortFunc(events, func(a, b corev1.Event) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
