@@ -13,6 +13,7 @@ const (
 	RuleStop     = groups.RuleStop
 	RuleLease    = groups.RuleLease
 	RuleActing   = groups.RuleActing
+	RuleUntraced = groups.RuleUntraced
 	RuleMembers  = assignment.RuleMembers
 	RuleFeed     = journal.RuleFeed
 	RuleShown    = journal.RuleShown

@@ -281,26 +281,30 @@ func TestSuccessorLacksAResource(t *testing.T) {
 		"its group moves on": func(s *stage) { s.requestMove(s.n(2)) },
 		"it changes groups":  func(s *stage) { regroup(s.Cluster, Fault{Other: 1}) },
 	} {
-		layout := Layout{nodes: 3, autonomy: true, managerHost: "n3", groups: []groupShape{{disks: 1, uses: true}, {}}}
 		for lag := 900 * time.Millisecond; lag <= 1500*time.Millisecond; lag += 200 * time.Millisecond {
-			t.Run(name+" "+lag.String(), scenario{layout: layout, script: func(s *stage) {
-				s.moveTo(s.n(3))
-				s.editGroup("g0", func(spec *v1alpha1.ResourceGroupSpec) { spec.PreferredOwners = []string{"n3", "n1"} })
-				s.pass(2 * time.Second)
-				s.n(1).cache.lag = lag
-				s.n(2).cache.lag = s.n(1).cache.lag
-				s.makeNomad()
-				s.await("the resource on n3", func() bool { return s.n(3).runs(nomad) != nil })
-				s.lose(s.n(3))
-				s.pass(200 * time.Millisecond)
-				s.n(1).cache.lag, s.n(2).cache.lag = 0, 0
-				s.await("the group on n1", func() bool { return s.n(1).runs("g0-app") != nil })
-				afterwards(s)
-				runs := func() bool { return s.n(1).runs(nomad) != nil || s.n(2).runs(nomad) != nil }
-				s.pass(750 * time.Millisecond)
-				s.require(!runs(), "O4", "the resource has started before the lost host's self-fence deadline")
-				s.await("the resource on another host", runs)
-			}}.test)
+			t.Run(name+" "+lag.String(), successorLags(lag, afterwards).test)
 		}
 	}
+}
+
+func successorLags(lag time.Duration, afterwards func(*stage)) scenario {
+	layout := Layout{nodes: 3, autonomy: true, managerHost: "n3", groups: []groupShape{{disks: 1, uses: true}, {}}}
+	return scenario{layout: layout, script: func(s *stage) {
+		s.moveTo(s.n(3))
+		s.editGroup("g0", func(spec *v1alpha1.ResourceGroupSpec) { spec.PreferredOwners = []string{"n3", "n1"} })
+		s.pass(2 * time.Second)
+		s.n(1).cache.lag = lag
+		s.n(2).cache.lag = s.n(1).cache.lag
+		s.makeNomad()
+		s.await("the resource on n3", func() bool { return s.n(3).runs(nomad) != nil })
+		s.lose(s.n(3))
+		s.pass(200 * time.Millisecond)
+		s.n(1).cache.lag, s.n(2).cache.lag = 0, 0
+		s.await("the group on n1", func() bool { return s.n(1).runs("g0-app") != nil })
+		afterwards(s)
+		runs := func() bool { return s.n(1).runs(nomad) != nil || s.n(2).runs(nomad) != nil }
+		s.pass(750 * time.Millisecond)
+		s.require(!runs(), "O4", "the resource has started before the lost host's self-fence deadline")
+		s.await("the resource on another host", runs)
+	}}
 }

@@ -61,6 +61,7 @@ var (
 	noRelease       = inPolicy(policy.RuleReleased)
 	noJournalStatus = off(agentsim.JournalDisabled, agentsim.RuleShown)
 	noAnnouncements = off(&autonomy.Disabled, autonomy.RuleTold)
+	noTrace         = off(agentsim.GroupsDisabled, agentsim.RuleUntraced)
 	noGate          = off(agentsim.GateDisabled, agentsim.RuleMembers)
 	noStepIn        = off(&autonomy.Disabled, autonomy.RuleStepIn)
 	noGiveUp        = off(&autonomy.Disabled, autonomy.RuleGiveUp)
@@ -72,9 +73,10 @@ var (
 func restored(name string) scenario { return restoreScenario(restoreCases[name]) }
 
 var mutants = []mutant{
-	without(inPolicy(policy.RuleSaid), "O1 Offline counts as released", ownerLost(bareProcess), "S1"),
+	without(inPolicy(policy.RuleSaid), "O1 Offline counts as released", ownerLost(bareProcess), "S1", noTrace),
 	without(noRelease, "O1 an old report counts as released", unreportedStart, "S1"),
-	without(inPolicy(policy.RuleListed), "O2 only the last owner is listed", handOvers["earlier owner lost"], "S1"),
+	without(inPolicy(policy.RuleListed), "O2 only the last owner is listed", handOvers["earlier owner lost"], "S1", noTrace),
+	without(noTrace, "O13 only listed hosts are awaited", successorLags(1300*time.Millisecond, func(*stage) {}), "O4"),
 	without(off(agentsim.GroupsDisabled, agentsim.RuleStop), "O3 a generation ends without a stop", quorumLost, "S4", noGuardian),
 	without(inLifecycle(lifecycle.RuleWait), "O4 no wait for processes", ownerLost(bareProcess), "S1"),
 	without(off(agentsim.GroupsDisabled, agentsim.RuleActing), "O4 the wait begins before acting", viewBeforeQuorum, "O4"),
@@ -107,7 +109,7 @@ var mutants = []mutant{
 	without(inPolicy(policy.RuleStay), "O49 a dead successor stops the group", handOvers["successor dead before the request"], "O49"),
 	without(inPolicy(policy.RuleFormerOwner), "O49 a cancellation forgets the owner", handOvers["successor lost before the release"], "S1"),
 	without(inPolicy(policy.RuleSuccessor), "O49 a cancellation forgets the successor", handOvers["successor lost after its start"], "S1"),
-	without(inPolicy(policy.RuleLostOwner), "O49 a move forgets a lost owner", handOvers["earlier owner lost"], "S1"),
+	without(inPolicy(policy.RuleLostOwner), "O49 a move forgets a lost owner", handOvers["earlier owner lost"], "S1", noTrace),
 	without(off(agentsim.GroupsDisabled, agentsim.RuleNewestEpoch), "O49 a release ignores a higher epoch",
 		handOvers["restored withdrawal"], "S1"),
 

@@ -55,6 +55,9 @@ func (rec *Reconciler) keepUnproven(d, before *monitor.GroupDesired, resources [
 
 // stoppingHosts returns the lost hosts whose self-fence deadline may not have passed (O4).
 func stoppingHosts(s *state.Snapshot, now time.Duration) (names []string) {
+	if !enforced(ruleUntraced) {
+		return nil
+	}
 	for _, p := range s.Peers {
 		if s.View == nil || s.View.Has(p.ID) || !p.Heard || p.Left {
 			continue

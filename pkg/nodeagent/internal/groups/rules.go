@@ -8,6 +8,8 @@ const (
 	ruleLease rule = "O8" // the lease is checked immediately before each start
 	// ruleActing counts the self-fence wait from when the node first acts in a view, not from its installation.
 	ruleActing rule = "O4"
+	// ruleUntraced holds back what a lost host may still run, even if the assignment does not list that host.
+	ruleUntraced rule = "O13 untraced"
 
 	ruleReady        rule = "O49 ready"      // the owner serves until the successor is ready
 	ruleDecline      rule = "O49 decline"    // the owner keeps the group if the successor never gets ready

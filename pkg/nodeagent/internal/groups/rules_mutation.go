@@ -4,9 +4,10 @@ package groups
 
 // Rules that can be switched off.
 const (
-	RuleStop   = ruleStop
-	RuleLease  = ruleLease
-	RuleActing = ruleActing
+	RuleStop     = ruleStop
+	RuleLease    = ruleLease
+	RuleActing   = ruleActing
+	RuleUntraced = ruleUntraced
 
 	RuleReady        = ruleReady
 	RuleDecline      = ruleDecline
