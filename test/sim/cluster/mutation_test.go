@@ -144,8 +144,9 @@ var mutants = []mutant{
 	without(off(&autonomy.Disabled, autonomy.RuleJoined), "J3 no wait for all members", ownerCannotJoin, "S1"),
 	without(off(&autonomy.Disabled, autonomy.RuleJump), "J4 epochs do not jump", bothDecide, "S5"),
 	without(off(&autonomy.Disabled, autonomy.RuleLost), "J5 a lost journal is forgotten", journalLeavesView, "S1"),
-	without(off(&autonomy.Disabled, autonomy.RuleUnreported), "J6 absent nodes need no proof", unknownOwnerLost, "S1"),
-	without(off(agentsim.JournalDisabled, agentsim.RuleFeed), "J7 a member joins with an old report", appliedJustBeforeJoining, "S1", inSimulation(ruleNews)),
+	without(off(&autonomy.Disabled, autonomy.RuleUnreported), "J6 absent nodes need no proof", unknownOwnerLost, "S1", noTrace),
+	without(off(agentsim.JournalDisabled, agentsim.RuleFeed), "J7 a member joins with an old report", appliedJustBeforeJoining, "S1",
+		noTrace, inSimulation(ruleNews)),
 	without(noJournalStatus, "J8 the journal is not replayed", failoverDuringOutage, "L1"),
 	without(off(&decision.Disabled, decision.RuleHeard), "J8 a deletion waits for no reporter", deletedDuringSession, "O11"),
 	without(off(&replica.Disabled, replica.RuleNewerView), "J8 the replay overwrites a newer view", entryOnOneDisk, "S1", noReissue),
@@ -160,7 +161,7 @@ var mutants = []mutant{
 	without(off(&autonomy.Disabled, autonomy.RuleJump), "J15 members get no epoch jump", membersInConflict, "S5"),
 	without(off(&replica.Disabled, replica.RuleMerge), "J15 the replay overwrites members", membersInConflict, "S5"),
 	without(noReissue, "J18 an uncommitted entry ignores a member", uncommittedEntryReturns, "S1"),
-	without(noReissue, "J18 an uncommitted entry ignores a lost node", uncommittedEntryReturnsAfterLoss, "S1"),
+	without(noReissue, "J18 an uncommitted entry ignores a lost node", uncommittedEntryReturnsAfterLoss, "S1", noTrace),
 	without(off(&autonomy.Disabled, autonomy.RuleStarting), "J18 an uncommitted entry ignores the merged copy", mergedCopyNamesAnotherOwner, "S1"),
 }
 

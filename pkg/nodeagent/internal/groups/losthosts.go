@@ -30,8 +30,11 @@ func (rec *Reconciler) untraced(g *v1alpha1.ResourceGroup, resources []*v1alpha1
 		untraced[r] = snapshot.Moving(r)
 	}
 	if !awaitsDeadline {
+		// A successor that passes the group on reports all its resources as its own, also those that it never knew.
+		last := g.Status.LastFailover
+		justFailedOver := last != nil && slices.Contains(stopping, last.From)
 		for _, r := range snapshot.Uncovered(resources) {
-			untraced[r] = untraced[r] || r.Status.Node == "" || slices.Contains(stopping, r.Status.Node)
+			untraced[r] = untraced[r] || justFailedOver || r.Status.Node == "" || slices.Contains(stopping, r.Status.Node)
 		}
 	}
 	return untraced
@@ -73,4 +76,27 @@ func stoppingHosts(s *state.Snapshot, now time.Duration) (names []string) {
 func stopTime(settings *state.Settings, id model.NodeID) time.Duration {
 	fencing := fencingOf(settings)
 	return max(fencing.SelfFence, fencing.Watchdogs[id]) + fencing.Witness + fencing.Margin
+}
+
+// postponed has the resources that would have started with their group, but were untraced, and when that last held.
+// They do not return to a running group, so they need no check of the API server, which may be down (O47).
+type postponed map[string]time.Duration
+
+// postponedFor covers the pauses in which a node applies no assignments.
+const postponedFor = time.Minute
+
+func (p *postponed) note(r *v1alpha1.Resource, withGroup bool, now time.Duration) {
+	if *p == nil {
+		*p = postponed{}
+	}
+	if withGroup {
+		(*p)[r.Identity()] = now
+	}
+}
+
+// take reports whether the resource was postponed, and forgets that.
+func (p *postponed) take(r *v1alpha1.Resource, now time.Duration) bool {
+	at, found := (*p)[r.Identity()]
+	delete(*p, r.Identity())
+	return found && now-at < postponedFor
 }

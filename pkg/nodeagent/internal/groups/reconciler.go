@@ -69,6 +69,7 @@ type loopState struct {
 	view model.ViewID
 	// fencingView is the one for which this pass has called reportFencingFirst.
 	fencingView model.ViewID
+	postponed   postponed
 	// again is the delay until the next pass; 0 if none was requested.
 	again time.Duration
 	// blocked are the groups that wait for their dependents to stop, during a shutdown.

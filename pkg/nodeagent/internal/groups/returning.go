@@ -31,9 +31,10 @@ func (rec *Reconciler) withholdContested(
 	}
 	withheld := false
 	around.resources = slices.DeleteFunc(around.resources, func(r *v1alpha1.Resource) bool {
-		returning := running && r.Status.GroupName == g.Name
-		arriving := snapshot.Moving(r) && snapshot.Released(&r.Status) && !w.FromJournal
+		returning := running && rec.returns(r, g)
+		arriving := arrives(r, w)
 		if untraced[r] && !present[r.Identity()] {
+			rec.loop.postponed.note(r, !returning, rec.cfg.Clock.Now())
 			withheld = true
 			return true
 		}
@@ -49,6 +50,14 @@ func (rec *Reconciler) withholdContested(
 		rec.requeue(false, map[kube.Key]bool{kube.KeyOf(g): true})
 		rec.requeueAfter(returningRetry)
 	}
+}
+
+func (rec *Reconciler) returns(r *v1alpha1.Resource, g *v1alpha1.ResourceGroup) bool {
+	return r.Status.GroupName == g.Name && !rec.loop.postponed.take(r, rec.cfg.Clock.Now())
+}
+
+func arrives(r *v1alpha1.Resource, w *apicache.Reader) bool {
+	return snapshot.Moving(r) && snapshot.Released(&r.Status) && !w.FromJournal
 }
 
 // resourcesHere returns the UIDs of the group's resources that the monitor reports, or has just been given.
