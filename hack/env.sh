@@ -59,8 +59,8 @@ free_space() {
 # out Kubernetes' core types (pkg/overview/story.go).
 build_programs() {
   local flags=(-ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$1" -o "$2") all package agent='' others=()
-  all="$(go list -e -find "${@:3}")" || return
-  for package in $all; do
+  all="${*:3}"
+  for package in ${all/.\/cmd\/.../$(dirname ./cmd/*/main.go)}; do
     if [[ "$package" == */cmd/agent ]]; then agent="$package"; else others+=("$package"); fi
   done
   [ "${#others[@]}" = 0 ] || go_build "${flags[@]}" "${others[@]}" || return
