@@ -12,3 +12,8 @@ var Unit string
 //
 //go:embed quorate-shutdown.service
 var ShutdownUnit string
+
+// PodOrder is the drop-in that orders the scopes of pods' containers before ShutdownUnit.
+//
+//go:embed quorate-pods.conf
+var PodOrder string

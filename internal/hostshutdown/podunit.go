@@ -37,11 +37,25 @@ func HasSystemd() bool {
 
 // InstallPodUnit installs and starts the shutdown unit, until the next boot, for an agent that was started from a pod.
 func InstallPodUnit(ctx context.Context, manager *systemd.Manager, runDir string) error {
-	path, want := filepath.Join(runtimeUnits, systemd.ShutdownUnit), podUnit(runDir)
-	if have, err := os.ReadFile(path); err != nil || string(have) != want {
+	changed := false
+	for name, want := range map[string]string{
+		systemd.ShutdownUnit:                   podUnit(runDir),
+		"cri-containerd-.scope.d/quorate.conf": packaging.PodOrder,
+		"crio-.scope.d/quorate.conf":           packaging.PodOrder,
+	} {
+		path := filepath.Join(runtimeUnits, name)
+		if have, err := os.ReadFile(path); err == nil && string(have) == want {
+			continue
+		}
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
 		if err := durable.ReplaceVolatile(path, []byte(want), 0o644); err != nil {
 			return err
 		}
+		changed = true
+	}
+	if changed {
 		if err := manager.Reload(ctx); err != nil {
 			return err
 		}

@@ -15,6 +15,8 @@ contents:
 - {src: "${BINARY}", expand: true, dst: /usr/bin/quorate-agent, file_info: {mode: 0755}}
 - {src: packaging/quorate-agent.service, dst: /usr/lib/systemd/system/quorate-agent.service, file_info: {mode: 0644}}
 - {src: packaging/quorate-shutdown.service, dst: /usr/lib/systemd/system/quorate-shutdown.service, file_info: {mode: 0644}}
+- {src: packaging/quorate-pods.conf, dst: /usr/lib/systemd/system/cri-containerd-.scope.d/quorate.conf, file_info: {mode: 0644}}
+- {src: packaging/quorate-pods.conf, dst: /usr/lib/systemd/system/crio-.scope.d/quorate.conf, file_info: {mode: 0644}}
 - {src: packaging/quorate-agent.default, dst: /etc/default/quorate-agent, type: config|noreplace, file_info: {mode: 0644}}
 - {dst: /etc/quorate, type: dir, file_info: {mode: 0700}}
 - {dst: /usr/lib/quorate, type: dir, file_info: {mode: 0755}}

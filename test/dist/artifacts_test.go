@@ -132,6 +132,8 @@ var packages = []struct {
 		"-rwxr-xr-x /usr/bin/quorate-agent",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-agent.service",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-shutdown.service",
+		"-rw-r--r-- /usr/lib/systemd/system/cri-containerd-.scope.d/quorate.conf",
+		"-rw-r--r-- /usr/lib/systemd/system/crio-.scope.d/quorate.conf",
 		"-rw-r--r-- /etc/default/quorate-agent",
 		"drwx------ /etc/quorate",
 		"-rw-r--r-- /usr/share/doc/quorate-agent/README",
