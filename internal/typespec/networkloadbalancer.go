@@ -8,6 +8,7 @@ var networkLoadBalancer = Type{
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		d.Summary = s.NetworkLoadBalancer.ClusterIP
 		d.Network = s.NetworkLoadBalancer.Network
+		d.PortRules = s.NetworkLoadBalancer.PortRules
 		if drain := s.NetworkLoadBalancer.DrainTimeout; drain != nil {
 			d.DrainTimeout = drain.Duration
 		}

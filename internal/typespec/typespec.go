@@ -72,6 +72,8 @@ type Description struct {
 	Network string
 	// VirtualIP is an address on Network, with its prefix length, that the agent guards.
 	VirtualIP string
+	// PortRules are those of a load balancer.
+	PortRules []v1alpha1.PortRule
 	// AddressField is the path of VirtualIP, or of a container's address.
 	AddressField    string
 	UsesNetworkName bool

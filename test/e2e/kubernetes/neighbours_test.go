@@ -25,7 +25,10 @@ spec:
       - name: web
         image: quorate.test/pause:1
         command: [/bin/busybox, httpd, -f, -p, "80", -h, /host/usr/lib]
-        ports: [{containerPort: 80, hostPort: 80}]
+        ports:
+        - {containerPort: 80, hostPort: 80}
+        - {containerPort: 81, hostPort: 8091}
+        - {containerPort: 82, hostPort: 5000, protocol: UDP}
         volumeMounts: [{name: host, mountPath: /host, readOnly: true}]
       volumes: [{name: host, hostPath: {path: /}}]
 `
@@ -43,6 +46,7 @@ func TestNeighbours(t *testing.T) {
 		c.Host(lab.Client).Eventually("curl -fsS --max-time 2 http://$1/os-release | grep Debian", pod)
 	}
 	check()
+	c.Step("undeclared ports", undeclaredPorts)
 	c.Move(beside.Shop.Group, "node-c")
 	c.Served(beside.Shop, "node-a")
 	c.Move(beside.Shop.Group, "node-a")
@@ -53,12 +57,24 @@ func TestNeighbours(t *testing.T) {
 	}
 }
 
+func undeclaredPorts(c *e2etest.Test) {
+	const echoUDP = `$s = IO::Socket::INET->new(Proto => "udp", LocalAddr => "10.77.2.101:5000"); $s->send($m) while $s->recv($m, 9)`
+	owner := c.Host(beside.Shop.Home)
+	owner.Run(`systemd-run -u test-udp perl -MIO::Socket::INET -e "$1"`, strings.ReplaceAll(echoUDP, "$", "$$"))
+	owner.Run("systemd-run -u test-tcp busybox httpd -f -p 10.77.2.101:30080 -h /proc")
+	defer owner.Run("systemctl stop test-udp test-tcp")
+	c.Host(lab.Client).Eventually("curl -fsS --max-time 2 http://10.77.2.101:30080/version")
+	c.Host(lab.Client).Eventually(`timeout 2 bash -c 'exec 3<>/dev/udp/10.77.2.101/5000; echo x >&3; head -c 2 <&3'`)
+}
+
 // TestNodeAddress moves the default route, from which a kubelet takes its address, to the balancer's network.
 func TestNodeAddress(t *testing.T) {
 	c := bed.Begin(t)
 	create(c, c.ReadFile(e2etest.Sample("balancer.yaml")))
+	create(c, ingress) // it also has the balancer's port
+	c.AdminKubectl("rollout", "status", "ds/ingress", "-n", "default")
 	c.Host("node-c").Eventually("ip addr show lan0 | grep 10.77.2.130")
-	c.Host(lab.Client).Eventually("for i in $(seq 20); do curl -fsS --max-time 2 http://10.77.2.130:8091/; done")
+	c.Host(lab.Client).Eventually("for i in $(seq 20); do curl -fsS --max-time 2 http://10.77.2.130:8091/ || exit; done")
 	c.Host("node-c").Run("ip route prepend default via 10.77.2.250")
 	defer c.Host("node-c").Run("ip route del default via 10.77.2.250")
 	addresses := awaitKubectl(c, `10\.77\.2\.`, "get", "node/node-c", "-o", "jsonpath={.status.addresses}")

@@ -4,6 +4,7 @@ package natbypass
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -27,14 +28,15 @@ type family struct {
 }
 
 var families = []family{
-	{"ports4", unix.NFPROTO_IPV4, 16, 4, nftables.TypeIPAddr},
-	{"ports6", unix.NFPROTO_IPV6, 24, 16, nftables.TypeIP6Addr},
+	{"4", unix.NFPROTO_IPV4, 16, 4, nftables.TypeIPAddr},
+	{"6", unix.NFPROTO_IPV6, 24, 16, nftables.TypeIP6Addr},
 }
 
 // Rules is the table of one host.
 type Rules struct{ installed []netip.AddrPort }
 
-// Set makes the table have exactly these TCP ports, also after a firewall reload.
+// Set makes the table have exactly these TCP ports, also after a firewall reload. Port 0 stands for every TCP or
+// UDP socket that is bound to that very address.
 func (r *Rules) Set(ports []netip.AddrPort) error {
 	c := &nftables.Conn{}
 	table := &nftables.Table{Name: "quorate-ports", Family: nftables.TableFamilyINet}
@@ -68,42 +70,66 @@ func define(c *nftables.Conn, table *nftables.Table, ports []netip.AddrPort) err
 	hasListener := []expr.Any{
 		&expr.Socket{Key: expr.SocketKeyTransparent, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{0}},
 	}
+	isBound := []expr.Any{&expr.Socket{Key: expr.SocketKeyWildcard, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{0}}}
 	for _, f := range families {
 		key := nftables.MustConcatSetType(f.address, nftables.TypeInetService)
-		set := &nftables.Set{Table: table, Name: f.name, KeyType: key}
-		if err := c.AddSet(set, nil); err != nil {
+		byPort := &nftables.Set{Table: table, Name: "ports" + f.name, KeyType: key}
+		byAddress := &nftables.Set{Table: table, Name: "addresses" + f.name, KeyType: f.address}
+		withPort, withoutPort := f.elements(ports)
+		if err := errors.Join(addSet(c, byPort, withPort), addSet(c, byAddress, withoutPort)); err != nil {
 			return err
 		}
-		for part := range slices.Chunk(f.elements(ports), chunk) {
-			if err := c.SetAddElements(set, part); err != nil {
-				return err
-			}
-		}
-		c.AddRule(&nftables.Rule{Table: table, Chain: in, Exprs: f.rule(set, hasListener)})
-		c.AddRule(&nftables.Rule{Table: table, Chain: own, Exprs: f.rule(set, nil)})
+		c.AddRule(&nftables.Rule{Table: table, Chain: in, Exprs: f.rule(f.matchPort(byPort), hasListener)})
+		c.AddRule(&nftables.Rule{Table: table, Chain: own, Exprs: f.rule(f.matchPort(byPort), nil)})
+		matchAddress := []expr.Any{f.destination(), lookup(byAddress)}
+		c.AddRule(&nftables.Rule{Table: table, Chain: in, Exprs: f.rule(matchAddress, isBound)})
 	}
 	return nil
 }
 
-func (f family) elements(ports []netip.AddrPort) (list []nftables.SetElement) {
-	for _, p := range ports {
-		if address := p.Addr().AsSlice(); len(address) == int(f.size) {
-			list = append(list, nftables.SetElement{Key: append(binary.BigEndian.AppendUint16(address, p.Port()), 0, 0)})
-		}
+func addSet(c *nftables.Conn, set *nftables.Set, elements []nftables.SetElement) error {
+	err := c.AddSet(set, nil)
+	for part := range slices.Chunk(elements, chunk) {
+		err = errors.Join(err, c.SetAddElements(set, part))
 	}
-	return list
+	return err
 }
 
-// rule is "ip daddr . tcp dport @set CONDITION dnat to ip daddr".
-func (f family) rule(set *nftables.Set, condition []expr.Any) []expr.Any {
-	destination := &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: f.offset, Len: f.size}
-	match := []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{f.protocol}},
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{unix.IPPROTO_TCP}},
-		destination,
-		&expr.Payload{DestRegister: unix.NFT_REG32_00 + f.size/4, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-		&expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID},
+func (f family) elements(ports []netip.AddrPort) (withPort, withoutPort []nftables.SetElement) {
+	for _, p := range ports {
+		switch address := p.Addr().AsSlice(); {
+		case len(address) != int(f.size):
+		case p.Port() == 0:
+			withoutPort = append(withoutPort, nftables.SetElement{Key: address})
+		default:
+			key := append(binary.BigEndian.AppendUint16(address, p.Port()), 0, 0)
+			withPort = append(withPort, nftables.SetElement{Key: key})
+		}
 	}
+	return withPort, withoutPort
+}
+
+func (f family) destination() expr.Any {
+	return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: f.offset, Len: f.size}
+}
+
+func lookup(set *nftables.Set) expr.Any {
+	return &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID}
+}
+
+// matchPort is "ip daddr . tcp dport @set".
+func (f family) matchPort(set *nftables.Set) []expr.Any {
+	return []expr.Any{
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{unix.IPPROTO_TCP}},
+		f.destination(),
+		&expr.Payload{DestRegister: unix.NFT_REG32_00 + f.size/4, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
+		lookup(set),
+	}
+}
+
+// rule is "MATCH CONDITION dnat to ip daddr".
+func (f family) rule(match, condition []expr.Any) []expr.Any {
+	version := []expr.Any{&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{f.protocol}}}
 	translate := &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: 1}
-	return slices.Concat(match, condition, []expr.Any{destination, translate})
+	return slices.Concat(version, match, condition, []expr.Any{f.destination(), translate})
 }

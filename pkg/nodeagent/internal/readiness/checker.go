@@ -40,7 +40,7 @@ type Config struct {
 	Objects  func() *apicache.Reader
 	Units    Units
 	Problems *state.Problems
-	// KeepPorts gets the ports whose connections no pod may take.
+	// KeepPorts gets the ports whose connections no pod may take. Port 0 stands for those bound to that very address.
 	KeepPorts func([]netip.AddrPort) error
 	// OnChange is called when Report has changed.
 	OnChange func()

@@ -1,6 +1,7 @@
 package readiness
 
 import (
+	"cmp"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -16,7 +17,7 @@ import (
 
 // neighbours is what concerns only a host that runs pods.
 type neighbours struct {
-	// ports are the result of the last round's ownPorts.
+	// ports are those of the last round.
 	ports []netip.AddrPort
 	// daemons are the network daemons that were running at listedAt.
 	daemons  []daemon
@@ -34,7 +35,11 @@ func (c *Checker) checkNeighbours(r *round) []v1alpha1.AgentProblem {
 		return nil
 	}
 	n := &c.neighbours
-	ports := r.ownPorts(publicListeners())
+	listening := publicListeners()
+	ports := slices.Concat(r.ownPorts(listening), balancedPorts(r.Resources, listening))
+	for _, a := range virtualIPs(r.Resources) {
+		ports = append(ports, netip.AddrPortFrom(a.Addr(), 0))
+	}
 	// A port stays for another round, because nobody listens during a failover.
 	lasting := slices.SortedFunc(slices.Values(slices.Concat(ports, n.ports)), netip.AddrPort.Compare)
 	n.ports = ports
@@ -70,6 +75,26 @@ func (r *round) ownPorts(listening map[int32]bool) (list []netip.AddrPort) {
 						list = append(list, netip.AddrPortFrom(a.Addr(), uint16(port)))
 					}
 				}
+			}
+		}
+	}
+	return list
+}
+
+// balancedPorts returns the ports of load balancers on which this host listens.
+func balancedPorts(resources []*v1alpha1.Resource, listening map[int32]bool) (list []netip.AddrPort) {
+	for _, r := range resources {
+		d := typespec.Describe(&r.Spec)
+		address, err := netip.ParsePrefix(d.VirtualIP)
+		if err != nil || r.Spec.Type != v1alpha1.TypeNetworkLoadBalancer {
+			continue
+		}
+		for port := range listening {
+			covers := func(rule v1alpha1.PortRule) bool {
+				return rule.StartPort <= port && port <= *cmp.Or(rule.EndPort, &rule.StartPort)
+			}
+			if len(d.PortRules) == 0 || slices.ContainsFunc(d.PortRules, covers) {
+				list = append(list, netip.AddrPortFrom(address.Addr(), uint16(port)))
 			}
 		}
 	}
