@@ -2,11 +2,16 @@
 # Builds the emulated guest once: Debian's kernel with the modules of hack/vm/modules, and a root file system of the packages of
 # hack/vm/packages. Links it as bin/vm. Nothing of it comes from this machine's own kernel or packages, so the same guest runs
 # everywhere. The first build downloads about 140 MB and takes about a minute; later ones take no time.
+# With the argument "backports" it builds bin/backports/vm, with Debian 13's backports kernel and hack/vm/modules-backports.
 . "$(dirname "$0")/env.sh"
 
 recipe="$ROOT/hack/vm"
+variant=${1:-}
+[[ $variant =~ ^(backports)?$ ]] || fail "unknown variant $variant: use backports, or no argument"
+BIN=$BIN${variant:+/$variant}
+modules=$recipe/modules${variant:+-$variant}
 key="$(cat "$0" "$recipe"/* | sha256sum | cut -c1-16)"
-out="$TOOL_CACHE/$key/vm"
+out="$TOOL_CACHE/$key$variant/vm"
 if [ -e "$out/complete" ]; then
   mkdir -p "$BIN"
   ln -sfn "$out" "$BIN/vm"
@@ -27,11 +32,23 @@ trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/archives/partial"
 apt() { apt-get -q -o "Dir::State::status=$work/status" -o "Dir::Cache::archives=$work/archives" -o APT::Sandbox::User=root \
   -o Debug::NoLocking=true -o APT::Install-Recommends=false "$@" >"$work/apt.log" 2>&1; }
-kernel="$(apt-cache depends linux-image-amd64 2>/dev/null | awk '/Depends: linux-image-/ { print $2; exit }')"
+kernel_source=()
+if [ -n "$variant" ]; then
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+  keyring=/usr/share/keyrings/debian-archive-keyring.gpg
+  echo "deb [signed-by=$keyring] ${mirror:-http://deb.debian.org/debian} trixie-backports main" >"$work/backports.list"
+  mkdir -p "$work/lists/partial"
+  kernel_source=(-o "Dir::Etc::sourcelist=$work/backports.list" -o Dir::Etc::sourceparts=- -o "Dir::State::lists=$work/lists"
+    -o "Dir::State::status=$work/status" -o "Dir::Cache=$work")
+  apt "${kernel_source[@]}" update || { tail -n 20 "$work/apt.log" >&2; fail "cannot read trixie-backports"; }
+fi
+kernel_depends() { apt-cache "${kernel_source[@]}" depends "$1" 2>/dev/null | awk "/Depends: linux-($2)-[0-9]/ { print \$2 }"; }
+kernel="$(kernel_depends linux-image-amd64 image)"
 [ -n "$kernel" ] || fail "apt knows no linux-image-amd64: run apt-get update (is this an amd64 Debian?)"
 mapfile -t packages < <(sed 's/#.*//' "$recipe/packages" | grep -o '[^ ]*')
 apt --download-only -y install "${packages[@]}" || { tail -n 20 "$work/apt.log" >&2; fail "cannot download the guest's packages (try apt-get update)"; }
-(cd "$work" && apt download "$kernel") || { tail -n 20 "$work/apt.log" >&2; fail "cannot download $kernel (try apt-get update)"; }
+mapfile -t kernel_parts < <(kernel_depends "$kernel" 'base|binary|modules') # newer kernels are split
+(cd "$work" && apt "${kernel_source[@]}" download "$kernel" "${kernel_parts[@]}") || { tail -n 20 "$work/apt.log" >&2; fail "cannot download $kernel (try apt-get update)"; }
 
 root="$work/root"
 mkdir -p "$root/usr/"{bin,sbin,lib,lib64} "$root"/{proc,sys,dev,root,etc,run,tmp,payload,mnt}
@@ -71,20 +88,23 @@ for unit in systemd-{firstboot,binfmt,modules-load,random-seed,repart,sysusers,u
 done
 
 # The modules, with everything that they depend on.
-dpkg-deb --fsys-tarfile "$work/$kernel"_*.deb | tar -x -C "$work" --one-top-level=kernel ./boot ./lib/modules || fail "cannot unpack $kernel"
+for package in "$work"/linux-*.deb; do
+  dpkg-deb -x "$package" "$work/kernel" || fail "cannot unpack $package"
+done
+[ -d "$work/kernel/lib" ] || ln -s usr/lib "$work/kernel/lib"
 version="$(ls "$work/kernel/lib/modules")"
 all="$work/kernel/lib/modules/$version"
 depmod -b "$work/kernel" "$version"
-depends() { modprobe -S "$version" -d "$work/kernel" --show-depends "$1" 2>/dev/null | awk -v all="$all/" '$1 == "insmod" { sub(all, "", $2); print $2 }'; }
+depends() { modprobe -S "$version" -d "$work/kernel" --show-depends "$1" 2>/dev/null | awk -v all="$all/" '$1 == "insmod" { print substr($2, length(all) + 1) }'; }
 while read -r entry; do
   case "$entry" in
   */) find "$all/kernel/$entry" -name '*.ko*' -printf '%f\n' 2>/dev/null | sed 's/\.ko.*//' ;;
   *) echo "$entry" ;;
   esac
-done < <(sed 's/#.*//' "$recipe/modules" | grep -o '[^ ]*') | sort -u >"$work/wanted"
+done < <(sed 's/#.*//' "$modules" | grep -o '[^ ]*') | sort -u >"$work/wanted"
 while read -r module; do
   depends "$module" >"$work/chain"
-  [ -s "$work/chain" ] || grep -q "/$module.ko" "$all/modules.builtin" || fail "$kernel has no module $module: mend hack/vm/modules"
+  [ -s "$work/chain" ] || grep -q "/$module.ko" "$all/modules.builtin" || fail "$kernel has no module $module: correct $modules"
   cat "$work/chain"
 done <"$work/wanted" | sort -u >"$work/modules"
 while read -r file; do
@@ -104,7 +124,7 @@ for module in virtio_pci virtio_blk ext4 overlay; do depends "$module"; done | a
 done
 mkdir -p "$work/out"
 (cd "$first" && find . | cpio --quiet -o -H newc -R 0:0 | gzip -1) >"$work/out/initrd.gz"
-cp "$work/kernel/boot/vmlinuz-$version" "$work/out/vmlinuz"
+cp "$(find "$work/kernel" -type f -name 'vmlinuz*' -print -quit)" "$work/out/vmlinuz"
 size=$(($(du -sm "$root" | cut -f1) * 5 / 4 + 32))
 mkfs.ext4 -q -d "$root" -L quorate-guest -O ^has_journal -E root_owner=0:0 "$work/out/root.img" "${size}M" || fail "cannot make the guest's root disk"
 (echo "kernel $version"; cd "$work/archives" && ls ./*.deb) >"$work/out/manifest"

@@ -36,8 +36,14 @@ func (d *nvmeDisk) ReadStatus(ctx context.Context) (Status, error) {
 	if r.Holder != 0 {
 		st.Type = typeOfNVMe(r.Type)
 	}
+	if r.Type >= nvmeAllRegistrants {
+		st.Holder = 0 // NVMe marks every host as the holder, where SCSI names none
+	}
 	return st, nil
 }
+
+// nvmeAllRegistrants is the first of the two types of reservation that all registered hosts hold.
+const nvmeAllRegistrants = 5
 
 // typeOfNVMe translates the types of NVMe into those of SPC-4.
 func typeOfNVMe(t byte) Type {

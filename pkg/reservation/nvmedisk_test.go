@@ -42,7 +42,7 @@ func (c controller) Do(ctx context.Context, cmd nvme.Command) (uint16, []byte, e
 		err = host.RegisterIgnore(ctx, second)
 	case cmd.Opcode == 0x0d && action == 1 && mine != 0:
 		err = host.Register(ctx, first, 0)
-	case cmd.Opcode == 0x0d && action == 2 && mine != 0 && (ignore || mine == first):
+	case cmd.Opcode == 0x0d && action == 2 && (ignore || mine != 0 && mine == first):
 		err = host.RegisterIgnore(ctx, second)
 	case cmd.Opcode == 0x11 && action == 0:
 		err = host.Reserve(ctx, first)

@@ -166,3 +166,15 @@ func TestFailingReset(t *testing.T) {
 		})
 	}
 }
+
+func TestNVMeHeldByAll(t *testing.T) {
+	disk := NewFake()
+	_, err := Acquire(t.Context(), disk.Host("a"), key(t, 1, 1), nil)
+	must(t, err)
+	report := controller{disk, "a"}.report()
+	report[4] = nvmeAllRegistrants
+	dev := &nvmeDisk{transport: nvmeFunc(func(context.Context, nvme.Command) (uint16, []byte, error) { return 0, report, nil })}
+	if st, err := dev.ReadStatus(t.Context()); err != nil || st.Holder != 0 || st.Type != 7 {
+		t.Errorf("ReadStatus() = %+v, %v; want type 7 without a holder", st, err)
+	}
+}

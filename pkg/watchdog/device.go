@@ -75,7 +75,16 @@ func (k *Kernel) Timeout() time.Duration { return latestReset(k.Identity(), k.ti
 // fixed, it keeps that.
 func (k *Kernel) SetTimeout(timeout time.Duration) error {
 	fd := int(k.file.Fd())
-	if k.info.Options&unix.WDIOF_SETTIMEOUT != 0 {
+	adjustable := k.info.Options&unix.WDIOF_SETTIMEOUT != 0
+	if k.Identity() == ipmi {
+		if err := checkIPMIAction(); err != nil {
+			return fmt.Errorf("watchdog device %s: %w", k.file.Name(), err)
+		}
+		pretimeout, _ := unix.IoctlGetUint32(fd, unix.WDIOC_GETPRETIMEOUT)
+		timeout = ipmiTimeout(timeout, time.Duration(pretimeout)*time.Second)
+		adjustable = true // the driver does not advertise it
+	}
+	if adjustable {
 		set := func(seconds int) error { return unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, seconds) }
 		if err := negotiate(timeout, set); err != nil {
 			return fmt.Errorf("watchdog device %s: setting its timeout to %s: %w", k.file.Name(), timeout, err)

@@ -198,7 +198,7 @@ func (d *Device) evict(ctx context.Context, st witness.Status, me, victim reserv
 	ignored := 0
 	for tries := 0; st.Holder == me && st.Registered(victim); tries++ {
 		if ignored == maxEvictions {
-			d.refused = fmt.Errorf("%w: %s reports success for the holder's preempt but keeps the registration, as Linux's NVMe target "+
+			d.refused = fmt.Errorf("%w: %s reports success for the holder's preempt but keeps the registration, as an early Linux NVMe target "+
 				"does; use another disk, a file share or a Lease as the witness", witness.ErrNoReservations, d.name)
 			return st, d.refused
 		}

@@ -52,8 +52,7 @@ func newNamespace(t *testing.T, content []byte) string {
 	return device
 }
 
-// TestGuestRefusedNVMe: a target without reservations is told from one that fails. The kernel of the guest has no target with
-// reservations, so of the real thing only the way there is shown: a command goes out and its data and its status come back.
+// TestGuestRefusedNVMe: a target without reservations is told from one that fails.
 func TestGuestRefusedNVMe(t *testing.T) {
 	guest.Require(t)
 	content := bytes.Repeat([]byte("QUORATE!"), 1<<17)

@@ -114,7 +114,7 @@ func TestGuestPhysicalDisk(t *testing.T) {
 			late := a.write(t, "late", strings.Repeat("LATE", 1<<16))
 
 			onB := b.instance(2)
-			if r := b.online(t, onB); !r.Proof() || r.EpochFound != 1 {
+			if r := b.online(t, onB); r.Proof() != guest.Persists() || r.EpochFound != 1 {
 				t.Errorf("a disk taken from its owner gives %+v, want proof", r)
 			}
 			witness(t, devices[0], key(2, 2), key(2, 2))
@@ -139,7 +139,7 @@ func TestGuestPhysicalDisk(t *testing.T) {
 
 			back := newHost(t, 1, devices[0], more+`,"fsck":"Force"`)
 			again := back.instance(3)
-			if r := back.online(t, again); !r.Proof() {
+			if r := back.online(t, again); r.Proof() != guest.Persists() {
 				t.Errorf("a parked disk gives %+v, want proof", r)
 			}
 			back.has(t, "data", "synced")

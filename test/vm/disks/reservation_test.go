@@ -71,6 +71,9 @@ func compare(t testing.TB, device string, holder reservation.Key, keys ...reserv
 // calm takes the unit attentions that wait for this host, such as the one after a reset, so that the witness is not disturbed.
 func calm(t testing.TB, device string) {
 	t.Helper()
+	if guest.NVMe() {
+		return
+	}
 	for range 5 {
 		if _, err := guest.Try(t, "sg_turs", device); err == nil {
 			return
@@ -95,7 +98,7 @@ func TestGuestTakeOver(t *testing.T) {
 	}
 	r, err = reservation.Acquire(t.Context(), onB, key(2, 2), nil)
 	must(t, err)
-	if !r.Proof() || r.EpochFound != 1 {
+	if !r.Preempted || r.Proof() != guest.Persists() || r.EpochFound != 1 {
 		t.Errorf("a disk taken over gives %+v, want proof", r)
 	}
 	witness(t, a, key(2, 2), key(2, 2))
@@ -130,7 +133,11 @@ func TestGuestTakeOver(t *testing.T) {
 	name, err := reservation.Identity(t.Context(), onA)
 	must(t, err)
 	other, err := reservation.Identity(t.Context(), onB)
-	if err != nil || name != other || !strings.HasPrefix(name, "naa.6001405") {
+	prefix := "naa.6001405"
+	if guest.NVMe() {
+		prefix = "uuid."
+	}
+	if err != nil || name != other || !strings.HasPrefix(name, prefix) {
 		t.Errorf("the disk is called %q and %q, %v", name, other, err)
 	}
 }
@@ -288,6 +295,10 @@ func alike(real, model error, held bool, command string, registered reservation.
 	switch {
 	case (real == nil) == (model == nil) && errors.Is(real, reservation.ErrConflict) == errors.Is(model, reservation.ErrConflict):
 		return true
+	case guest.NVMe() && command == "reset":
+		return errors.Is(real, reservation.ErrUnsupported)
+	case guest.NVMe(): // its standard makes this a conflict
+		return command == "unregister" && registered == 0 && errors.Is(real, reservation.ErrConflict)
 	case command == "release" && registered != 0:
 		return real == nil && errors.Is(model, reservation.ErrConflict)
 	case registered == 0 && !held:

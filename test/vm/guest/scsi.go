@@ -38,6 +38,9 @@ func (l *LUN) group() string { return filepath.Join(targetISCSI, l.Target, "tpgt
 // NewLUN makes a disk of so many MiB that no host sees yet.
 func NewLUN(t testing.TB, mib int) *LUN {
 	t.Helper()
+	if NVMe() {
+		return newNamespace(t, mib)
+	}
 	return newLUN(t, mib, "iqn.2026-01.io.quorate.guest:")
 }
 
@@ -97,6 +100,9 @@ var connection = regexp.MustCompile(`Connection(\d+):0`)
 // target it is another host, or another port of one host.
 func (l *LUN) Path(t testing.TB) string {
 	t.Helper()
+	if NVMe() {
+		return l.connect(t)
+	}
 	n := numbers.Add(1)
 	address := fmt.Sprintf("127.1.%d.%d", n>>8, n&0xff) // an address of its own, since the initiator opens one session for each
 	portal := mkdir(t, l.group(), "np", address+":3260")

@@ -14,6 +14,9 @@ import (
 // __core_scsi3_free_registration until the victim's own command drops its reference to the registration. On the guest's
 // single CPU that command never runs again, and the kernel locks up.
 func (l *LUN) Serialized(path reservation.Device) reservation.Device {
+	if NVMe() {
+		return path
+	}
 	return serialized{path, l.commands}
 }
 

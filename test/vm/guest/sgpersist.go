@@ -37,6 +37,9 @@ var (
 // ReadReservations asks the target, through the device of any host, registered or not.
 func ReadReservations(t testing.TB, device string) Reservations {
 	t.Helper()
+	if NVMe() {
+		return readReport(t, device)
+	}
 	var r Reservations
 	for _, match := range keyLine.FindAllStringSubmatch(persistIn(t, "--read-keys", device), -1) {
 		r.Keys = append(r.Keys, "0x"+match[1])
@@ -71,6 +74,9 @@ func persistIn(t testing.TB, what, device string) string {
 // whether the target took it; false is RESERVATION CONFLICT, everything else fails the test. A UNIT ATTENTION is tried again.
 func Persist(t testing.TB, device string, options ...string) bool {
 	t.Helper()
+	if NVMe() {
+		return persistNVMe(t, device, options...)
+	}
 	args := append([]string{"--no-inquiry", "--out"}, append(options, device)...)
 	for range attentions {
 		out, err := Try(t, "sg_persist", args...)

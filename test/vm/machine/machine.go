@@ -54,6 +54,10 @@ type Spec struct {
 	WatchdogDevice bool
 	// IntelChipset gives the machine an ICH9 chipset, whose watchdog timer (iTCO_wdt) may reset it.
 	IntelChipset bool
+	// KernelArgs are added to the kernel's command line.
+	KernelArgs string
+	// BMC gives the machine a management controller, whose watchdog timer (ipmi_watchdog) resets it.
+	BMC bool
 	// NICs are the guest's network cards, eth0 and so on. They are up before Script starts. Without any, the guest has no network.
 	NICs []NIC
 	// Disks are raw image files that the guest may write, as /dev/vdc and so on. Ending the run is a power cut: the guest's caches
@@ -148,7 +152,7 @@ func arguments(spec Spec, payload string) []string {
 	if cpus == 0 {
 		cpus = 1
 	}
-	args := append(base(spec.Dir, memory, cpus), "-display", "none", "-qmp", "stdio", "-drive", "if=virtio,format=raw,readonly=on,file="+payload)
+	args := append(base(spec.Dir, memory, cpus, spec.KernelArgs), "-display", "none", "-qmp", "stdio", "-drive", "if=virtio,format=raw,readonly=on,file="+payload)
 	for _, disk := range spec.Disks {
 		args = append(args, "-drive", "if=virtio,format=raw,cache=unsafe,file="+disk)
 	}
@@ -161,6 +165,9 @@ func arguments(spec Spec, payload string) []string {
 	if spec.WatchdogDevice {
 		args = append(args, "-device", "i6300esb", "-action", "watchdog=reset")
 	}
+	if spec.BMC {
+		args = append(args, "-device", "ipmi-bmc-sim,id=bmc", "-device", "isa-ipmi-kcs,bmc=bmc")
+	}
 	if spec.IntelChipset {
 		args = append(args, "-machine", "q35", "-global", "ICH9-LPC.noreboot=off", "-action", "watchdog=reset")
 	}
@@ -169,18 +176,18 @@ func arguments(spec Spec, payload string) []string {
 
 // base is what every guest has: plain emulation (other ways do not boot everywhere), a fixed set of devices, and an end instead of
 // a reboot.
-func base(dir string, memory, cpus int) []string {
+func base(dir string, memory, cpus int, kernelArgs string) []string {
 	return []string{
 		"-accel", "tcg,thread=multi", "-smp", strconv.Itoa(cpus), "-m", strconv.Itoa(memory), "-nodefaults", "-no-user-config", "-no-reboot",
 		"-kernel", filepath.Join(dir, "vmlinuz"), "-initrd", filepath.Join(dir, "initrd.gz"),
-		"-append", "console=ttyS0 panic=-1 loglevel=5 random.trust_cpu=1 mitigations=off",
+		"-append", "console=ttyS0 panic=-1 loglevel=5 random.trust_cpu=1 mitigations=off " + kernelArgs,
 		"-drive", "if=virtio,format=raw,readonly=on,file=" + filepath.Join(dir, "root.img"),
 	}
 }
 
 // Shell runs the guest on this terminal until its user leaves it.
 func Shell(ctx context.Context, dir string) error {
-	cmd := exec.CommandContext(ctx, qemu, append(base(dir, 1024, 1), "-nographic", "-serial", "mon:stdio", "-serial", "null", "-serial", "null")...)
+	cmd := exec.CommandContext(ctx, qemu, append(base(dir, 1024, 1, ""), "-nographic", "-serial", "mon:stdio", "-serial", "null", "-serial", "null")...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	return explain(cmd.Run())
 }

@@ -38,8 +38,9 @@ func (e exitError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
 // flags are those of every command.
 type flags struct {
-	dir   string
-	limit time.Duration
+	dir        string
+	limit      time.Duration
+	kernelArgs string
 }
 
 func command() *cobra.Command {
@@ -54,6 +55,7 @@ func command() *cobra.Command {
 	}
 	root.PersistentFlags().StringVar(&f.dir, "guest", "", "folder of the guest that make vm built (default: vm beside this binary)")
 	root.PersistentFlags().DurationVar(&f.limit, "limit", 10*time.Minute, "kill the guest after this time")
+	root.PersistentFlags().StringVar(&f.kernelArgs, "kernel-args", "", "for run and test, such as security=selinux")
 	root.AddCommand(f.shell(), f.run(), f.test())
 	return root
 }
@@ -103,6 +105,7 @@ func (f *flags) run() *cobra.Command {
 // start runs the guest to its end.
 func (f *flags) start(ctx context.Context, spec machine.Spec) error {
 	spec.Limit = f.limit
+	spec.KernelArgs = f.kernelArgs
 	result, err := machine.Run(ctx, spec)
 	if err != nil {
 		return err
@@ -115,7 +118,11 @@ func (f *flags) start(ctx context.Context, spec machine.Spec) error {
 
 // invocation is the shell script that runs a program of the payload.
 func invocation(program string, args []string) string {
-	script := "export " + guest.Marker + "=1 " + guest.Full + "=" + machine.Quote(os.Getenv(guest.Full)) + "\nexec ./" + program
+	script := "export " + guest.Marker + "=1"
+	for _, name := range []string{guest.Full, guest.Target} {
+		script += " " + name + "=" + machine.Quote(os.Getenv(name))
+	}
+	script += "\nexec ./" + program
 	for _, arg := range args {
 		script += " " + machine.Quote(arg)
 	}

@@ -20,6 +20,7 @@ func TestGuestAcquire(t *testing.T) {
 	hosts := lun.Paths(t, 3)
 	device, other, witness := hosts[0], hosts[1], hosts[2]
 	me := key(t, ours, 1, 5)
+	canReset := !guest.NVMe()
 	for what, c := range map[string]struct {
 		there   reservation.Key // of the other host, which holds the disk; 0: nobody
 		mine    reservation.Key // this host holds the disk with it; 0: it does not
@@ -29,7 +30,7 @@ func TestGuestAcquire(t *testing.T) {
 	}{
 		"a free disk (O19)":                      {want: reservation.Result{Enforced: true}},
 		"parked by another node (O15)":           {there: key(t, ours, 2, 4), want: reservation.Result{Enforced: true, Preempted: true, EpochFound: 4}},
-		"parked by an earlier life of this node": {mine: key(t, ours, 1, 3), want: reservation.Result{Enforced: true, Preempted: true, EpochFound: 3}},
+		"parked by an earlier life of this node": {mine: key(t, ours, 1, 3), want: reservation.Result{Enforced: true, Preempted: canReset, EpochFound: 3}},
 		"held already":                           {mine: me, want: reservation.Result{Enforced: true, Held: true, EpochFound: 5}},
 		"a stale epoch (O20)":                    {there: key(t, ours, 2, 6), refused: true, stale: 6},
 		"an equal epoch of another node (O20)":   {there: key(t, ours, 2, 5), refused: true, stale: 5},

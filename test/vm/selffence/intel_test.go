@@ -15,7 +15,7 @@ import (
 
 // countdown prints the timeouts of the driver and the guardian, stops the guardian, and prints the uptime until the reset.
 const countdown = `
-echo "$(cat /sys/class/watchdog/watchdog0/timeout) $(sed 's/.*"timeout":\([0-9]*\).*/\1/' /run/quorate/guardian.json)"
+echo "$(cat $timeout) $(sed 's/.*"timeout":\([0-9]*\).*/\1/' /run/quorate/guardian.json)"
 kill -STOP $guardian
 for i in $(seq 600); do read -r uptime rest </proc/uptime; echo $uptime; sleep 0.1; done
 `
@@ -23,10 +23,15 @@ for i in $(seq 600); do read -r uptime rest </proc/uptime; echo $uptime; sleep 0
 // TestIntelWatchdog: iTCO_wdt refuses the 1 s that selfFence.timeout asks for, and the ICH9 resets only at its second expiry. The
 // guardian arms it, feeds it in time, and reports a timeout that covers the real reset.
 func TestIntelWatchdog(t *testing.T) {
-	spec := machine.Spec{
-		Dir: os.Getenv("QUORATE_VM"), IntelChipset: true, Script: "trigger=''; modprobe lpc_ich; modprobe iTCO_wdt" + guardian + "sleep 8" + countdown,
-		Files: map[string]string{"quorate-agent": filepath.Join(os.Getenv("QUORATE_BIN"), "quorate-agent")},
-	}
+	spec := machine.Spec{IntelChipset: true, Script: "trigger=''; modprobe lpc_ich; modprobe iTCO_wdt"}
+	resetsInTime(t, spec, "/sys/class/watchdog/watchdog0/timeout", 3, machine.Watchdog)
+}
+
+// resetsInTime checks the watchdog whose driver the script loads, and which shows its timeout in a file.
+func resetsInTime(t *testing.T, spec machine.Spec, timeoutFile string, seconds float64, end machine.End) {
+	spec.Dir = os.Getenv("QUORATE_VM")
+	spec.Script += guardian + "sleep 8; timeout=" + timeoutFile + countdown
+	spec.Files = map[string]string{"quorate-agent": filepath.Join(os.Getenv("QUORATE_BIN"), "quorate-agent")}
 	if spec.Dir == "" {
 		t.Skip("starts emulated machines: run make test-vm")
 	}
@@ -48,7 +53,7 @@ func TestIntelWatchdog(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(output.String(), "\n")
-	if result.End != machine.Watchdog || len(lines) < 3 {
+	if result.End != end || len(lines) < 3 {
 		t.Fatalf("the guest %s after printing %q\n%v", result.End, lines, result.Err())
 	}
 	var driver, stopped, last float64
@@ -58,7 +63,7 @@ func TestIntelWatchdog(t *testing.T) {
 		t.Fatalf("%q: %v", lines, err)
 	}
 	t.Logf("the driver reports %v s and the guardian %s; the guest ran for %.1f s after the guardian stopped", driver, reported, last-stopped)
-	if driver != 3 || last-stopped > reported.Seconds() {
-		t.Error("want a timeout of 3 s in the driver, and the reset within the guardian's")
+	if driver != seconds || last-stopped > reported.Seconds() {
+		t.Errorf("want a timeout of %v s in the driver, and the reset within the guardian's", seconds)
 	}
 }
