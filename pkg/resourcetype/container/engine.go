@@ -80,7 +80,8 @@ type plan struct {
 	// dropped are capabilities, with the CAP_ prefix.
 	dropped []string
 	// log is the file that gets the output.
-	log string
+	log         string
+	confinement confinement
 	// node is nil without clusterSupport.
 	node *clusterNode
 }

@@ -33,6 +33,9 @@ func (s *start) create(ctx context.Context) (made *prepared, err error) {
 		}
 		s.plan.mounts[i].source = point
 	}
+	if err := s.confine(ctx); err != nil {
+		return nil, err
+	}
 	return s.t.engine.Prepare(ctx, &s.plan)
 }
 

@@ -23,6 +23,7 @@ const resolverFile, upstreamFile = "/etc/resolv.conf", "/run/systemd/resolve/res
 // specOf is the OCI specification of a plan: containerd's defaults, the image's configuration, then what the plan says.
 func specOf(p *plan, image containerd.Image) ([]oci.SpecOpts, error) {
 	opts := []oci.SpecOpts{fromImage(image, p), oci.WithEnv(p.env), oci.WithCgroup(p.cgroup), oci.WithDroppedCapabilities(p.dropped)}
+	opts = append(opts, p.confinement.apply)
 	if p.node != nil {
 		opts = append(opts, p.node.apply)
 	}
