@@ -96,6 +96,14 @@ vm: setup ## Build the emulated guest once (cached between checkouts), and bin/q
 	@hack/vm.sh
 	@$(GO_BUILD) -o $(BIN)/quorate-vm ./test/vm/quorate-vm
 
+.PHONY: argocd
+argocd: setup
+	@hack/argocd.sh
+
+.PHONY: vm-backports
+vm-backports: vm
+	@hack/vm.sh backports
+
 .PHONY: stock-host
 stock-host: setup ## Build the Debian root file system for quorate-lab up --systemd once (cached between checkouts).
 	@hack/stock-host.sh
@@ -211,7 +219,7 @@ fuzz: ## Fuzz every parser of outside data for a while each (FUZZTIME=30s).
 ##@ Benchmarks (they use the source build of Kubernetes, so that results are comparable)
 
 .PHONY: bench
-bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-rejoin bench-standalone bench-ui bench-lint ## Run every benchmark.
+bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-rejoin bench-standalone bench-kubernetes bench-ui bench-lint ## Run every benchmark.
 
 .PHONY: bench-failover
 bench-failover: build source-controlplane ## Time failovers, moves and restarts in the lab, by phase (N=5 repetitions).
@@ -269,6 +277,11 @@ bench-rejoin: setup build ## Time the return of a former PostgreSQL primary with
 bench-alerts: setup build controlplane ## Measure the delay, number and cost of notifications (ARGS="-groups 1000 -idle 20m").
 	@go build -o $(BIN)/bench-alerts ./test/bench/alerts
 	@$(SUDO) $(BIN)/bench-alerts -bin $(BIN) $(ARGS)
+
+.PHONY: bench-kubernetes
+bench-kubernetes: lab-helm stock-host ## Compare agents in pods with packaged ones, and the release of pods with plain Kubernetes (N=5).
+	@go build -o $(BIN)/bench-kubernetes ./test/bench/kubernetes
+	@$(SUDO) QUORATE_BIN=$(BIN) $(BIN)/bench-kubernetes -repetitions $(N) $(ARGS)
 
 .PHONY: bench-standalone
 bench-standalone: export QUORATE_TOOLS = source

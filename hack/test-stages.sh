@@ -34,7 +34,9 @@ stage_receivers() { go_test ./internal/receiver ./pkg/nodeagent/internal/alerts;
 
 stage_guest_short() {
   provide vm
-  in_guest ./test/vm/reservations ./test/vm/drbd ./pkg/witness/disk
+  in_guest ./test/vm/reservations ./test/vm/drbd ./pkg/witness/disk ./pkg/resourcetype/container
+  stage_selinux
+  QUORATE_VM="$BIN/vm" only ./test/vm/selffence TestIPMIWatchdog TestIPMIWithoutAction
 }
 
 # ---- Packages outside test/e2e. Each is in exactly one of the stages compute, storms, system and tooling.
@@ -234,6 +236,16 @@ stage_resilience() {
 stage_resilience_guests() { in_guest ./test/vm/storage ./test/vm/reservations; }
 
 # PACKAGES selects packages. The word "machines" stands for the tests that start guests themselves.
+# nvme runs the reservation tests that need neither dm-multipath nor a SCSI command against Linux's NVMe target.
+stage_nvme() {
+  local tests='Acquire|TakeOver|Challengers|Matrix|PhysicalDisk|ClearForeign|Conformance|Outside'
+  provide vm-backports
+  QUORATE_GUEST_TARGET=nvme RUN=${RUN:-"^TestGuest($tests)\$"} \
+    in_guest --guest "$BIN/backports/vm" ./test/vm/reservations ./test/vm/disks ./pkg/witness/disk
+}
+
+stage_selinux() { in_guest --kernel-args security=selinux ./pkg/resourcetype/container; }
+
 stage_guest() {
   local all=${PACKAGES:-./... machines} inside
   read -ra inside <<<"${all/machines/}"

@@ -207,8 +207,8 @@ func checkKubelet(o *Options) error {
 		return nil
 	case o.NoControlPlane:
 		return errors.New("kubelets need an API server: choose one of --kubelet and --no-api")
-	case o.APIOnHosts > 0:
-		return errors.New("kubelets need an API server on a dedicated host: choose one of --kubelet and --api-on-hosts")
+	case o.APIOnHosts > 1:
+		return errors.New("a lab with kubelets has one API server: use --api-on-hosts 1, or omit it")
 	case len(o.AgentArgs) > 0 || len(o.ManagerArgs) > 0:
 		return errors.New("pods take their arguments from the chart: choose one of --kubelet and --agent-arg or --manager-arg")
 	}

@@ -7,6 +7,8 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/internal/form"
+	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/lab/install"
 )
 
@@ -74,9 +76,7 @@ func crashAfterTakeover(c *e2etest.Test) {
 func TestColdStartWithoutAPI(t *testing.T) {
 	e2etest.Long(t)
 	c := bed.BeginUnaudited(t, "all hosts and the API server are down")
-	for _, host := range c.Hosts {
-		c.Host(host).Eventually("test -e " + bootUnit + " && zcat /var/lib/quorate/journal.gz | grep -q shop-web")
-	}
+	awaitBootCopies(c)
 	c.Must(c.StopAPI(c.Ctx))
 	c.PowerCut(c.Hosts...)
 	for _, host := range c.Hosts {
@@ -90,6 +90,60 @@ func TestColdStartWithoutAPI(t *testing.T) {
 	c.Host(owner).Eventually("test -s /var/lib/quorate/departure.json && pgrep -f '^quorate-agent run'")
 
 	c.Must(c.StartAPI(c.Ctx))
+	awaitPodAgents(c)
+}
+
+func TestReboot(t *testing.T) {
+	e2etest.Long(t)
+	c := bed.Begin(t)
+	// systemd stops only those pods at a shutdown that were created since its last reload.
+	c.AdminKubectl("rollout", "restart", "ds/neighbour", "-n", "default")
+	c.AdminKubectl("rollout", "status", "ds/neighbour", "-n", "default")
+	c.Agents().Restart("node-a")
+	c.Host("node-a").Run("mkdir -p /var/log/journal && journalctl --flush")
+	c.Must(c.Reboot(c.Ctx, "node-a"))
+	c.AwaitUp(c.Hosts...)
+	journal := c.Host("node-a").Run("journalctl -o cat -t systemd -t systemd-logind | sed -n '/will reboot/,$p'")
+	moving, after, _ := strings.Cut(journal[strings.LastIndex(journal, "will reboot"):], "Stopped quorate-shutdown")
+	if strings.Contains(moving, "Stopping cri-containerd") || !strings.Contains(after, "Stopping cri-containerd") {
+		t.Errorf("want the pods stopped after the groups have moved:\n%s", journal)
+	}
+	if events, _ := c.TryQuorate("events", "-n", "demo"); !strings.Contains(events, "planned move from node-a") {
+		t.Errorf("the reboot was no planned move:\n%s", events)
+	}
+}
+
+func TestColdStartWithAPIOnHost(t *testing.T) {
+	e2etest.Long(t)
+	suite := e2etest.Up(t, e2etest.Suite{
+		Options: lab.Options{Name: "k8s-own", Install: form.Helm, APIOnHosts: 1}, Sites: e2etest.Demo,
+		Timeout: bed.Timeout, Patience: bed.Patience,
+	})
+	c := suite.BeginUnaudited(t, "all hosts and the API server are down")
+	awaitBootCopies(c)
+	c.PowerCut(c.Hosts...)
+	for _, host := range c.Others("node-a") {
+		c.Must(c.Start(c.Ctx, host))
+	}
+	c.Served(beside.News, "")
+	c.Served(beside.Shop, "")
+
+	c.Must(c.Start(c.Ctx, "node-a"))
+	awaitPodAgents(c)
+	c.Must(c.Home(c.Ctx, e2etest.Demo...))
+
+	c.Must(c.Reboot(c.Ctx, "node-a"))
+	c.Served(beside.Shop, "node-a")
+	awaitPodAgents(c)
+}
+
+func awaitBootCopies(c *e2etest.Test) {
+	for _, host := range c.Hosts {
+		c.Host(host).Eventually("test -e " + bootUnit + " && zcat /var/lib/quorate/journal.gz | grep -q shop-web")
+	}
+}
+
+func awaitPodAgents(c *e2etest.Test) {
 	for _, host := range c.Hosts {
 		c.AwaitAgent(host, "the pod's agent takes over", func(s *nodeagent.LocalStatus) bool { return s.ReachesAPI })
 		c.Host(host).Eventually("! systemctl is-active quorate-pod-agent")

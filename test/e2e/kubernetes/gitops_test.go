@@ -31,7 +31,9 @@ func inGit(c *e2etest.Test) (objects []*unstructured.Unstructured) {
 
 // requestsSurvive checks that a sync undoes an operator's request only if Git sets that field.
 func requestsSurvive(c *e2etest.Test, sync func([]*unstructured.Unstructured)) {
+	c.Must(c.Home(c.Ctx, e2etest.Demo...))
 	sync(inGit(c))
+	rollSurvives(c, func() { sync(inGit(c)) })
 	quorate(c, "drain", "node-a", "--yes")
 	quorate(c, "move", "news", "node-c", "-n", "demo", "--yes")
 	quorate(c, "maintenance", "on", "rg/news", "-n", "demo", "--yes")
@@ -61,6 +63,19 @@ func requestsSurvive(c *e2etest.Test, sync func([]*unstructured.Unstructured)) {
 	sync(changed)
 	want("Available Available true node-c")
 	quorate(c, "maintenance", "off", "rg/news", "-n", "demo", "--yes")
+}
+
+// rollSurvives syncs while a roll is interrupted on the host without groups.
+func rollSurvives(c *e2etest.Test, sync func()) {
+	defer undisturbed(c)()
+	if out, code := c.TryQuorate("roll", "--settle=1s", "--nodes=node-c", "--", "false"); code != 2 {
+		c.Fatalf("a roll whose command fails: exit code %d: %s", code, out)
+	}
+	sync()
+	if got := c.Node("node-c").Spec.Availability; got != v1alpha1.AvailabilityDrained {
+		c.Errorf("the sync has made the host %s during a roll", got)
+	}
+	quorate(c, "roll", "--settle=1s", "--nodes=node-c", "--continue", "--", "true")
 }
 
 func TestFlux(t *testing.T) {

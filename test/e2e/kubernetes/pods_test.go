@@ -41,13 +41,17 @@ func writerOn(c *e2etest.Test, hosts []string) string {
 	return strings.Fields(out)[1]
 }
 
-func TestReleasePods(t *testing.T) {
-	c := bed.Begin(t)
+func enableRelease(c *e2etest.Test) {
 	c.Helm(upgrade("manager.releasePodsAfter=12s", "--wait")...)
 	for _, host := range c.Hosts {
 		level := `{"level": 1, "driver": "fence_lab", "parameters": [{"name": "plug", "value": "` + host + `"}]}`
 		c.Patch(c.Node(host), `{"spec": {"fencing": [`+level+`]}}`)
 	}
+}
+
+func TestReleasePods(t *testing.T) {
+	c := bed.Begin(t)
+	enableRelease(c)
 	create(c, writer)
 	faults, err := strconv.Atoi(cmp.Or(os.Getenv("FAULTS"), "30"))
 	c.Must(err)

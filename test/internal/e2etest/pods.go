@@ -88,12 +88,16 @@ func (c *Test) checkNeighbours() {
 	}
 	status, err := c.Status(c.Ctx)
 	c.Must(err)
+	apiHost := protocol.API
+	if status.APIOnHosts > 0 {
+		apiHost = c.Hosts[0]
+	}
 	for _, host := range status.Hosts {
 		isNode := len(host.Paths) > 0
 		if !isNode || host.State != protocol.HostUp {
 			continue
 		}
-		pod := c.awaitNeighbour(host.Name)
+		pod := c.awaitNeighbour(host.Name, apiHost)
 		c.Host(lab.Client).Eventually("curl -fsS --max-time 2 http://$1:30080/os-release", host.Name)
 		if container := pod.Status.ContainerStatuses[0]; int(container.RestartCount) >= host.Boots {
 			c.Errorf("the neighbouring pod on %s was restarted without a boot: %+v", host.Name, container)
@@ -101,7 +105,7 @@ func (c *Test) checkNeighbours() {
 	}
 }
 
-func (c *Test) awaitNeighbour(host string) *corev1.Pod {
+func (c *Test) awaitNeighbour(host, from string) *corev1.Pod {
 	admin := c.Admin()
 	var pods corev1.PodList
 	c.Await("the neighbouring pod on "+host+" runs", func(ctx context.Context) (bool, string, error) {
@@ -110,7 +114,7 @@ func (c *Test) awaitNeighbour(host string) *corev1.Pod {
 		if err != nil || len(pods.Items) != 1 {
 			return false, fmt.Sprint(len(pods.Items), " pods"), err
 		}
-		out, err := c.Host(protocol.API).Try("curl -fsS --max-time 2 http://$1/os-release", pods.Items[0].Status.PodIP)
+		out, err := c.Host(from).Try("curl -fsS --max-time 2 http://$1/os-release", pods.Items[0].Status.PodIP)
 		return err == nil, out, err
 	})
 	return &pods.Items[0]

@@ -56,8 +56,8 @@ func podFlags() []string {
 	}
 }
 
-// podProcesses run beside the API server. They are started once it is ready, and again whenever they end.
-func podProcesses() []host.Process {
+// podProcesses run beside the API server. They are started at boot or once it is ready, and again whenever they end.
+func podProcesses(atBoot bool) []host.Process {
 	common := func(name string) []string {
 		return []string{
 			assets + "/" + name, "--kubeconfig=" + key(name),
@@ -65,9 +65,10 @@ func podProcesses() []host.Process {
 		}
 	}
 	return []host.Process{
-		{Name: controllerManager, Restart: true, Args: append(common(controllerManager),
+		{Name: controllerManager, AutoStart: atBoot, Restart: true, Args: append(common(controllerManager),
 			"--use-service-account-credentials=true", "--service-account-private-key-file="+key("sa.key"), "--root-ca-file="+key("ca.crt"),
-			"--service-cluster-ip-range="+network.ServiceRange, "--allocate-node-cidrs=false")},
-		{Name: scheduler, Restart: true, Args: common(scheduler)},
+			"--service-cluster-ip-range="+network.ServiceRange, "--allocate-node-cidrs=false",
+			"--flex-volume-plugin-dir=/run/volume-plugins")},
+		{Name: scheduler, AutoStart: atBoot, Restart: true, Args: common(scheduler)},
 	}
 }

@@ -79,7 +79,7 @@ func (c *ControlPlane) Processes(name string, boot bool) []host.Process {
 	)
 	var more []host.Process
 	if c.pods {
-		api, more = append(api, podFlags()...), podProcesses()
+		api, more = append(api, podFlags()...), podProcesses(c.onHosts && boot)
 	}
 	return append([]host.Process{
 		{Name: Etcd, Args: append([]string{assets + "/" + Etcd}, etcd...), AutoStart: c.onHosts && boot, Restart: c.onHosts},

@@ -121,7 +121,8 @@ func (d *Daemon) addKubelet(h *hostState, spec *host.Spec) error {
 		}
 		spec.Pods.Hierarchies[name] = group.Dir()
 	}
-	spec.Processes = []host.Process{{Name: "containerd"}, {Name: controlplane.Kubelet}, {Name: kubeProxy}}
+	spec.Processes = append(spec.Processes,
+		host.Process{Name: "containerd"}, host.Process{Name: controlplane.Kubelet}, host.Process{Name: kubeProxy})
 	return nil
 }
 
