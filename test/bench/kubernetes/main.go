@@ -4,8 +4,10 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"log"
 	"os"
 	"os/signal"
@@ -23,6 +25,7 @@ import (
 var (
 	repetitions = flag.Int("repetitions", 5, "power cuts for each figure; there are twice as many moves")
 	plain       = flag.Duration("plain", 7*time.Minute, "time to wait for plain Kubernetes to replace a pod")
+	release     = flag.Bool("release", true, "measure the replacement of pods")
 	hosts       = []string{"node-a", "node-b", "node-c"}
 )
 
@@ -70,12 +73,25 @@ func (b *bench) onLab(ctx context.Context, options lab.Options, steps ...func(co
 	if b.api, err = observe.New(b.AdminKubeconfig(), "demo"); err != nil {
 		return err
 	}
+	if err := favourHosts(options.Name); err != nil {
+		return err
+	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// favourHosts keeps agents from waiting for the CPU behind the API server, which has its own machine in production. With
+// cgroup v1, only hosts with kubelets are in a CPU cgroup, where the agents' own priority has no effect on it.
+func favourHosts(name string) error {
+	err := os.WriteFile("/sys/fs/cgroup/cpu/quorate-lab-"+name+"/cpu.shares", []byte("262144"), 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // settle waits until all hosts are up, and have finished starting their pods.

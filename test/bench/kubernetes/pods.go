@@ -42,6 +42,9 @@ func (b *bench) releaseAfter(ctx context.Context, delay string) error {
 }
 
 func (b *bench) replacements(ctx context.Context) error {
+	if !*release {
+		return nil
+	}
 	const fencing = `{"spec": {"fencing": [
 		{"level": 1, "driver": "fence_lab", "parameters": [{"name": "plug", "value": %q}]}]}}`
 	err := cmp.Or(b.settle(ctx), b.releaseAfter(ctx, "12s"), b.tool(ctx, "kubectl", statefulSet, "apply", "-f", "-"))
