@@ -28,7 +28,7 @@ manager:
   approveAgentRenewals: false
   # Fence a lost host and delete its pods once its kubelet has been silent for this long, such as 12s, the minimum. The manager may then
   # delete any pod. If empty, pods are left to Kubernetes.
-  # @schema {pattern: "^((1[2-9]|[2-9][0-9]|[1-9][0-9]{2,})s|[1-9][0-9]*m)?$"}
+  # @schema {pattern: "^((1[2-9]|[2-9][0-9]|[1-9][0-9]{2,})s|[1-9][0-9]*[hm]([0-9]+[ms])*)?$"}
   releasePodsAfter: ""
   # Additional flags for the manager (quorate-manager --help).
   # @schema {items: {type: string}}

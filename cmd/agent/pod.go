@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,6 +36,7 @@ type podAgent struct {
 
 	standing    atomic.Pointer[nodeagent.Standing]
 	established atomic.Bool
+	bootProblem atomic.Pointer[string]
 	// These belong to observe.
 	began      time.Time
 	firstLevel int
@@ -44,6 +47,8 @@ func runInPod(ctx context.Context, pod *onhost.Pod, opts nodeagent.Options, pati
 	p.opts.ServiceAccount = pod.ServiceAccount
 	p.opts.Relieve = true
 	p.opts.OnStanding = p.observe
+	p.opts.BootProblem = func() string { return *p.bootProblem.Load() }
+	p.bootProblem.Store(new(""))
 	p.standing.Store(&nodeagent.Standing{})
 	p.abandoned = pod.Outlive(ctx, patience, func() {
 		p.ended.Store(true)
@@ -112,17 +117,29 @@ func (p *podAgent) maintain(ctx context.Context) {
 		case !saved && s.Quorate && !p.ended.Load() && (p.established.Load() || !boot.Exists()):
 			err = boot.Save("/proc/self/exe", os.Args[2:], os.Environ(), p.pod.ServiceAccount)
 			saved = err == nil
+			p.bootProblem.Store(new(describeBootError(err)))
 		}
 		pause = 2 * time.Second
 		if err != nil {
 			p.opts.Log.Error(err, "Failed to update the agent that starts when this host boots without the API server")
-			pause = probation
+			pause = 10 * time.Second
 		}
 		if retires {
 			requestOwnShutdown(ctx, p.opts)
 			return
 		}
 	}
+}
+
+func describeBootError(err error) string {
+	if err == nil {
+		return ""
+	}
+	var cause syscall.Errno
+	if errors.As(err, &cause) {
+		err = cause // the name of a temporary file would change the status at each attempt
+	}
+	return "cannot save the agent for the next boot: " + err.Error()
 }
 
 func bootCopy(stateDir string) bootunit.Copy {

@@ -142,6 +142,10 @@ var Node = newTable([]Definition{{
 	Advice:     checkPower + checkAgent + orPod,
 	Standalone: checkPower + checkAgent,
 }, {
+	Code: "NodeDown", Cause: "PodsWait",
+	Advice: "its pods wait until it is fenced; if no fence device works, power it off, then run on another host: " +
+		"[quorate-agent fence confirm --node {node} --generation last --reason TEXT]",
+}, {
 	Code: "NodeDown", Cause: "Excluded",
 	Advice: "repair the problems that the node reports; it then rejoins by itself",
 }, {
@@ -209,9 +213,10 @@ var API = newTable([]Definition{{
 		"check the network, read " + ControlPlaneLog + " on that host, and see `quorate control-plane start " +
 		"--help`",
 }, {
-	Code:       "CredentialsRejected",
-	Meaning:    "The API server rejects the agent's certificate or token.",
-	Advice:     "give the agent a new certificate or token, and restart it; its groups keep running",
+	Code:    "CredentialsRejected",
+	Meaning: "The API server rejects the agent's certificate or token.",
+	Advice: "repair or roll back the agent's pod, or give a packaged agent a new certificate or token, and " +
+		"restart it; its groups keep running",
 	Standalone: renewCertificates,
 }, {
 	Code:    "ServerNotTrusted",

@@ -7,6 +7,7 @@ const (
 	HostDiffers     = "HostDiffers"
 	NetworkConflict = "NetworkConflict"
 	NextStartFails  = "NextStartFails"
+	NoBootAgent     = "NoBootAgent"
 	NotCompared     = "NotCompared"
 	PortUnreachable = "PortUnreachable"
 	ReceiverFailing = "ReceiverFailing"

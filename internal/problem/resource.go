@@ -135,6 +135,11 @@ var resourceProblems = []Definition{{
 	Risk:    "the resource may not work as specified",
 	Advice:  "remove the cause that the message names",
 }, {
+	Code: NoBootAgent, Placement: NoEffect, KeepsReady: true, Check: SoftwareCheck,
+	Meaning: "The agent's pod cannot save the copy that starts at boot.",
+	Risk:    "the host may have no agent if it boots while the API server is down",
+	Advice:  "make room in the state directory, and make /etc/systemd/system writable",
+}, {
 	Code: NetworkConflict, Severity: Notice, Placement: NoEffect, KeepsReady: true, Check: SoftwareCheck,
 	Meaning: "A kubelet, a network plug-in or a pod may take one of Quorate's addresses or ports.",
 	Risk:    "pods or groups may become unreachable",

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
@@ -143,6 +144,9 @@ const figuresInterval = 2 * time.Second
 func (a *agent) writeLocalStatus(ctx context.Context) {
 	path := filepath.Join(a.files.RunDir, state.StatusFile)
 	for status := new(LocalStatus); ; {
+		if a.opts.BootProblem != nil {
+			a.problems.SetOne(problem.NoBootAgent, "boot", a.opts.BootProblem())
+		}
 		before, o := status, a.observe()
 		if a.opts.OnStanding != nil {
 			a.opts.OnStanding(a.standing(o))

@@ -40,6 +40,8 @@ type Options struct {
 	Log     logr.Logger
 	// OnStanding, if set, is called every few seconds, from one goroutine. It must not block.
 	OnStanding func(Standing)
+	// BootProblem, if set, returns why the agent would not start at the next boot, or "".
+	BootProblem func() string
 	// LogBlockedFor, if set, returns how long the pending write to Log has taken.
 	LogBlockedFor func() time.Duration
 }

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/podphase"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -71,6 +72,8 @@ func nodeReadiness(o *snapshot.Objects, n *v1alpha1.Node, ready *metav1.Conditio
 		return nil
 	case snapshot.ShutDownAsPlanned(n, o.Nodes):
 		cause = "Shutdown"
+	case podphase.Of(n) == podphase.Fencing:
+		cause = "PodsWait"
 	case snapshot.HasProblem(n.Status.Agent, v1alpha1.ProblemExcluded):
 		cause = v1alpha1.ProblemExcluded
 	}

@@ -93,6 +93,19 @@ func TestColdStartWithoutAPI(t *testing.T) {
 	awaitPodAgents(c)
 }
 
+func TestBootCopyFails(t *testing.T) {
+	e2etest.Long(t)
+	c := bed.Begin(t)
+	awaitBootCopies(c)
+	c.Host("node-c").Run("rm " + bootUnit + " && mount --bind -o ro /etc/systemd/system /etc/systemd/system")
+	c.Agents().Restart("node-c")
+	problems := []string{"get", "qnode/node-c", "-o", `jsonpath={.status.agent.problems[?(@.reason=="NoBootAgent")]}`}
+	awaitKubectl(c, "read-only file system", problems...)
+	c.Host("node-c").Run("umount /etc/systemd/system")
+	awaitKubectl(c, "^$", problems...)
+	awaitBootCopies(c)
+}
+
 func TestReboot(t *testing.T) {
 	e2etest.Long(t)
 	c := bed.Begin(t)

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -47,10 +48,14 @@ func TestNeighbours(t *testing.T) {
 	}
 	check()
 	c.Step("undeclared ports", undeclaredPorts)
+	client := c.Watch(beside.Shop)
 	c.Move(beside.Shop.Group, "node-c")
 	c.Served(beside.Shop, "node-a")
 	c.Move(beside.Shop.Group, "node-a")
 	time.Sleep(3 * time.Second)
+	if report, err := client.Stop(); err != nil || strings.Contains(fmt.Sprint(report.Outages), "Not Found") {
+		t.Errorf("the pod has answered during a move: %+v, %v", report, err)
+	}
 	restarts := c.AdminKubectl("get", "pods", "-n", "default", "-l", "app=ingress", "-o", "jsonpath={..restartCount}")
 	if restarts != "0 0 0" {
 		t.Errorf("the move has restarted pods: %s", restarts)

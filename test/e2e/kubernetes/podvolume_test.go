@@ -1,8 +1,10 @@
 package kubernetes
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab/protocol"
@@ -32,6 +34,28 @@ kind: PersistentVolume
 metadata: {name: data}
 spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Mi}, flexVolume: {driver: test/disk}}
 `
+
+func TestReleaseByHand(t *testing.T) {
+	e2etest.Long(t)
+	c := bed.Begin(t)
+	c.Helm(upgrade("manager.releasePodsAfter=12s", "--wait")...)
+	for _, host := range c.Hosts {
+		c.Patch(c.Node(host), `{"spec": {"fencing": null}}`)
+	}
+	create(c, writer)
+	lost := writerOn(c, c.Hosts)
+	c.PowerCut(lost)
+	c.Await("status asks for a confirmation", func(context.Context) (bool, string, error) {
+		time.Sleep(time.Second)
+		out, _ := c.TryQuorate("status")
+		return strings.Contains(out, "its pods wait"), out, nil
+	})
+	writerOn(c, []string{lost})
+	c.Host(c.Others(lost)[0]).Run("quorate-agent fence confirm --node $1 --generation last --reason off", lost)
+	writerOn(c, c.Others(lost))
+	c.PowerOn(lost)
+	awaitKubectl(c, "^$", "get", "node/"+lost, "-o", "jsonpath={.spec.taints}")
+}
 
 // Without the taint, Kubernetes detaches a dead node's volume only after six minutes.
 func TestReleaseVolume(t *testing.T) {

@@ -66,10 +66,6 @@ func define(c *nftables.Conn, table *nftables.Table, ports []netip.AddrPort) err
 		})
 	}
 	in, own := chain("in", nftables.ChainHookPrerouting), chain("own", nftables.ChainHookOutput)
-	// Without a listener, a client is better off with the pod. The kernel cannot check that for the host's own packets.
-	hasListener := []expr.Any{
-		&expr.Socket{Key: expr.SocketKeyTransparent, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{0}},
-	}
 	isBound := []expr.Any{&expr.Socket{Key: expr.SocketKeyWildcard, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{0}}}
 	for _, f := range families {
 		key := nftables.MustConcatSetType(f.address, nftables.TypeInetService)
@@ -79,7 +75,7 @@ func define(c *nftables.Conn, table *nftables.Table, ports []netip.AddrPort) err
 		if err := errors.Join(addSet(c, byPort, withPort), addSet(c, byAddress, withoutPort)); err != nil {
 			return err
 		}
-		c.AddRule(&nftables.Rule{Table: table, Chain: in, Exprs: f.rule(f.matchPort(byPort), hasListener)})
+		c.AddRule(&nftables.Rule{Table: table, Chain: in, Exprs: f.rule(f.matchPort(byPort), nil)})
 		c.AddRule(&nftables.Rule{Table: table, Chain: own, Exprs: f.rule(f.matchPort(byPort), nil)})
 		matchAddress := []expr.Any{f.destination(), lookup(byAddress)}
 		c.AddRule(&nftables.Rule{Table: table, Chain: in, Exprs: f.rule(matchAddress, isBound)})

@@ -59,6 +59,7 @@ func differing(items []string, own, owner prints) []string {
 // compare publishes this host's fingerprints, and returns how they differ from those of the owners.
 func (c *Checker) compare(ctx context.Context, r *round) []v1alpha1.AgentProblem {
 	s := newSurvey(r.members.Settings.Keys[0], r.Resources, c.contents)
+	s.listings = append(s.listings, c.neighbours.served)
 	for _, port := range c.ports.loopbackOnly(r) {
 		s.add(portItem(port))
 	}

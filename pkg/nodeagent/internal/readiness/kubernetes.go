@@ -19,10 +19,14 @@ import (
 type neighbours struct {
 	// ports are those of the last round.
 	ports []netip.AddrPort
+	// served tells the standbys the ports of this host's groups, so that no pod answers there during a move.
+	served prints
 	// daemons are the network daemons that were running at listedAt.
 	daemons  []daemon
 	listedAt time.Time
 }
+
+const servesItem = "serves "
 
 // RunsPods reports whether the host has a kubelet.
 func RunsPods() bool {
@@ -35,8 +39,18 @@ func (c *Checker) checkNeighbours(r *round) []v1alpha1.AgentProblem {
 		return nil
 	}
 	n := &c.neighbours
-	listening := publicListeners()
-	ports := slices.Concat(r.ownPorts(listening), balancedPorts(r.Resources, listening))
+	listening := listeners()
+	var ports []netip.AddrPort
+	n.served = prints{}
+	for _, g := range r.Groups {
+		for _, port := range ownPorts(r.byGroup[snapshot.Key(g)], listening) {
+			ports = append(ports, port)
+			if g.Status.Owner == r.self.Name {
+				n.served[servesItem+port.String()] = "0"
+			}
+		}
+	}
+	ports = slices.Concat(ports, r.portsOfOthers(), balancedPorts(r.Resources, listening))
 	for _, a := range virtualIPs(r.Resources) {
 		ports = append(ports, netip.AddrPortFrom(a.Addr(), 0))
 	}
@@ -57,24 +71,41 @@ func (c *Checker) checkNeighbours(r *round) []v1alpha1.AgentProblem {
 	return found
 }
 
-// ownPorts returns the ports at virtual IPs that the groups' own servers answer. It leaves out those that a group only
-// probes, such as an ingress controller's.
-func (r *round) ownPorts(listening map[int32]bool) (list []netip.AddrPort) {
-	for _, g := range r.Groups {
-		resources := r.byGroup[snapshot.Key(g)]
-		addresses := virtualIPs(resources)
-		var report *v1alpha1.AgentFingerprints
-		if owner := r.Node(g.Status.Owner); owner != nil && owner != r.self && owner.Status.Agent != nil {
-			report = owner.Status.Agent.Fingerprints
+// ownPorts returns the ports at a group's virtual IPs that a server on this host answers. It leaves out those that the
+// group only probes, such as an ingress controller's, and those of the host's own servers.
+func ownPorts(resources []*v1alpha1.Resource, listening []netip.AddrPort) (list []netip.AddrPort) {
+	addresses := virtualIPs(resources)
+	var declared []int32
+	for _, r := range resources {
+		declared = append(declared, declaredPorts(r, typespec.Describe(&r.Spec), addresses, nil)...)
+	}
+	for _, a := range addresses {
+		list = append(list, answered(a.Addr(), listening, func(port int32) bool { return slices.Contains(declared, port) })...)
+	}
+	return list
+}
+
+// answered returns the ports that are bound to the address, and the declared ones that are bound to all addresses.
+func answered(address netip.Addr, listening []netip.AddrPort, declared func(int32) bool) (list []netip.AddrPort) {
+	for _, l := range listening {
+		coversAddress := l.Addr().IsUnspecified() && (l.Addr().Is6() || address.Is4())
+		if l.Addr() == address || coversAddress && declared(int32(l.Port())) {
+			list = append(list, netip.AddrPortFrom(address, l.Port()))
 		}
-		for _, resource := range resources {
-			servedElsewhere := report != nil && onlineOn(resource, g.Status.Owner)
-			for _, port := range declaredPorts(resource, typespec.Describe(&resource.Spec), addresses, nil) {
-				if listening[port] || servedElsewhere && !lacksListener(report, port) {
-					for _, a := range addresses {
-						list = append(list, netip.AddrPortFrom(a.Addr(), uint16(port)))
-					}
-				}
+	}
+	return list
+}
+
+// portsOfOthers returns the ports that the other hosts report as served.
+func (r *round) portsOfOthers() (list []netip.AddrPort) {
+	for _, n := range r.Nodes {
+		reports := n.Status.State != v1alpha1.NodeDown && n.Status.Agent != nil && n.Status.Agent.Fingerprints != nil
+		if n == r.self || !reports {
+			continue
+		}
+		for item := range parsePrints(n.Status.Agent.Fingerprints) {
+			if port, err := netip.ParseAddrPort(strings.TrimPrefix(item, servesItem)); err == nil {
+				list = append(list, port)
 			}
 		}
 	}
@@ -82,21 +113,18 @@ func (r *round) ownPorts(listening map[int32]bool) (list []netip.AddrPort) {
 }
 
 // balancedPorts returns the ports of load balancers on which this host listens.
-func balancedPorts(resources []*v1alpha1.Resource, listening map[int32]bool) (list []netip.AddrPort) {
+func balancedPorts(resources []*v1alpha1.Resource, listening []netip.AddrPort) (list []netip.AddrPort) {
 	for _, r := range resources {
 		d := typespec.Describe(&r.Spec)
 		address, err := netip.ParsePrefix(d.VirtualIP)
 		if err != nil || r.Spec.Type != v1alpha1.TypeNetworkLoadBalancer {
 			continue
 		}
-		for port := range listening {
-			covers := func(rule v1alpha1.PortRule) bool {
+		list = append(list, answered(address.Addr(), listening, func(port int32) bool {
+			return len(d.PortRules) == 0 || slices.ContainsFunc(d.PortRules, func(rule v1alpha1.PortRule) bool {
 				return rule.StartPort <= port && port <= *cmp.Or(rule.EndPort, &rule.StartPort)
-			}
-			if len(d.PortRules) == 0 || slices.ContainsFunc(d.PortRules, covers) {
-				list = append(list, netip.AddrPortFrom(address.Addr(), uint16(port)))
-			}
-		}
+			})
+		})...)
 	}
 	return list
 }

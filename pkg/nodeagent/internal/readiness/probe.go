@@ -4,12 +4,13 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -79,13 +80,30 @@ func knock(ctx context.Context, target netip.AddrPort, hops int) error {
 	return conn.Close()
 }
 
-// loopbackSocket matches 127.0.0.0/8, also as an IPv6 address, and ::1, as a little-endian kernel prints them.
-var loopbackSocket = regexp.MustCompile(`^((0{16}FFFF0000)?.{6}7F|0{24}01000000)$`)
-
 // publicListeners returns the TCP ports on which this host listens at an address other than loopback.
 func publicListeners() map[int32]bool {
-	const listening = "0A"
 	ports := map[int32]bool{}
+	for _, l := range listeners() {
+		ports[int32(l.Port())] = true
+	}
+	return ports
+}
+
+// parseSocket reads an address of /proc/net/tcp, which consists of 32-bit words in the host's byte order.
+func parseSocket(text string) netip.AddrPort {
+	digits, number, _ := strings.Cut(text, ":")
+	port, _ := strconv.ParseUint(number, 16, 16)
+	raw, _ := hex.DecodeString(digits)
+	for i := 0; i+4 <= len(raw); i += 4 {
+		binary.NativeEndian.PutUint32(raw[i:], binary.BigEndian.Uint32(raw[i:]))
+	}
+	address, _ := netip.AddrFromSlice(raw)
+	return netip.AddrPortFrom(address.Unmap(), uint16(port))
+}
+
+// listeners returns this host's listening TCP sockets, except those on loopback.
+func listeners() (sockets []netip.AddrPort) {
+	const listening = "0A"
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		file, err := os.Open(table)
 		if err != nil {
@@ -97,12 +115,11 @@ func publicListeners() map[int32]bool {
 			if len(fields) < 4 || fields[3] != listening {
 				break // the kernel lists the listeners first
 			}
-			address, number, _ := strings.Cut(fields[1], ":")
-			if port, err := strconv.ParseInt(number, 16, 32); err == nil && !loopbackSocket.MatchString(address) {
-				ports[int32(port)] = true
+			if s := parseSocket(fields[1]); s.IsValid() && !s.Addr().IsLoopback() {
+				sockets = append(sockets, s)
 			}
 		}
 		file.Close()
 	}
-	return ports
+	return sockets
 }

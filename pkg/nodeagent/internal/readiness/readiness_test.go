@@ -1,6 +1,7 @@
 package readiness
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -115,5 +116,16 @@ func TestNetworkConflicts(t *testing.T) {
 		if got := conflicts([]daemon{d, d}, []*v1alpha1.Resource{address}); len(got) != want {
 			t.Errorf("%s: %v", command, got)
 		}
+	}
+}
+
+func TestAnsweredPorts(t *testing.T) {
+	var listening []netip.AddrPort
+	for _, text := range []string{"10.0.0.1:53", "10.0.0.2:443", "0.0.0.0:22", "[::]:80"} {
+		listening = append(listening, netip.MustParseAddrPort(text))
+	}
+	got := answered(netip.MustParseAddr("10.0.0.1"), listening, func(port int32) bool { return port >= 80 })
+	if fmt.Sprint(got) != "[10.0.0.1:53 10.0.0.1:80]" {
+		t.Errorf("got %v, want neither the host's port nor another address's", got)
 	}
 }
