@@ -145,6 +145,7 @@ var Node = newTable([]Definition{{
 	Code: "NodeDown", Cause: "PodsWait",
 	Advice: "its pods wait until it is fenced; if no fence device works, power it off, then run on another host: " +
 		"[quorate-agent fence confirm --node {node} --generation last --reason TEXT]",
+	Standalone: checkPower + checkAgent,
 }, {
 	Code: "NodeDown", Cause: "Excluded",
 	Advice: "repair the problems that the node reports; it then rejoins by itself",
