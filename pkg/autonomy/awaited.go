@@ -62,7 +62,8 @@ func (m *Machine) Informed() bool {
 	if l := m.lead; l != nil && !l.over && !l.all(func(o *member) bool { return o.at.Begun }) {
 		return false
 	}
-	return m.merged() || m.Told() && !m.ViewPending()
+	// Without a session or the API server, nothing has updated the copy of a member that has just joined.
+	return m.merged() || m.Told() && !m.ViewPending() && m.anyReaches()
 }
 
 // lags reports whether the coordinator waits for a member to join the session, to store its entries, or to leave it.
