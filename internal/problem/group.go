@@ -22,13 +22,13 @@ var Group = newTable([]Definition{{
 }, {
 	Code: "FailoverThresholdExceeded", NamesResource: true,
 }, {
-	Code: "NetworkLost", NamesResource: true,
+	Code: "NetworkLost",
 }, {
-	Code: "MountBusy", NamesResource: true,
+	Code: "MountBusy",
 }, {
-	Code: "AddressInUse", NamesResource: true,
+	Code: "AddressInUse",
 }, {
-	Code: "StorageUnavailable", NamesResource: true,
+	Code: "StorageUnavailable",
 }, {
 	Code: "Unknown", Severity: Warning, Urgency: Transient,
 	Meaning: "No manager has reconciled the group.",
