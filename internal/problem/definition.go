@@ -68,6 +68,8 @@ type Definition struct {
 	Unverified bool
 	// NamesResource says that the message of a group's problem already describes the failed resource.
 	NamesResource bool
+	// ByResource says that the failed resource selects the advice.
+	ByResource bool
 
 	// The following apply to the problems that agents report.
 	Placement  Placement

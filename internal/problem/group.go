@@ -18,17 +18,17 @@ var Group = newTable([]Definition{{
 	Cause:  "Retried",
 	Advice: "{logs}; it is retried at least once a minute; to retry now: {online}",
 }, {
-	Code: "ResourceFailed", NamesResource: true,
+	Code: "ResourceFailed", NamesResource: true, ByResource: true,
 }, {
-	Code: "FailoverThresholdExceeded", NamesResource: true,
+	Code: "FailoverThresholdExceeded", NamesResource: true, ByResource: true,
 }, {
-	Code: "NetworkLost",
+	Code: "NetworkLost", ByResource: true,
 }, {
-	Code: "MountBusy",
+	Code: "MountBusy", ByResource: true,
 }, {
-	Code: "AddressInUse",
+	Code: "AddressInUse", ByResource: true,
 }, {
-	Code: "StorageUnavailable",
+	Code: "StorageUnavailable", ByResource: true,
 }, {
 	Code: "Unknown", Severity: Warning, Urgency: Transient,
 	Meaning: "No manager has reconciled the group.",

@@ -20,8 +20,8 @@ func TestEveryProblemHasAdviceForBothForms(t *testing.T) {
 			t.Errorf("the table with %s defines a problem twice", table.Definitions[1].Code)
 		}
 		for _, d := range table.Definitions {
-			if d.NamesResource && d.Advice == "" {
-				continue // the failed resource selects the advice
+			if d.ByResource {
+				continue
 			}
 			for _, standalone := range []bool{false, true} {
 				text := Step{Template: d.AdviceFor(standalone), Detail: "x"}.Markdown()

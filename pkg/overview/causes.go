@@ -86,7 +86,7 @@ func groupProblem(
 		cause = "Offline"
 	}
 	switch d := problem.Group.Variant(reason, cause); {
-	case d.Code != "" && d.Advice != "":
+	case d.Code != "" && !d.ByResource:
 		return d
 	case culprit == nil || culprit.Status.State != v1alpha1.ResourceFailed:
 		return problem.Group.Variant("", string(g.Status.State))
