@@ -51,6 +51,8 @@ type reach struct {
 	heard bool
 	// unrouted says that the last check found no route to the network.
 	unrouted bool
+	// alone says that another node has been seen to reach the network since this host became isolated.
+	alone bool
 
 	shown heartbeat.Hysteresis
 	// silent is when the looks began that found nobody; 0 while somebody is heard.
@@ -90,6 +92,7 @@ func (r *reach) look(now time.Duration, l probeResult) bool {
 	changed := next != r.state
 	if changed {
 		r.state, r.since = next, now
+		r.alone = false
 	}
 	return changed
 }

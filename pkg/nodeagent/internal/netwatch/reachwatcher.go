@@ -234,7 +234,8 @@ func (w *ReachWatcher) Annotate(interfaces []v1alpha1.AgentInterface) []v1alpha1
 	return out
 }
 
-// Isolated implements monitor.Options.Isolated. It needs the API server to know what other nodes reach.
+// Isolated implements monitor.Options.Isolated. It needs the API server to learn what other nodes reach.
+// That knowledge outlasts the API server, which the first group to leave may take along.
 func (w *ReachWatcher) Isolated(network string, group resourcetype.Identity) error {
 	w.mu.Lock()
 	var r *reach
@@ -245,18 +246,27 @@ func (w *ReachWatcher) Isolated(network string, group resourcetype.Identity) err
 	if r == nil || r.state != v1alpha1.NetworkIsolated {
 		return nil
 	}
+	if !r.alone && !w.cfg.API.Reachable() {
+		return nil
+	}
 	others, err := w.others(network, group)
 	if err != nil {
 		w.cfg.Log.V(1).Info("Failed to read which networks other nodes reach", "network", network, "reason", err.Error())
 		return nil
 	}
-	return isolatedFrom(network, r, w.cfg.Now(), others)
+	lost := isolatedFrom(network, r, w.cfg.Now(), others)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if known := w.networks[network]; lost != nil && known != nil && known.since == r.since {
+		known.alone = true
+	}
+	return lost
 }
 
 // others are the other nodes, by what the cluster says of them and of the group's possible owners.
 func (w *ReachWatcher) others(network string, group resourcetype.Identity) ([]otherReach, error) {
 	s, objects := w.cfg.Snapshot(), w.cfg.API.Reader()
-	if objects == nil || s.View == nil || s.Settings == nil || !w.cfg.API.Reachable() {
+	if objects == nil || s.View == nil || s.Settings == nil {
 		return nil, nil
 	}
 	nodes, err := objects.Nodes()
