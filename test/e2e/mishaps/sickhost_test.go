@@ -90,9 +90,10 @@ func stateDiskReadOnly(s *scene) {
 func stateDiskStalls(s *scene) {
 	// The agent is paused for the moment of each switch, so that none of its writes is left behind.
 	const paused = "d=" + stateDir + "; agent=" + e2etest.AgentPID + "; kill -STOP $agent; %s; kill -CONT $agent"
-	s.Host(s.owner).Run("mkdir -p /mnt/state; mkfs.ext4 -qF /tmp/state.img 32M; mount -o loop /tmp/state.img /mnt/state")
-	s.Host(s.owner).Run(fmt.Sprintf(paused, "cp -a $d/. /mnt/state; mount --bind /mnt/state $d") + "; fsfreeze -f /mnt/state")
-	defer s.Host(s.owner).Run("fsfreeze -u /mnt/state; sleep 1; " + fmt.Sprintf(paused, "umount -l $d; cp -a /mnt/state/. $d") + "; umount -l /mnt/state")
+	s.Host(s.owner).Run("mkdir -p /mnt/state; mkfs.ext4 -qF /tmp/state.img 160M; mount -o loop /tmp/state.img /mnt/state")
+	s.Host(s.owner).Run("test ! -d $1/pod || cp -a $1/pod /mnt/state", stateDir) // too large for the pause
+	s.Host(s.owner).Run(fmt.Sprintf(paused, "cp -au $d/. /mnt/state; mount --bind /mnt/state $d") + "; fsfreeze -f /mnt/state")
+	defer s.Host(s.owner).Run("fsfreeze -u /mnt/state; sleep 1; " + fmt.Sprintf(paused, "umount -l $d; cp -au /mnt/state/. $d") + "; umount -l /mnt/state")
 	s.statusNames(v1alpha1.ProblemStateNotWritable)
 	s.standbyDies()
 }
