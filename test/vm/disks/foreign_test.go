@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/test/vm/guest"
+	"github.com/quorate/quorate/test/vm/internal/target"
 )
 
 // TestGuestClearForeign: another cluster's program holds the disk, in each of the ways there are. An operator's act removes it, and only
@@ -52,7 +53,7 @@ func TestGuestClearForeign(t *testing.T) {
 		if guest.WriteSector(t, devices[1], 4, 1) != (kind == "7" || kind == "8") {
 			t.Errorf("type %s: the other program's write is not treated as it should be", kind)
 		}
-		if r := a.online(t, inst); r.Proof() != (guest.Persists() && kind != "7" && kind != "8") {
+		if r := a.online(t, inst); r.Proof() != (target.Persists() && kind != "7" && kind != "8") {
 			t.Errorf("type %s: the group that starts then gets %+v", kind, r)
 		}
 		if _, err := a.ClearForeign(t.Context(), inst, []reservation.Key{alien}); err == nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/physicaldisk"
 	"github.com/quorate/quorate/pkg/unuseddisk"
 	"github.com/quorate/quorate/test/vm/guest"
+	"github.com/quorate/quorate/test/vm/internal/target"
 )
 
 // host is the agent of one host, as far as the disk is concerned.
@@ -114,7 +115,7 @@ func TestGuestPhysicalDisk(t *testing.T) {
 			late := a.write(t, "late", strings.Repeat("LATE", 1<<16))
 
 			onB := b.instance(2)
-			if r := b.online(t, onB); r.Proof() != guest.Persists() || r.EpochFound != 1 {
+			if r := b.online(t, onB); r.Proof() != target.Persists() || r.EpochFound != 1 {
 				t.Errorf("a disk taken from its owner gives %+v, want proof", r)
 			}
 			witness(t, devices[0], key(2, 2), key(2, 2))
@@ -139,7 +140,7 @@ func TestGuestPhysicalDisk(t *testing.T) {
 
 			back := newHost(t, 1, devices[0], more+`,"fsck":"Force"`)
 			again := back.instance(3)
-			if r := back.online(t, again); r.Proof() != guest.Persists() {
+			if r := back.online(t, again); r.Proof() != target.Persists() {
 				t.Errorf("a parked disk gives %+v, want proof", r)
 			}
 			back.has(t, "data", "synced")

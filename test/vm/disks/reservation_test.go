@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/test/vm/guest"
+	"github.com/quorate/quorate/test/vm/internal/target"
 )
 
 const (
@@ -71,7 +72,7 @@ func compare(t testing.TB, device string, holder reservation.Key, keys ...reserv
 // calm takes the unit attentions that wait for this host, such as the one after a reset, so that the witness is not disturbed.
 func calm(t testing.TB, device string) {
 	t.Helper()
-	if guest.NVMe() {
+	if target.NVMe() {
 		return
 	}
 	for range 5 {
@@ -98,7 +99,7 @@ func TestGuestTakeOver(t *testing.T) {
 	}
 	r, err = reservation.Acquire(t.Context(), onB, key(2, 2), nil)
 	must(t, err)
-	if !r.Preempted || r.Proof() != guest.Persists() || r.EpochFound != 1 {
+	if !r.Preempted || r.Proof() != target.Persists() || r.EpochFound != 1 {
 		t.Errorf("a disk taken over gives %+v, want proof", r)
 	}
 	witness(t, a, key(2, 2), key(2, 2))
@@ -134,7 +135,7 @@ func TestGuestTakeOver(t *testing.T) {
 	must(t, err)
 	other, err := reservation.Identity(t.Context(), onB)
 	prefix := "naa.6001405"
-	if guest.NVMe() {
+	if target.NVMe() {
 		prefix = "uuid."
 	}
 	if err != nil || name != other || !strings.HasPrefix(name, prefix) {
@@ -295,9 +296,9 @@ func alike(real, model error, held bool, command string, registered reservation.
 	switch {
 	case (real == nil) == (model == nil) && errors.Is(real, reservation.ErrConflict) == errors.Is(model, reservation.ErrConflict):
 		return true
-	case guest.NVMe() && command == "reset":
+	case target.NVMe() && command == "reset":
 		return errors.Is(real, reservation.ErrUnsupported)
-	case guest.NVMe(): // its standard makes this a conflict
+	case target.NVMe(): // its standard makes this a conflict
 		return command == "unregister" && registered == 0 && errors.Is(real, reservation.ErrConflict)
 	case command == "release" && registered != 0:
 		return real == nil && errors.Is(model, reservation.ErrConflict)

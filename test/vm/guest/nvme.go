@@ -9,17 +9,7 @@ import (
 	"testing"
 )
 
-// Target is the variable that makes NewLUN use the kernel's NVMe target, if its value is "nvme". That needs the guest of
-// make vm-backports.
-const Target = "QUORATE_GUEST_TARGET"
-
 const nvmet = "/sys/kernel/config/nvmet"
-
-// NVMe reports whether disks are NVMe namespaces.
-func NVMe() bool { return os.Getenv(Target) == "nvme" }
-
-// Persists reports whether the target claims to keep reservations through a power loss. Otherwise they prove nothing.
-func Persists() bool { return !NVMe() }
 
 func newNamespace(t testing.TB, mib int) *LUN {
 	t.Helper()

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/quorate/quorate/test/vm/internal/target"
 )
 
 const (
@@ -38,7 +40,7 @@ func (l *LUN) group() string { return filepath.Join(targetISCSI, l.Target, "tpgt
 // NewLUN makes a disk of so many MiB that no host sees yet.
 func NewLUN(t testing.TB, mib int) *LUN {
 	t.Helper()
-	if NVMe() {
+	if target.NVMe() {
 		return newNamespace(t, mib)
 	}
 	return newLUN(t, mib, "iqn.2026-01.io.quorate.guest:")
@@ -100,7 +102,7 @@ var connection = regexp.MustCompile(`Connection(\d+):0`)
 // target it is another host, or another port of one host.
 func (l *LUN) Path(t testing.TB) string {
 	t.Helper()
-	if NVMe() {
+	if target.NVMe() {
 		return l.connect(t)
 	}
 	n := numbers.Add(1)

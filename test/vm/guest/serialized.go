@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/pkg/reservation"
+	"github.com/quorate/quorate/test/vm/internal/target"
 )
 
 // Serialized wraps a single path to the LUN so that racing hosts send one PERSISTENT RESERVE OUT command at a time. Their
@@ -14,7 +15,7 @@ import (
 // __core_scsi3_free_registration until the victim's own command drops its reference to the registration. On the guest's
 // single CPU that command never runs again, and the kernel locks up.
 func (l *LUN) Serialized(path reservation.Device) reservation.Device {
-	if NVMe() {
+	if target.NVMe() {
 		return path
 	}
 	return serialized{path, l.commands}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/test/vm/internal/target"
 )
 
 // Exit codes of sg_persist (sg3_utils(8)).
@@ -37,7 +39,7 @@ var (
 // ReadReservations asks the target, through the device of any host, registered or not.
 func ReadReservations(t testing.TB, device string) Reservations {
 	t.Helper()
-	if NVMe() {
+	if target.NVMe() {
 		return readReport(t, device)
 	}
 	var r Reservations
@@ -74,7 +76,7 @@ func persistIn(t testing.TB, what, device string) string {
 // whether the target took it; false is RESERVATION CONFLICT, everything else fails the test. A UNIT ATTENTION is tried again.
 func Persist(t testing.TB, device string, options ...string) bool {
 	t.Helper()
-	if NVMe() {
+	if target.NVMe() {
 		return persistNVMe(t, device, options...)
 	}
 	args := append([]string{"--no-inquiry", "--out"}, append(options, device)...)

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/test/vm/guest"
+	"github.com/quorate/quorate/test/vm/internal/target"
 	"github.com/quorate/quorate/test/vm/machine"
 )
 
@@ -119,7 +120,7 @@ func (f *flags) start(ctx context.Context, spec machine.Spec) error {
 // invocation is the shell script that runs a program of the payload.
 func invocation(program string, args []string) string {
 	script := "export " + guest.Marker + "=1"
-	for _, name := range []string{guest.Full, guest.Target} {
+	for _, name := range []string{guest.Full, target.Variable} {
 		script += " " + name + "=" + machine.Quote(os.Getenv(name))
 	}
 	script += "\nexec ./" + program

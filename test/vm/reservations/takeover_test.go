@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/reservation"
 	"github.com/quorate/quorate/test/vm/guest"
+	"github.com/quorate/quorate/test/vm/internal/target"
 )
 
 // TestGuestAcquire takes a disk in every state that it may be found in, and has both hosts write afterwards.
@@ -20,7 +21,7 @@ func TestGuestAcquire(t *testing.T) {
 	hosts := lun.Paths(t, 3)
 	device, other, witness := hosts[0], hosts[1], hosts[2]
 	me := key(t, ours, 1, 5)
-	canReset := !guest.NVMe()
+	canReset := !target.NVMe()
 	for what, c := range map[string]struct {
 		there   reservation.Key // of the other host, which holds the disk; 0: nobody
 		mine    reservation.Key // this host holds the disk with it; 0: it does not
