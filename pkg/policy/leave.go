@@ -201,7 +201,7 @@ func (p *planner) drain(g *groupState) bool {
 	n, candidates := p.findPlanned(g, search{occasion: drained, from: g.owner, exclude: -1})
 	target := n
 	if g.Move != nil && n != nil {
-		if t, _ := p.moveTarget(g, n); t != nil {
+		if t, _ := p.moveTarget(g, n); t != nil && t != owner {
 			target = t
 		}
 	}
@@ -233,6 +233,9 @@ func (p *planner) drain(g *groupState) bool {
 		d.Move = &MoveOutcome{Target: target.Name, Token: g.Move.Token, Outcome: MoveAccepted}
 		d.Placed = &Placed{ByOperator: true, At: p.now}
 		d.Assignment.Reason, d.Reason = model.ReasonMove, model.ReasonMove
+	}
+	if g.Move != nil && g.Move.Target == owner.Name {
+		d.Move = refuse(g, d.Note)
 	}
 	p.decide(g, d)
 	return true

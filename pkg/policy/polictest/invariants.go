@@ -95,6 +95,7 @@ func violations(s *model.Snapshot, r policy.Result) []string {
 		case policy.Withdraw:
 			checkEpoch(s, g, d, report)
 			checkUnproven(s, g, d, report)
+			checkLeavesOwner(g, d, report)
 		case policy.Balance:
 			checkMembers(s, g, d, report)
 		case policy.Settle:
@@ -123,6 +124,13 @@ func groupOf(s *model.Snapshot, key model.GroupKey) *model.Group {
 		}
 	}
 	return nil
+}
+
+// checkLeavesOwner is part of S14: a move from a node to the same node would stop the group for nothing.
+func checkLeavesOwner(g *model.Group, d policy.Decision, report reporter) {
+	if owner := g.Assignment.Node; owner != "" && d.Assignment.Target == owner {
+		report("S14", "moves from %s to the same node", owner)
+	}
 }
 
 // checkEpoch is S5, O5 and O7: above every epoch known, never in an older view.
