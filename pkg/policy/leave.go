@@ -229,16 +229,23 @@ func (p *planner) drain(g *groupState) bool {
 	if reason == model.ReasonAffinity {
 		d.Note = "the group follows its required affinity to " + target.Name + ": " + absentLeaders(p, g, owner)
 	}
-	if g.Move != nil && (g.Move.Target == best || g.Move.Target == target.Name) {
-		d.Move = &MoveOutcome{Target: target.Name, Token: g.Move.Token, Outcome: MoveAccepted}
-		d.Placed = &Placed{ByOperator: true, At: p.now}
-		d.Assignment.Reason, d.Reason = model.ReasonMove, model.ReasonMove
-	}
-	if g.Move != nil && g.Move.Target == owner.Name {
-		d.Move = refuse(g, d.Note)
+	if g.Move != nil {
+		p.answerMove(g, target, &d)
 	}
 	p.decide(g, d)
 	return true
+}
+
+// answerMove adds the outcome of a requested move to the decision that drains the group to target.
+func (p *planner) answerMove(g *groupState, target *nodeState, d *Decision) {
+	switch g.Move.Target {
+	case best, target.Name:
+		d.Move = &MoveOutcome{Target: target.Name, Token: g.Move.Token, Outcome: MoveAccepted}
+		d.Placed = &Placed{ByOperator: true, At: p.now}
+		d.Assignment.Reason, d.Reason = model.ReasonMove, model.ReasonMove
+	case d.From:
+		d.Move = refuse(g, d.Note)
+	}
 }
 
 // forced says that the group's node is drained by force: what no other node may take goes offline (A44).
