@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/hostshutdown"
 	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/pkg/onhost"
+	"github.com/quorate/quorate/pkg/systemd"
 )
 
 const (
@@ -54,6 +55,8 @@ func runInPod(ctx context.Context, pod *onhost.Pod, opts nodeagent.Options, pati
 		p.ended.Store(true)
 		opts.Log.Info("The pod has ended; the agent keeps running until the next agent takes over", "node", opts.Node)
 	})
+	manager := systemd.New()
+	installBeforeJoining(ctx, manager, opts.RunDir)
 	running, err := nodeagent.ReadLocalStatus(opts.RunDir)
 	replaces := err == nil && hostshutdown.Inhibited(opts.RunDir)
 	if !replaces {
@@ -73,7 +76,7 @@ func runInPod(ctx context.Context, pod *onhost.Pod, opts nodeagent.Options, pati
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go installPodUnit(ctx, p.opts)
+	go installPodUnit(ctx, manager, p.opts)
 	go func() {
 		defer cancel()
 		p.maintain(ctx)

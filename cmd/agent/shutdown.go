@@ -23,6 +23,8 @@ const (
 	hungAfter = 20 * time.Second
 	// installRetry is the pause between attempts to install the shutdown unit.
 	installRetry = 10 * time.Second
+	// installWait is how long the shutdown unit may delay the first agent after a boot.
+	installWait = 20 * time.Second
 )
 
 func shutdownCommand() *cobra.Command {
@@ -132,13 +134,26 @@ func requestOwnShutdown(ctx context.Context, opts nodeagent.Options) {
 	sleep(ctx, hostshutdown.Timeout)
 }
 
+// installBeforeJoining keeps the first agent after a boot from taking groups that a shutdown would kill. Later agents do
+// not wait, because they must resume within the lease. The wait is limited, because the unit starts after others, which
+// may need this host's vote.
+func installBeforeJoining(ctx context.Context, manager *systemd.Manager, runDir string) {
+	_, err := nodeagent.ReadLocalStatus(runDir)
+	firstSinceBoot := errors.Is(err, nodeagent.ErrNoStatus) && !hostshutdown.Inhibited(runDir)
+	if !firstSinceBoot || !hostshutdown.HasSystemd() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, installWait)
+	defer cancel()
+	_ = hostshutdown.InstallPodUnit(ctx, manager, runDir) // installPodUnit retries, and reports a failure
+}
+
 // installPodUnit installs the shutdown unit on the pod's host, retrying until ctx ends.
-func installPodUnit(ctx context.Context, opts nodeagent.Options) {
+func installPodUnit(ctx context.Context, manager *systemd.Manager, opts nodeagent.Options) {
 	if !hostshutdown.HasSystemd() {
 		opts.Log.Info("The host does not run systemd: drain its Node before a shutdown")
 		return
 	}
-	manager := systemd.New()
 	for {
 		stopping, err := manager.ShuttingDown(ctx)
 		if stopping {

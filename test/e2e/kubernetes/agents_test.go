@@ -126,6 +126,19 @@ func TestReboot(t *testing.T) {
 	}
 }
 
+// Without an active shutdown unit, a member would take groups during its own shutdown, and kill them.
+func TestBootWithSlowShutdownUnit(t *testing.T) {
+	c := bed.Begin(t)
+	const dropIns = "/etc/systemd/system/quorate-shutdown.service.d"
+	host := c.Host("node-c")
+	host.Run(`mkdir $1; printf '[Service]\nExecStart=/bin/sleep 6\n' >$1/slow.conf`, dropIns)
+	c.Defer(func(c *e2etest.Test) { c.Host("node-c").Run("rm -r $1; systemctl daemon-reload", dropIns) })
+	c.Must(c.Reboot(c.Ctx, "node-c"))
+	c.AwaitAgent("node-c", "it has quorum", func(s *nodeagent.LocalStatus) bool { return s.Keeping })
+	host.Run("systemctl is-active quorate-shutdown")
+	c.AwaitUp(c.Hosts...)
+}
+
 func TestColdStartWithAPIOnHost(t *testing.T) {
 	e2etest.Long(t)
 	suite := e2etest.Up(t, e2etest.Suite{
