@@ -12,13 +12,13 @@ dist: ## Build the artifacts into dist/ (docs/reference/artifacts.md).
 release: ## Check, build, sign and publish TAG=v1.2.3, if every suite has passed (docs/development/releasing.md).
 	@hack/release.sh all
 
-release-check: ## One step of it: check that TAG agrees with the commit, its version, the chart and the changelog.
+release-check: ## Release step: check that TAG agrees with the commit, its version, the chart and the changelog.
 	@hack/release.sh check
 
-release-sign: ## One step of it: sign dist/SHA256SUMS with RELEASE_KEY.
+release-sign: ## Release step: sign dist/SHA256SUMS with RELEASE_KEY.
 	@hack/release.sh sign
 
-release-publish: ## One step of it: verify dist/ and upload it as a GitHub release.
+release-publish: ## Release step: verify dist/ and upload it as a GitHub release.
 	@hack/release.sh publish
 
 release-tools: dist-test-tools

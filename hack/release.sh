@@ -24,10 +24,10 @@ check() {
   [ -z "$changes" ] || fail "commit or remove these changes:"$'\n'"$changes"
   [ "$VERSION" = "$TAG" ] || fail "VERSION=$VERSION differs from the tag $TAG: unset it"
   [ "$(git rev-parse --verify --quiet "refs/tags/$TAG^{commit}")" = "$(git rev-parse HEAD)" ] ||
-    fail "the tag $TAG does not name this commit: create it, or check it out"
+    fail "the tag $TAG does not name this commit: check it out, or, unless it is pushed, run git tag -f $TAG"
   [ "$(grep -cxF -e "version: ${TAG#v}" -e "appVersion: $TAG" $chart)" = 2 ] ||
     fail "$chart does not have the version $TAG: run make generate"
-  [ -n "$(notes)" ] || fail "CHANGELOG.md has no text under '## $TAG': rename its unreleased section"
+  [ -n "$(notes)" ] || fail "CHANGELOG.md has no text under '## $TAG': rename its unreleased section to exactly that"
   [ -s $public_key ] || fail "$public_key is missing: create the signing key as $guide describes"
 }
 
