@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/tick"
+	calls "github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
@@ -351,8 +352,14 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 // stop asks systemd to stop the unit, or joins the stop that is under way, and waits for it.
 func (s *subject) stop(ctx context.Context) error {
 	defer s.follow(ctx, "stops", func(u *systemd.Unit) time.Duration { return u.StopTimeout })()
-	_, err := s.units.Stop(ctx, s.unit)
-	return err
+	for {
+		_, err := s.units.Stop(ctx, s.unit)
+		// A failed stop ends with a kill. A busy systemd says nothing about the service, so it gets the stop's whole time.
+		unanswered := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, calls.ErrHung)
+		if !unanswered || tick.Sleep(ctx, time.Second) != nil {
+			return err
+		}
+	}
 }
 
 // forget notes that nothing of the instance is left.
