@@ -19,7 +19,7 @@ cited() { tests_in ./test/e2e | grep -Fxf <(grep -oE '\bTest\w+' docs/guarantees
 stage_lab_short() {
   # shellcheck disable=SC2046 # one argument per test
   only ./test/e2e $(cited | grep -vFxf <(printf '%s\n' "${FAILOVER_TESTS[@]}")) TestBadInput \
-    TestRecreatedGroupWaitsForFencing
+    TestRecreatedGroupWaitsForFencing TestFailoverToHostsThatCannotFormat
   only ./test/e2e/twonode TestSplitInTheMiddle
   only ./test/e2e/stale TestQuorumLostWithoutManager
 }

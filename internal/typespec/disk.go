@@ -65,3 +65,15 @@ func diskNeeds(k Disk, p *v1alpha1.AgentProblem) bool {
 	}
 	return k.MountPath != "" && slices.Contains(tools, p.Object)
 }
+
+// mountsWithout reports whether a disk comes online without a tool. It grows only once it is mounted, and is never
+// formatted after it has been online.
+func mountsWithout(tool string, r *v1alpha1.Resource) bool {
+	switch tool {
+	case "resize2fs", "xfs_growfs":
+		return true
+	case "mkfs.ext4", "mkfs.xfs":
+		return r.Status.Provisioned
+	}
+	return false
+}

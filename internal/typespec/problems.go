@@ -43,7 +43,7 @@ func Prevents(p *v1alpha1.AgentProblem, r *v1alpha1.Resource) bool {
 		// Earlier agents name the driver or OCF agent, which does not say whose parameters it refuses.
 		return p.Object == ProblemObject(r)
 	}
-	return problem.PreventsRunning(p.Reason) && Concerns(p, r)
+	return problem.PreventsRunning(p.Reason) && Concerns(p, r) && !mountsWithout(p.Object, r)
 }
 
 // IsSystemProgram reports whether the path is in a directory of installed programs. No resource mounts anything there.
