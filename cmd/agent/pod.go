@@ -47,6 +47,7 @@ func runInPod(ctx context.Context, pod *onhost.Pod, opts nodeagent.Options, pati
 	p := &podAgent{pod: pod, opts: opts}
 	p.opts.ServiceAccount = pod.ServiceAccount
 	p.opts.Relieve = true
+	p.opts.ShutdownUnit = hostshutdown.HasSystemd()
 	p.opts.OnStanding = p.observe
 	p.opts.BootProblem = func() string { return *p.bootProblem.Load() }
 	p.bootProblem.Store(new(""))
@@ -125,7 +126,7 @@ func (p *podAgent) maintain(ctx context.Context) {
 		pause = 2 * time.Second
 		if err != nil {
 			p.opts.Log.Error(err, "Failed to update the agent that starts when this host boots without the API server")
-			pause = 10 * time.Second
+			pause = installRetry
 		}
 		if retires {
 			requestOwnShutdown(ctx, p.opts)

@@ -124,6 +124,7 @@ func runAgent(ctx context.Context, opts nodeagent.Options, patience time.Duratio
 		return err
 	}
 	if service := hostshutdown.OwnService(); service != nil {
+		opts.ShutdownUnit = true
 		ctx = shutDownOnStop(ctx, service, opts)
 	}
 	return runInhibiting(ctx, opts)

@@ -21,7 +21,7 @@ const (
 	exitPoll = 20 * time.Millisecond
 	// hungAfter is how long an agent may leave its socket unanswered during a shutdown.
 	hungAfter = 20 * time.Second
-	// installRetry is the pause between attempts to install the shutdown unit.
+	// installRetry is the pause between attempts to install the shutdown unit, or the agent for the next boot.
 	installRetry = 10 * time.Second
 	// installWait is how long the shutdown unit may delay the first agent after a boot.
 	installWait = 20 * time.Second

@@ -8,6 +8,7 @@ const (
 	NetworkConflict = "NetworkConflict"
 	NextStartFails  = "NextStartFails"
 	NoBootAgent     = "NoBootAgent"
+	NoShutdownUnit  = "NoShutdownUnit"
 	NotCompared     = "NotCompared"
 	PortUnreachable = "PortUnreachable"
 	ReceiverFailing = "ReceiverFailing"

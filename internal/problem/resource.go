@@ -3,7 +3,8 @@ package problem
 // resourceProblems are the part of the Host table that concerns single resources.
 var resourceProblems = []Definition{{
 	Code: "MissingTool", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
-	Meaning: "A program or unit that a resource needs is not installed.",
+	Meaning: "A program or unit that a resource needs is not installed. A disk that has been online still moves to " +
+		"a host that cannot format or enlarge it.",
 	Advice:  "install it on the host" + orExclude,
 }, {
 	Code: "MissingTool", Cause: "ControlPlane",
@@ -139,6 +140,11 @@ var resourceProblems = []Definition{{
 	Meaning: "The agent's pod cannot save the copy that starts at boot.",
 	Risk:    "the host may have no agent if it boots while the API server is down",
 	Advice:  "make room in the state directory, and make /etc/systemd/system writable",
+}, {
+	Code: NoShutdownUnit, Placement: NoEffect, KeepsReady: true, Check: SoftwareCheck,
+	Meaning: "The unit that makes a [reboot](../how-to/shutdown.md) wait for the groups to move is not active.",
+	Risk:    "a reboot of this host can kill its groups instead of moving them",
+	Advice:  "run [systemctl unmask quorate-shutdown] and [systemctl start quorate-shutdown] on the host",
 }, {
 	Code: NetworkConflict, Severity: Notice, Placement: NoEffect, KeepsReady: true, Check: SoftwareCheck,
 	Meaning: "A kubelet, a network plug-in or a pod may take one of Quorate's addresses or ports.",

@@ -47,6 +47,9 @@ func (a *agent) initAlerts() {
 func (a *agent) startAlerts(ctx context.Context, now func() time.Duration) {
 	go a.alerts.Run(ctx)
 	go a.readiness.Run(ctx)
+	if a.opts.ShutdownUnit {
+		go readiness.WatchShutdownUnit(ctx, readiness.ShutdownUnitState, a.problems)
+	}
 	go a.fencer.WatchDevices(ctx, powerfence.New(), filepath.Join(a.opts.RunDir, fencing.DevicesFile), now)
 }
 

@@ -42,6 +42,8 @@ type Options struct {
 	OnStanding func(Standing)
 	// BootProblem, if set, returns why the agent would not start at the next boot, or "".
 	BootProblem func() string
+	// ShutdownUnit says that this agent relies on quorate-shutdown.service, and reports when it is not active.
+	ShutdownUnit bool
 	// LogBlockedFor, if set, returns how long the pending write to Log has taken.
 	LogBlockedFor func() time.Duration
 }

@@ -82,6 +82,9 @@ func (s *scene) loseRedundancy(firing func(*scene, string)) {
 				"a standby's unit is masked", "UnitUnfit qnode/node-b",
 				on("node-b", "systemctl mask nginx"), on("node-b", "systemctl unmask nginx"),
 			}, loss{
+				"the shutdown unit is stopped", "NoShutdownUnit qnode/node-a",
+				on("node-a", "systemctl stop quorate-shutdown"), on("node-a", "systemctl start quorate-shutdown"),
+			}, loss{
 				"a standby's state disk is full", "StateDiskFull qnode/node-c",
 				on("node-c", `cd /var/lib/quorate; mount -o remount,size=$(($(df -k --output=used . | tail -n 1) + 9000))k $PWD
 					! head -c 64M /dev/zero >fill`),
