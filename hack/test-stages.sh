@@ -111,9 +111,10 @@ stage_formats() {
   go_test ./test/compat
 }
 
+# compat:N compares with the last N releases only. Each release's API includes those of the earlier ones.
 stage_compat() {
   local version
-  for version in $(cut -d' ' -f1 test/compat/releases.txt); do
+  for version in $(cut -d' ' -f1 test/compat/releases.txt | tail -n "${1:-+1}"); do
     gate -check "apidiff-$version" -- hack/compat.sh api "$version"
   done
 }
