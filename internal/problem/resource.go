@@ -5,7 +5,7 @@ var resourceProblems = []Definition{{
 	Code: "MissingTool", Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
 	Meaning: "A program or unit that a resource needs is not installed. A disk that has been online still moves to " +
 		"a host that cannot format or enlarge it.",
-	Advice:  "install it on the host" + orExclude,
+	Advice: "install it on the host" + orExclude,
 }, {
 	Code: "MissingTool", Cause: "ControlPlane",
 	Advice: "install it on the host",

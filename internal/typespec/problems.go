@@ -39,11 +39,16 @@ func Concerns(p *v1alpha1.AgentProblem, r *v1alpha1.Resource) bool {
 
 // Prevents reports whether a problem keeps the resource from running on the host that reports it.
 func Prevents(p *v1alpha1.AgentProblem, r *v1alpha1.Resource) bool {
+	return Lacks(p, r) && !mountsWithout(p.Object, r)
+}
+
+// Lacks reports whether a problem names something that the resource uses, even if it can start without that.
+func Lacks(p *v1alpha1.AgentProblem, r *v1alpha1.Resource) bool {
 	if p.Reason == ProblemInvalidSpec {
 		// Earlier agents name the driver or OCF agent, which does not say whose parameters it refuses.
 		return p.Object == ProblemObject(r)
 	}
-	return problem.PreventsRunning(p.Reason) && Concerns(p, r) && !mountsWithout(p.Object, r)
+	return problem.PreventsRunning(p.Reason) && Concerns(p, r)
 }
 
 // IsSystemProgram reports whether the path is in a directory of installed programs. No resource mounts anything there.
