@@ -17,6 +17,7 @@ import (
 )
 
 const (
+	alertmanagerPath = "/api/v2/alerts"
 	// maxChatText fits the smallest limit of the common chat services, 2,000 characters, with the subject.
 	maxChatText = 1750
 	// firingFor outlasts the daily reminder, because Alertmanager resolves an alert that is not repeated.
@@ -118,6 +119,12 @@ func validateURL(text string) error {
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return errors.New("the URL must have the form https://HOST/PATH or http://HOST/PATH")
 	}
+	if strings.Contains(text, " ") {
+		return errors.New("the URL contains a space: remove it, or write it as %20")
+	}
+	if strings.HasSuffix(u.Path, alertmanagerPath+"/") {
+		return errors.New("the URL of Alertmanager must end in " + alertmanagerPath + ", without a further slash")
+	}
 	return nil
 }
 
@@ -126,7 +133,7 @@ func (t *Target) post(ctx context.Context, m *Message) (err error) {
 	switch {
 	case t.Webhook.Template != "":
 		body = []byte(m.expand(t.Webhook.Template, chatString))
-	case strings.HasSuffix(t.secret(), "/api/v2/alerts"):
+	case strings.HasSuffix(t.secret(), alertmanagerPath):
 		body, err = json.Marshal(t.payload(m).Alerts)
 	default:
 		body, err = json.Marshal(t.payload(m))

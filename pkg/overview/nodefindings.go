@@ -15,6 +15,10 @@ import (
 func nodeFindings(o *snapshot.Objects, n *v1alpha1.Node) []Finding {
 	s := aboutNode(o, n.Name)
 	ready := meta.FindStatusCondition(n.Status.Conditions, v1alpha1.ConditionReady)
+	if ready != nil {
+		ready = ready.DeepCopy()
+		ready.LastTransitionTime = *stateSince(n, ready)
+	}
 	list := nodeReadiness(o, n, ready)
 	if c := conditionIs(n.Status.Conditions, v1alpha1.NodeConditionQuarantined, metav1.ConditionTrue); c != nil {
 		list = append(list, s.shows(problem.Node.Find(v1alpha1.NodeReasonUngracefulExits), c))
@@ -78,4 +82,15 @@ func nodeReadiness(o *snapshot.Objects, n *v1alpha1.Node, ready *metav1.Conditio
 		cause = v1alpha1.ProblemExcluded
 	}
 	return []Finding{s.shows(problem.Node.Variant(ready.Reason, cause), ready)}
+}
+
+// stateSince dates a node's state. Its Ready condition is older if the node had a problem before it was lost.
+func stateSince(n *v1alpha1.Node, ready *metav1.Condition) *metav1.Time {
+	since := &ready.LastTransitionTime
+	for _, exit := range n.Status.UngracefulExits {
+		if n.Status.State == v1alpha1.NodeDown && exit.After(since.Time) {
+			since = &exit
+		}
+	}
+	return since
 }

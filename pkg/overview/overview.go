@@ -255,7 +255,7 @@ func nodeOf(n *v1alpha1.Node) Node {
 	case row.State == string(v1alpha1.NodeUp) && n.Status.JoinedAt != nil:
 		row.Since = n.Status.JoinedAt
 	case ready != nil:
-		row.Since = &ready.LastTransitionTime
+		row.Since = stateSince(n, ready)
 	}
 	switch {
 	case n.Spec.Availability == v1alpha1.AvailabilityDrained && meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionDrained):

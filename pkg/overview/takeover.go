@@ -119,6 +119,11 @@ func (j *standbyJudge) doubt(g *model.Group, n *v1alpha1.Node) (reason, message 
 			return p.Reason, p.Message
 		}
 	}
+	for _, f := range slices.Backward(g.Failures) {
+		if f.Kind == model.FailureResource && f.Node == n.Name && f.Unmet == "" {
+			return "FailedThere", "resource " + f.Resource + " has recently failed on " + n.Name
+		}
+	}
 	return "", ""
 }
 

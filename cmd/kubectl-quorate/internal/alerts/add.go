@@ -101,7 +101,8 @@ func (o *addOptions) run(c *cobra.Command, env *cli.Env, name string) error {
 func kindOf(flags *pflag.FlagSet) (string, error) {
 	kinds := slices.DeleteFunc(slices.Sorted(maps.Keys(flagsOf)), func(kind string) bool { return !flags.Changed(kind) })
 	if len(kinds) != 1 {
-		return "", errors.New("give exactly one of --mail, --webhook, --program and --heartbeat")
+		return "", errors.New("give exactly one of --mail, --webhook, --program and --heartbeat; " +
+			"--replace needs the whole command too")
 	}
 	for _, name := range slices.Concat(slices.Collect(maps.Values(flagsOf))...) {
 		if flags.Changed(name) && !slices.Contains(flagsOf[kinds[0]], name) {
@@ -139,6 +140,9 @@ func (o *addOptions) target(c *cobra.Command, name string) (*receiver.Target, er
 		t.Webhook = &v1alpha1.WebhookReceiver{URLKey: key, Template: o.template}
 	case "heartbeat":
 		t.Heartbeat = &v1alpha1.HeartbeatReceiver{URLKey: key, Interval: &metav1.Duration{Duration: o.interval}}
+		if o.interval < 5*time.Second || o.interval > 24*time.Hour {
+			err = errors.New("--interval must be from 5s to 24h")
+		}
 	default:
 		t.Program = &o.program
 		err = checkProgram(t.Program)
@@ -167,7 +171,7 @@ func (o *addOptions) secret(c *cobra.Command) (string, error) {
 	text, rest, _ := strings.Cut(text, "\n")
 	text = strings.TrimRight(text, "\r")
 	if strings.TrimSpace(rest) != "" || strings.Contains(text, "\x00") {
-		return "", errors.New("a password or URL must be one line of text")
+		return "", errors.New("a password or URL must be one line of text, saved as UTF-8")
 	}
 	return text, err
 }

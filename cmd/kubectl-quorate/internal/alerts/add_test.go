@@ -20,6 +20,9 @@ func TestMistakes(t *testing.T) {
 		"add|a|--mail|a@b|--smtp|m:25|--login|a": "--password-file",
 		`add|a|--webhook|http://127.0.0.1/|--template|{"text":""}`: "single quotes",
 		"add|a|--webhook|https://127.0.0.1/|--ca-file|/dev/zero":   "16384 bytes",
+		"add|a|--webhook|http://127.0.0.1/hook ":                   "a space",
+		"add|a|--webhook|http://127.0.0.1/api/v2/alerts/":          "further slash",
+		"add|a|--heartbeat|http://127.0.0.1/|--interval|1s":        "5s to 24h",
 	} {
 		c := Command(nil)
 		c.SetOut(io.Discard)

@@ -70,7 +70,7 @@ func (n *Notifier) observe(w *apicache.Reader, s *state.Snapshot, now time.Time)
 	outdated := changes != ob.changes || now.Sub(ob.at) >= refreshInterval || ob.picture.complete != quorate(s)
 	if outdated && !now.Before(ob.rest) && now.Sub(s.Installed).Abs() >= time.Second {
 		if o, err := apicache.Objects(w, n.cfg.Cluster); err == nil && o.Cluster != nil {
-			next := picture{complete: quorate(s)}
+			next := picture{complete: quorate(s), unprobed: changedRecently(o.Groups, now)}
 			next.setAlerts(n.findings(o, w, s, now), &ob.picture, now)
 			if next.complete {
 				next.setEvents(o, now)

@@ -44,6 +44,8 @@ type picture struct {
 	// absent those that are down. The end of a problem is announced only on evidence.
 	complete         bool
 	doubtful, absent map[string]bool
+	// unprobed says that a group's state has just changed, so that its ports may not have been probed again.
+	unprobed bool
 }
 
 func idOf(parts ...string) string {
@@ -84,6 +86,9 @@ func alertOf(f *overview.Finding) alert {
 	if f.Step.Node != "" {
 		identity = append(identity, f.Step.Resource, f.Step.Detail) // a host can have the problem several times
 	}
+	if f.Reason == problem.PortUnreachable {
+		identity = []string{f.Step.Cluster, f.Reason, f.Step.Detail} // another host probes after a move
+	}
 	a := alert{urgency: problem.Urgency(f.Urgency), node: f.Step.Node, Alert: receiver.Alert{
 		ID: idOf(identity...), Status: receiver.Firing, Severity: problem.Severity(f.Severity), Reason: f.Reason,
 		Object: f.Object(), Message: f.Message, Risk: f.Risk, Next: f.Next,
@@ -123,6 +128,10 @@ func (p *picture) setEvents(o *snapshot.Objects, now time.Time) {
 		if f := g.Status.LastFailover; f != nil && f.Time != nil && f.To != "" {
 			what := fmt.Sprintf("%s failed over from %s to %s (%s)", snapshot.Key(g), f.From, f.To, f.Reason)
 			add(f.From, problem.Group.Find("GroupsFailedOver"), what, f.Time.Time)
+			for _, lost := range earlierLosses(g) {
+				what := fmt.Sprintf("%s failed over from %s (%s)", snapshot.Key(g), lost.Node, lost.Kind)
+				add(lost.Node, problem.Group.Find("GroupsFailedOver"), what, lost.Time.Time)
+			}
 		}
 	}
 	for _, n := range o.Nodes {
@@ -132,6 +141,21 @@ func (p *picture) setEvents(o *snapshot.Objects, now time.Time) {
 			}
 		}
 	}
+}
+
+// earlierLosses returns the lost hosts whose failover a later one has replaced in the group's status.
+func earlierLosses(g *v1alpha1.ResourceGroup) []v1alpha1.GroupFailure {
+	last := g.Status.LastFailover
+	return slices.DeleteFunc(slices.Clone(g.Status.Failures), func(f v1alpha1.GroupFailure) bool {
+		return f.Kind != v1alpha1.FailureNodeDown || f.Node == last.From || f.Time.After(last.Time.Time)
+	})
+}
+
+// changedRecently reports whether any group's state is younger than settleTime.
+func changedRecently(groups []*v1alpha1.ResourceGroup, now time.Time) bool {
+	return slices.ContainsFunc(groups, func(g *v1alpha1.ResourceGroup) bool {
+		return g.Status.Since != nil && now.Sub(g.Status.Since.Time).Abs() < settleTime
+	})
 }
 
 // after returns the alert about what has happened after a time, and when the first of that happened. The alert's own

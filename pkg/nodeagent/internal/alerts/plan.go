@@ -152,7 +152,8 @@ func (d *draft) addRecoveries(state *picture) {
 func (p *picture) disproves(id string, e entry) bool {
 	_, present := p.alerts[id]
 	unknown := !p.complete || p.absent[e.Node] || p.doubtful[e.Node] && !e.Urgent
-	return !present && !unknown
+	awaitsProbe := p.unprobed && e.Alert.Reason == problem.PortUnreachable
+	return !present && !unknown && !awaitsProbe
 }
 
 // addReminders repeats all lasting problems together.

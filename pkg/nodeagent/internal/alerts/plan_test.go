@@ -126,6 +126,34 @@ func TestSlowFailoverOfManyGroups(t *testing.T) {
 	want(t, &l.messages, "firing NodeDown, firing Offline, event GroupsFailedOver", "event GroupsFailedOver, resolved Offline")
 }
 
+func TestBlockedPortOutlastsAMove(t *testing.T) {
+	probedBy := func(node string) overview.Finding {
+		return aboutNode(&snapshot.Objects{}, node, problem.Host.Find(problem.PortUnreachable), "")
+	}
+	l := newTimeline()
+	l.pass(time.Minute, probedBy("b"))
+	moved := []*v1alpha1.ResourceGroup{{}}
+	moved[0].Status.Since = &metav1.Time{Time: l.now}
+	l.picture.unprobed = changedRecently(moved, l.now)
+	l.pass(time.Minute)
+	l.picture.unprobed = changedRecently(moved, l.now)
+	l.pass(time.Minute, probedBy("c"))
+	want(t, &l.messages, "firing PortUnreachable")
+	l.pass(time.Minute)
+	want(t, &l.messages, "resolved PortUnreachable")
+}
+
+func TestTwoFailoversInARow(t *testing.T) {
+	l := newTimeline()
+	at := metav1.NewTime(l.now)
+	g := &v1alpha1.ResourceGroup{}
+	g.Status.Failures = []v1alpha1.GroupFailure{{Kind: v1alpha1.FailureNodeDown, Node: "a", Time: at}}
+	g.Status.LastFailover = &v1alpha1.FailoverRecord{From: "c", To: "b", Time: &at}
+	l.picture.setEvents(&snapshot.Objects{Groups: []*v1alpha1.ResourceGroup{g}}, l.now)
+	l.pass(time.Hour)
+	want(t, &l.messages, "event GroupsFailedOver, event GroupsFailedOver")
+}
+
 func TestFrozenFormats(t *testing.T) {
 	frozen.JSON[note](t, "wire/"+Channel+".json")
 	frozen.JSON[saved](t, "state/"+FileName)
