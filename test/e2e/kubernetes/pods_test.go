@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/fenceplan"
+	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -60,9 +61,13 @@ func TestReleasePods(t *testing.T) {
 	} else {
 		faults = 1
 	}
+	client, err := c.Probe(c.Ctx, lab.ProbeOptions{URL: beside.Shop.URL, Interval: 50 * time.Millisecond})
+	c.Must(err)
+	c.Must(client.Answered(c.Ctx))
 	for i := range faults {
 		loseWriter(c, []string{"power cut", "freeze", "partition"}[(i+i/3)%3])
 	}
+	wantNoLostVisit(c, client)
 
 	var lines []string
 	for _, host := range c.Hosts {
@@ -73,6 +78,18 @@ func TestReleasePods(t *testing.T) {
 	turns := slices.CompactFunc(lines, func(a, b string) bool { return strings.Fields(a)[1] == strings.Fields(b)[1] })
 	if len(turns) != faults+1 {
 		t.Errorf("%d pods have written in these turns: %q", faults+1, turns)
+	}
+}
+
+// wantNoLostVisit checks that each owner of the site has continued the count of the one before.
+func wantNoLostVisit(c *e2etest.Test, client *lab.Probe) {
+	report, err := client.Stop()
+	c.Must(err)
+	c.Logf("%d of %d requests were answered, with %d changes of owner", report.Good, report.Sent, len(report.Handovers))
+	for _, h := range report.Handovers {
+		if h.First.Count <= h.Last.Count {
+			c.Errorf("the count went back: %+v", h)
+		}
 	}
 }
 
@@ -118,6 +135,7 @@ func loseWriter(c *e2etest.Test, fault string) {
 	}
 	writerOn(c, c.Others(host))
 	c.Logf("%s of %s: the replacement runs after %.1f s", fault, host, time.Since(began).Seconds())
+	c.Visited(beside.Shop)
 	c.Must(c.HealAll(c.Ctx))
 	if cycles >= fenceplan.CyclesPerHour {
 		c.PowerOn(host)
