@@ -15,7 +15,7 @@ var limitFlag = flag.Int("explore.limit", 3000, "how many schedules may be neede
 // inScope names the mutants that the search must find, by the operation in which it does.
 var inScope = map[string][]string{
 	"failover":      {"O11 no guardian"},
-	"partition":     {"O1 Offline", "O3", "O4 no", "O13", "O22", "S4", "J12 no step-in, no managers"},
+	"partition":     {"O1 Offline", "O3", "O4 no", "O13 no preemption", "O22", "S4", "J12 no step-in, no managers"},
 	"move":          {"O49 the release", "O49 no wait for the release"},
 	"replay":        {"J8 the journal is", "R17 a full"},
 	"busy-failover": {"R17 a member"},
@@ -36,8 +36,12 @@ func TestSearchStrength(t *testing.T) {
 		rand.New(rand.NewPCG(1, 1)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		slices.SortStableFunc(all, func(a, b schedule) int { return b.crashes() - a.crashes() })
 		for _, name := range names {
-			known := slices.Concat(formerBugs, mutants)
-			m := known[slices.IndexFunc(known, func(m mutant) bool { return strings.HasPrefix(m.name, name) })]
+			other := func(m mutant) bool { return !strings.HasPrefix(m.name, name) }
+			named := slices.DeleteFunc(slices.Concat(formerBugs, mutants), other)
+			if len(named) != 1 {
+				t.Fatalf("%q begins the names of %d mutants", name, len(named))
+			}
+			m := named[0]
 			t.Run(m.name, func(t *testing.T) { m.search(t, all[:min(len(all), *limitFlag)]) })
 		}
 	}
