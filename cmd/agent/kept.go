@@ -86,7 +86,10 @@ func (f *keptFlags) find(cmd *cobra.Command, id string) (keptEntry, error) {
 	return entries[at], nil
 }
 
-func oneKeptID(_ *cobra.Command, args []string) error {
+func oneKeptID(cmd *cobra.Command, args []string) error {
+	if len(args) == 2 && cmd.Flag("to") != nil {
+		return errors.New("name one id, and give the new path with --to")
+	}
 	if len(args) != 1 {
 		return errors.New("name one id from quorate-agent kept list")
 	}

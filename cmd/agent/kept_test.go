@@ -39,6 +39,7 @@ func TestKeptCommand(t *testing.T) {
 	run("list -o json --store "+store.Dir, `"reason": "a repair"`)
 	run("lst", "error: unknown command")
 	run("restore", "error: name one id")
+	run("restore id /new", "with --to")
 	run("restore ../..", "error: this host keeps nothing")
 	run("restore "+entry.ID+" --to=", "is not an absolute path")
 	run("restore "+entry.ID+" --to "+path, "exists: name a new path")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -242,6 +243,10 @@ var cases = map[string]struct {
 		o.Groups[1].Spec.Requests = v1alpha1.Quantities{"cpu": resource.MustParse("1")}
 		o.Groups[0].Spec.Requests = v1alpha1.Quantities{"cpu": resource.MustParse("3")}
 	}, []string{"SingleFailures Warning: if node node-a fails, no node can run demo/shop (InsufficientCapacity [Node/node-a ResourceGroup/demo/shop]"}},
+	"an agent without the API server": {func(o *snapshot.Objects) {
+		meta.SetStatusCondition(&o.Node("node-b").Status.Conditions,
+			metav1.Condition{Type: v1alpha1.NodeConditionAgentDisconnected, Status: metav1.ConditionTrue})
+	}, []string{"Members Warning: its agent cannot use the API server [Node/node-b]"}},
 	"one possible owner": {func(o *snapshot.Objects) {
 		resourceOf(o, "news-app").Spec.PossibleOwners = []string{"node-b"}
 	}, []string{"SingleFailures Warning: if node node-b fails, no node can run demo/news (NodeDown [Node/node-b ResourceGroup/demo/news]"}},

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -57,6 +59,10 @@ func members(s *scene) []Finding {
 	for _, n := range s.reported() {
 		switch n.Status.State {
 		case v1alpha1.NodeUp, v1alpha1.NodePaused:
+			if meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionAgentDisconnected) {
+				found = append(found, warning([]string{nodeRef(n)},
+					"its agent cannot use the API server: its results may be out of date"))
+			}
 		case v1alpha1.NodeUnknown:
 			found = append(found, unknown([]string{nodeRef(n)}, "the node's state is unknown because no agent reports quorum"))
 		case v1alpha1.NodeDown, v1alpha1.NodeJoining:

@@ -80,7 +80,11 @@ func (t *target) checkPromotion() error {
 }
 
 func (t *target) otherChoices() []replication.Choice {
-	return slices.DeleteFunc(t.set.Choices(), func(c replication.Choice) bool { return c.Node == t.instance.Node && c.Kind != replication.Wait })
+	primary := t.set.Primary()
+	return slices.DeleteFunc(t.set.Choices(), func(c replication.Choice) bool {
+		alreadyThere := c.Kind == replication.Move && primary != nil && primary.Node == c.Node
+		return alreadyThere || c.Node == t.instance.Node && c.Kind != replication.Wait
+	})
 }
 
 // alternatives ends an error message with the other choices, if there are any.

@@ -60,7 +60,7 @@ func (t *target) requestRestore(p *Plan, wanted restore.Request, user, done stri
 		case err == nil:
 			_, err = io.WriteString(a.Out, done+" Each host keeps its former data: see quorate-agent kept list.\n")
 		case len(r.consents) == 0:
-			err = fmt.Errorf("%w\nThe new copy was never confirmed, so it cannot replace the data", err)
+			err = fmt.Errorf("%w\nNo such step can replace the data", err)
 		}
 		return errors.Join(err, withdraw(ctx, api, r.consents))
 	}
