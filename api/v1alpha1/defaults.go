@@ -78,6 +78,18 @@ func (r *ResourceSpec) Probes() []*Probe {
 	return slices.DeleteFunc(probes, func(p *Probe) bool { return p == nil })
 }
 
+// FailureThreshold returns health.failureThreshold from wherever the probes are, or 0 if it is not set.
+func (r *ResourceSpec) FailureThreshold() int32 {
+	health := r.Health
+	if health == nil && r.GenericApplication != nil {
+		health = r.GenericApplication.Health
+	}
+	if health == nil {
+		return 0
+	}
+	return health.FailureThreshold
+}
+
 // RetryPeriod returns how long after being given up the resource is tried again; 0 for never.
 func (r *ResourceSpec) RetryPeriod() time.Duration {
 	if r.RetryPeriodOnFailure != nil {

@@ -20,7 +20,8 @@ type FailoverChecks struct {
 	// +kubebuilder:validation:items:Maximum=65535
 	Ports []int32 `json:"ports,omitempty"`
 	// ignore lists what is not checked: a path or path pattern with all below it, "unit NAME", "user NAME", "group
-	// NAME" or "port NUMBER". All but a port are then ignored for other resources too.
+	// NAME" or "port NUMBER". All but a port are then ignored for other resources too. Listing a disk's mountPath
+	// accepts the hosts' own files beneath that mount.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32

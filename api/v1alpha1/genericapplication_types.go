@@ -157,6 +157,12 @@ type Health struct {
 	// before the resource is Online.
 	// +optional
 	IsAlive *Probe `json:"isAlive,omitempty"`
+	// failureThreshold is the number of health checks in a row that must fail before the resource has failed; default 1.
+	// The exit of its process always counts at once.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=1000
+	FailureThreshold int32 `json:"failureThreshold,omitempty"`
 }
 
 // Probe is one check. Exactly one of exec, http and tcp is set.
@@ -189,6 +195,9 @@ type ExecProbe struct {
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MaxLength=1024
 	Command []string `json:"command"`
+	// invert makes the probe fail if the command exits with status 0, and pass in every other case.
+	// +optional
+	Invert bool `json:"invert,omitempty"`
 }
 
 // URIScheme is HTTP or HTTPS.
@@ -233,4 +242,8 @@ type TCPProbe struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=65535
 	Port int32 `json:"port"`
+	// awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+	// connection. Without it, a frozen server passes, because the kernel accepts its connections.
+	// +optional
+	AwaitReply bool `json:"awaitReply,omitempty"`
 }

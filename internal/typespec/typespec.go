@@ -123,6 +123,11 @@ func Describe(spec *v1alpha1.ResourceSpec) *Description {
 		d.claimPath(Checkpoint, fmt.Sprintf("spec.checkpoints[%d].path", i), c.Path)
 	}
 	d.gate(version.Level4, "spec.failoverChecks", spec.FailoverChecks != nil)
+	d.gate(version.Level4, "spec.health.failureThreshold", spec.FailureThreshold() > 1)
+	for _, p := range spec.Probes() {
+		d.gate(version.Level4, "spec.health.*.tcp.awaitReply", p.TCP != nil && p.TCP.AwaitReply)
+		d.gate(version.Level4, "spec.health.*.exec.invert", p.Exec != nil && p.Exec.Invert)
+	}
 	d.gate(version.Level3, "spec.health", spec.Health != nil)
 	d.gate(version.Level2, "spec.checkpoints", len(spec.Checkpoints) > 0)
 	d.gate(version.Level2, "spec.storagePauseTimeout", spec.StoragePauseTimeout != nil)

@@ -30,6 +30,9 @@ type checker struct {
 	ended   <-chan struct{}
 	// warnings are the latest of each source. The group's lock guards them.
 	warnings [warningSources]error
+	// failures counts the checks that have failed in a row. quickFailed says that the last quick check has failed.
+	failures    int32
+	quickFailed bool
 }
 
 // watch begins the health checks that the action asks for; the group is locked.
@@ -182,11 +185,13 @@ func (c *checker) looks(ctx context.Context) bool {
 		c.fail(ctx, lifecycle.ReasonDeadlocked, fmt.Errorf("LooksAlive did not return within %s", c.timing.Deadlock))
 		return false
 	case err == nil:
+		c.forgetQuickFailures()
 		return true
 	case lost(err):
 		c.fail(ctx, lifecycle.ReasonReservationLost, err)
 		return false
 	}
+	c.quickFailed = true
 	return c.check(ctx, "IsAlive after LooksAlive: "+err.Error(), c.isAlive)
 }
 
@@ -199,6 +204,7 @@ func (c *checker) check(ctx context.Context, what string, f func(context.Context
 		c.fail(ctx, lifecycle.ReasonDeadlocked, fmt.Errorf("%s did not return within %s", what, c.timing.Deadlock))
 		return false
 	case err == nil:
+		c.failures = 0
 		return true
 	case lost(err):
 		c.fail(ctx, lifecycle.ReasonReservationLost, err)
@@ -208,6 +214,9 @@ func (c *checker) check(ctx context.Context, what string, f func(context.Context
 		// Without a lease the kernel silences the addresses, so a check may fail for that alone; and nothing could be restarted. Either
 		// all of it stops soon, or the lease comes back (a node that waits for the end of a challenge, R8) and the next check decides.
 		c.inst.Log.Info("Ignoring a failed health check while this node may not start resources", "check", what, "failure", err.Error(), "reason", denied.Error())
+		return true
+	}
+	if c.tolerates(err) {
 		return true
 	}
 	c.fail(ctx, lifecycle.ReasonHealthCheckFailed, fmt.Errorf("%s: %w", what, err))

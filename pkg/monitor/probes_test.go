@@ -55,3 +55,30 @@ func TestAddingAProbeRestartsNothing(t *testing.T) {
 		t.Errorf("it was started %d times", starts)
 	}
 }
+
+func TestFailureThreshold(t *testing.T) {
+	for _, probe := range []string{"looksAlive", "isAlive"} {
+		t.Run(probe, func(t *testing.T) {
+			var failures atomic.Int32
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				if failures.Add(-1) >= 0 {
+					w.WriteHeader(http.StatusInternalServerError)
+				}
+			}))
+			defer server.Close()
+			b := newBed(t)
+			port := server.Listener.Addr().(*net.TCPAddr).Port
+			b.apply(probedGroup(fmt.Sprintf(`{"failureThreshold":3,%q:{"http":{"port":%d}}}`, probe, port)))
+			b.eventually("online", isOnline)
+			for range 3 {
+				failures.Store(2)
+				b.eventually("recovered", func(GroupReport) bool { return failures.Load() < -2 })
+			}
+			if _, starts := b.host.count("app"); starts != 1 {
+				t.Errorf("short faults have restarted it: %d starts", starts)
+			}
+			failures.Store(6)
+			b.eventually("restarted", func(r GroupReport) bool { return r.Resources[2].Restarts > 0 })
+		})
+	}
+}

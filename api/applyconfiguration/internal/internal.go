@@ -1623,6 +1623,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             scalar: string
           elementRelationship: atomic
+    - name: invert
+      type:
+        scalar: boolean
 - name: com.github.quorate.quorate.api.v1alpha1.Failback
   map:
     fields:
@@ -2051,6 +2054,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.Health
   map:
     fields:
+    - name: failureThreshold
+      type:
+        scalar: numeric
     - name: isAlive
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.Probe
@@ -3951,6 +3957,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.quorate.quorate.api.v1alpha1.TCPProbe
   map:
     fields:
+    - name: awaitReply
+      type:
+        scalar: boolean
     - name: host
       type:
         scalar: string

@@ -9,6 +9,8 @@ package v1alpha1
 type ExecProbeApplyConfiguration struct {
 	// command is the executable and its arguments. It is not run in a shell.
 	Command []string `json:"command,omitempty"`
+	// invert makes the probe fail if the command exits with status 0, and pass in every other case.
+	Invert *bool `json:"invert,omitempty"`
 }
 
 // ExecProbeApplyConfiguration constructs a declarative configuration of the ExecProbe type for use with
@@ -24,5 +26,13 @@ func (b *ExecProbeApplyConfiguration) WithCommand(values ...string) *ExecProbeAp
 	for i := range values {
 		b.Command = append(b.Command, values[i])
 	}
+	return b
+}
+
+// WithInvert sets the Invert field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Invert field is set to the value of the last call.
+func (b *ExecProbeApplyConfiguration) WithInvert(value bool) *ExecProbeApplyConfiguration {
+	b.Invert = &value
 	return b
 }

@@ -12,7 +12,8 @@ type FailoverChecksApplyConfiguration struct {
 	// ports are additional TCP ports that must be reachable at the group's virtual IP.
 	Ports []int32 `json:"ports,omitempty"`
 	// ignore lists what is not checked: a path or path pattern with all below it, "unit NAME", "user NAME", "group
-	// NAME" or "port NUMBER". All but a port are then ignored for other resources too.
+	// NAME" or "port NUMBER". All but a port are then ignored for other resources too. Listing a disk's mountPath
+	// accepts the hosts' own files beneath that mount.
 	Ignore []string `json:"ignore,omitempty"`
 }
 

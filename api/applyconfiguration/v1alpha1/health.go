@@ -12,6 +12,9 @@ type HealthApplyConfiguration struct {
 	// isAlive is the thorough health check. It runs every isAliveInterval and immediately after looksAlive fails, and must pass
 	// before the resource is Online.
 	IsAlive *ProbeApplyConfiguration `json:"isAlive,omitempty"`
+	// failureThreshold is the number of health checks in a row that must fail before the resource has failed; default 1.
+	// The exit of its process always counts at once.
+	FailureThreshold *int32 `json:"failureThreshold,omitempty"`
 }
 
 // HealthApplyConfiguration constructs a declarative configuration of the Health type for use with
@@ -33,5 +36,13 @@ func (b *HealthApplyConfiguration) WithLooksAlive(value *ProbeApplyConfiguration
 // If called multiple times, the IsAlive field is set to the value of the last call.
 func (b *HealthApplyConfiguration) WithIsAlive(value *ProbeApplyConfiguration) *HealthApplyConfiguration {
 	b.IsAlive = value
+	return b
+}
+
+// WithFailureThreshold sets the FailureThreshold field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the FailureThreshold field is set to the value of the last call.
+func (b *HealthApplyConfiguration) WithFailureThreshold(value int32) *HealthApplyConfiguration {
+	b.FailureThreshold = &value
 	return b
 }

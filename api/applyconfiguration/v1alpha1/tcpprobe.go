@@ -11,6 +11,9 @@ type TCPProbeApplyConfiguration struct {
 	Host *string `json:"host,omitempty"`
 	// port number.
 	Port *int32 `json:"port,omitempty"`
+	// awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+	// connection. Without it, a frozen server passes, because the kernel accepts its connections.
+	AwaitReply *bool `json:"awaitReply,omitempty"`
 }
 
 // TCPProbeApplyConfiguration constructs a declarative configuration of the TCPProbe type for use with
@@ -32,5 +35,13 @@ func (b *TCPProbeApplyConfiguration) WithHost(value string) *TCPProbeApplyConfig
 // If called multiple times, the Port field is set to the value of the last call.
 func (b *TCPProbeApplyConfiguration) WithPort(value int32) *TCPProbeApplyConfiguration {
 	b.Port = &value
+	return b
+}
+
+// WithAwaitReply sets the AwaitReply field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the AwaitReply field is set to the value of the last call.
+func (b *TCPProbeApplyConfiguration) WithAwaitReply(value bool) *TCPProbeApplyConfiguration {
+	b.AwaitReply = &value
 	return b
 }

@@ -299,6 +299,10 @@ spec:
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
+                          invert:
+                            description: invert makes the probe fail if the command
+                              exits with status 0, and pass in every other case.
+                            type: boolean
                         required:
                         - command
                         type: object
@@ -335,6 +339,11 @@ spec:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
                         properties:
+                          awaitReply:
+                            description: |-
+                              awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                              connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                            type: boolean
                           host:
                             description: host is an address or name; default 127.0.0.1.
                             maxLength: 253
@@ -426,6 +435,10 @@ spec:
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
+                          invert:
+                            description: invert makes the probe fail if the command
+                              exits with status 0, and pass in every other case.
+                            type: boolean
                         required:
                         - command
                         type: object
@@ -462,6 +475,11 @@ spec:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
                         properties:
+                          awaitReply:
+                            description: |-
+                              awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                              connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                            type: boolean
                           host:
                             description: host is an address or name; default 127.0.0.1.
                             maxLength: 253
@@ -796,7 +814,8 @@ spec:
                   ignore:
                     description: |-
                       ignore lists what is not checked: a path or path pattern with all below it, "unit NAME", "user NAME", "group
-                      NAME" or "port NUMBER". All but a port are then ignored for other resources too.
+                      NAME" or "port NUMBER". All but a port are then ignored for other resources too. Listing a disk's mountPath
+                      accepts the hosts' own files beneath that mount.
                     items:
                       maxLength: 256
                       pattern: ^(/.+|(unit|user|group) \S+|port [0-9]+)$
@@ -1341,6 +1360,14 @@ spec:
                     description: health configures the health checks. Without it,
                       the process is healthy while it runs.
                     properties:
+                      failureThreshold:
+                        description: |-
+                          failureThreshold is the number of health checks in a row that must fail before the resource has failed; default 1.
+                          The exit of its process always counts at once.
+                        format: int32
+                        maximum: 1000
+                        minimum: 1
+                        type: integer
                       isAlive:
                         description: |-
                           isAlive is the thorough health check. It runs every isAliveInterval and immediately after looksAlive fails, and must pass
@@ -1360,6 +1387,10 @@ spec:
                                 minItems: 1
                                 type: array
                                 x-kubernetes-list-type: atomic
+                              invert:
+                                description: invert makes the probe fail if the command
+                                  exits with status 0, and pass in every other case.
+                                type: boolean
                             required:
                             - command
                             type: object
@@ -1396,6 +1427,11 @@ spec:
                             description: tcp opens a TCP connection; the check passes
                               if it is accepted.
                             properties:
+                              awaitReply:
+                                description: |-
+                                  awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                                  connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                                type: boolean
                               host:
                                 description: host is an address or name; default 127.0.0.1.
                                 maxLength: 253
@@ -1441,6 +1477,10 @@ spec:
                                 minItems: 1
                                 type: array
                                 x-kubernetes-list-type: atomic
+                              invert:
+                                description: invert makes the probe fail if the command
+                                  exits with status 0, and pass in every other case.
+                                type: boolean
                             required:
                             - command
                             type: object
@@ -1477,6 +1517,11 @@ spec:
                             description: tcp opens a TCP connection; the check passes
                               if it is accepted.
                             properties:
+                              awaitReply:
+                                description: |-
+                                  awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                                  connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                                type: boolean
                               host:
                                 description: host is an address or name; default 127.0.0.1.
                                 maxLength: 253
@@ -1654,6 +1699,14 @@ spec:
                   looksAlive, has passed. It applies to every type that runs a server: GenericService, GenericApplication, Container, OCF,
                   Custom, PostgreSQL and FileShare. It requires functional level 3. A change takes effect without a restart.
                 properties:
+                  failureThreshold:
+                    description: |-
+                      failureThreshold is the number of health checks in a row that must fail before the resource has failed; default 1.
+                      The exit of its process always counts at once.
+                    format: int32
+                    maximum: 1000
+                    minimum: 1
+                    type: integer
                   isAlive:
                     description: |-
                       isAlive is the thorough health check. It runs every isAliveInterval and immediately after looksAlive fails, and must pass
@@ -1673,6 +1726,10 @@ spec:
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
+                          invert:
+                            description: invert makes the probe fail if the command
+                              exits with status 0, and pass in every other case.
+                            type: boolean
                         required:
                         - command
                         type: object
@@ -1709,6 +1766,11 @@ spec:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
                         properties:
+                          awaitReply:
+                            description: |-
+                              awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                              connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                            type: boolean
                           host:
                             description: host is an address or name; default 127.0.0.1.
                             maxLength: 253
@@ -1754,6 +1816,10 @@ spec:
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
+                          invert:
+                            description: invert makes the probe fail if the command
+                              exits with status 0, and pass in every other case.
+                            type: boolean
                         required:
                         - command
                         type: object
@@ -1790,6 +1856,11 @@ spec:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
                         properties:
+                          awaitReply:
+                            description: |-
+                              awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                              connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                            type: boolean
                           host:
                             description: host is an address or name; default 127.0.0.1.
                             maxLength: 253

@@ -298,6 +298,10 @@ spec:
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
+                          invert:
+                            description: invert makes the probe fail if the command
+                              exits with status 0, and pass in every other case.
+                            type: boolean
                         required:
                         - command
                         type: object
@@ -334,6 +338,11 @@ spec:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
                         properties:
+                          awaitReply:
+                            description: |-
+                              awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                              connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                            type: boolean
                           host:
                             description: host is an address or name; default 127.0.0.1.
                             maxLength: 253
@@ -425,6 +434,10 @@ spec:
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
+                          invert:
+                            description: invert makes the probe fail if the command
+                              exits with status 0, and pass in every other case.
+                            type: boolean
                         required:
                         - command
                         type: object
@@ -461,6 +474,11 @@ spec:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
                         properties:
+                          awaitReply:
+                            description: |-
+                              awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                              connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                            type: boolean
                           host:
                             description: host is an address or name; default 127.0.0.1.
                             maxLength: 253
@@ -795,7 +813,8 @@ spec:
                   ignore:
                     description: |-
                       ignore lists what is not checked: a path or path pattern with all below it, "unit NAME", "user NAME", "group
-                      NAME" or "port NUMBER". All but a port are then ignored for other resources too.
+                      NAME" or "port NUMBER". All but a port are then ignored for other resources too. Listing a disk's mountPath
+                      accepts the hosts' own files beneath that mount.
                     items:
                       maxLength: 256
                       pattern: ^(/.+|(unit|user|group) \S+|port [0-9]+)$
@@ -1340,6 +1359,14 @@ spec:
                     description: health configures the health checks. Without it,
                       the process is healthy while it runs.
                     properties:
+                      failureThreshold:
+                        description: |-
+                          failureThreshold is the number of health checks in a row that must fail before the resource has failed; default 1.
+                          The exit of its process always counts at once.
+                        format: int32
+                        maximum: 1000
+                        minimum: 1
+                        type: integer
                       isAlive:
                         description: |-
                           isAlive is the thorough health check. It runs every isAliveInterval and immediately after looksAlive fails, and must pass
@@ -1359,6 +1386,10 @@ spec:
                                 minItems: 1
                                 type: array
                                 x-kubernetes-list-type: atomic
+                              invert:
+                                description: invert makes the probe fail if the command
+                                  exits with status 0, and pass in every other case.
+                                type: boolean
                             required:
                             - command
                             type: object
@@ -1395,6 +1426,11 @@ spec:
                             description: tcp opens a TCP connection; the check passes
                               if it is accepted.
                             properties:
+                              awaitReply:
+                                description: |-
+                                  awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                                  connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                                type: boolean
                               host:
                                 description: host is an address or name; default 127.0.0.1.
                                 maxLength: 253
@@ -1440,6 +1476,10 @@ spec:
                                 minItems: 1
                                 type: array
                                 x-kubernetes-list-type: atomic
+                              invert:
+                                description: invert makes the probe fail if the command
+                                  exits with status 0, and pass in every other case.
+                                type: boolean
                             required:
                             - command
                             type: object
@@ -1476,6 +1516,11 @@ spec:
                             description: tcp opens a TCP connection; the check passes
                               if it is accepted.
                             properties:
+                              awaitReply:
+                                description: |-
+                                  awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                                  connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                                type: boolean
                               host:
                                 description: host is an address or name; default 127.0.0.1.
                                 maxLength: 253
@@ -1653,6 +1698,14 @@ spec:
                   looksAlive, has passed. It applies to every type that runs a server: GenericService, GenericApplication, Container, OCF,
                   Custom, PostgreSQL and FileShare. It requires functional level 3. A change takes effect without a restart.
                 properties:
+                  failureThreshold:
+                    description: |-
+                      failureThreshold is the number of health checks in a row that must fail before the resource has failed; default 1.
+                      The exit of its process always counts at once.
+                    format: int32
+                    maximum: 1000
+                    minimum: 1
+                    type: integer
                   isAlive:
                     description: |-
                       isAlive is the thorough health check. It runs every isAliveInterval and immediately after looksAlive fails, and must pass
@@ -1672,6 +1725,10 @@ spec:
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
+                          invert:
+                            description: invert makes the probe fail if the command
+                              exits with status 0, and pass in every other case.
+                            type: boolean
                         required:
                         - command
                         type: object
@@ -1708,6 +1765,11 @@ spec:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
                         properties:
+                          awaitReply:
+                            description: |-
+                              awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                              connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                            type: boolean
                           host:
                             description: host is an address or name; default 127.0.0.1.
                             maxLength: 253
@@ -1753,6 +1815,10 @@ spec:
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
+                          invert:
+                            description: invert makes the probe fail if the command
+                              exits with status 0, and pass in every other case.
+                            type: boolean
                         required:
                         - command
                         type: object
@@ -1789,6 +1855,11 @@ spec:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
                         properties:
+                          awaitReply:
+                            description: |-
+                              awaitReply makes the probe close its sending side, and wait until the server sends something or closes the
+                              connection. Without it, a frozen server passes, because the kernel accepts its connections.
+                            type: boolean
                           host:
                             description: host is an address or name; default 127.0.0.1.
                             maxLength: 253

@@ -102,6 +102,11 @@ func Run(ctx context.Context, p *v1alpha1.Probe, dial Dial, exec func(context.Co
 		return get(ctx, p.HTTP, dial)
 	case p.TCP != nil:
 		return connect(ctx, p.TCP, dial)
+	case p.Exec != nil && p.Exec.Invert:
+		if exec(ctx, p.Exec) == nil {
+			return fmt.Errorf("health check %s: the command has succeeded, and the probe is inverted", p.Exec.Command[0])
+		}
+		return nil
 	case p.Exec != nil:
 		return exec(ctx, p.Exec)
 	default:
@@ -152,7 +157,24 @@ func connect(ctx context.Context, p *v1alpha1.TCPProbe, dial Dial) error {
 	if err != nil {
 		return fmt.Errorf("health check: %w", err)
 	}
-	_ = conn.Close()
+	defer func() { _ = conn.Close() }()
+	if p.AwaitReply {
+		return awaitReply(ctx, conn)
+	}
+	return nil
+}
+
+// awaitReply needs no knowledge of the protocol: a running server greets its client, or closes a connection on which
+// no request can arrive any more.
+func awaitReply(ctx context.Context, conn net.Conn) error {
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	if tcp, ok := conn.(interface{ CloseWrite() error }); ok {
+		_ = tcp.CloseWrite() // it fails if the server has already reset the connection, which is a reaction too
+	}
+	if n, _ := conn.Read(make([]byte, most)); n == 0 && ctx.Err() != nil {
+		return fmt.Errorf("health check: %s accepts connections, but the server does not react: %w",
+			conn.RemoteAddr(), ctx.Err())
+	}
 	return nil
 }
 

@@ -3,7 +3,12 @@ package probing
 import (
 	"context"
 	"errors"
+	"io"
+	"net"
 	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 )
@@ -23,5 +28,33 @@ func TestKillAfterTimeoutIsNotAnExit(t *testing.T) {
 	ended, err, last := Await(ctx, &v1alpha1.Probe{}, 0, killed, probe)
 	if ended || !errors.Is(err, context.Canceled) || !errors.Is(last, refused) {
 		t.Errorf("Await() = %t, %v, %v; want the cancellation and the probe's error", ended, err, last)
+	}
+}
+
+func TestAwaitReply(t *testing.T) {
+	for name, serve := range map[string]func(net.Conn){
+		"frozen":              nil,
+		"greets":              func(c net.Conn) { _, _ = c.Write([]byte("hello")); <-t.Context().Done() },
+		"waits for a request": func(c net.Conn) { _, _ = io.Copy(io.Discard, c) },
+	} {
+		listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = listener.Close() })
+		probe := &v1alpha1.Probe{TCP: &v1alpha1.TCPProbe{Port: int32(listener.Addr().(*net.TCPAddr).Port), AwaitReply: true}}
+		if serve == nil {
+			probe.Timeout = &metav1.Duration{Duration: 200 * time.Millisecond}
+		} else {
+			go func() {
+				if conn, err := listener.Accept(); err == nil {
+					serve(conn)
+					_ = conn.Close()
+				}
+			}()
+		}
+		if err := Run(t.Context(), probe, Host, nil); (err == nil) != (serve != nil) {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

@@ -5,23 +5,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
 	"github.com/quorate/quorate/internal/importer/secret"
 )
 
-// The shell programs of the import are constants. The user's text reaches them only as arguments.
+// The shell programs of the import are constants. The user's text reaches them only as arguments or variables.
 const (
-	// retryProgram fails when a command has failed so many times in a row.
-	retryProgram = `tries=$1 pause=$2 limit=$3; shift 3; until timeout -k 1 "$limit" "$@"; do tries=$((tries - 1)); [ "$tries" -gt 0 ] || exit 1; sleep "$pause"; done`
-	// negateProgram fails if a command succeeds in time.
-	negateProgram  = `! timeout -k 1 "$@"`
 	processProgram = `least=$1 most=$2; shift 2; n=$(pgrep -c "$@"); [ "$n" -ge "$least" ] && [ "$n" -le "$most" ]`
-	fileProgram    = `! grep -Eqs '^[[:space:]]*[-+]?0*[1-9]' "$1"`
 	onStartProgram = `"$@"; exec sleep infinity`
 	onStopProgram  = `trap '"$@"; exit 0' TERM; sleep infinity & wait`
 )
@@ -35,7 +30,19 @@ func shell(name, program string, args ...string) []string {
 	return append([]string{"/bin/sh", "-c", program, name}, args...)
 }
 
-func secondsText(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
+// hookApplication runs a hook's command from a shell program. The command is in the environment, because a check such
+// as `pgrep -f haproxy` would find it among the arguments of the waiting shell.
+func hookApplication(program string, argv []string, user string) *v1alpha1.GenericApplication {
+	app := &v1alpha1.GenericApplication{User: user}
+	var words []string
+	for i, word := range argv {
+		name := "WORD" + strconv.Itoa(i)
+		app.Env = append(app.Env, v1alpha1.EnvVar{Name: name, Value: word})
+		words = append(words, `"$`+name+`"`)
+	}
+	app.Command = shell("notify", strings.ReplaceAll(program, `"$@"`, strings.Join(words, " ")))
+	return app
+}
 
 // unresolved matches the parameters whose values only the running keepalived knows.
 var unresolved = regexp.MustCompile(`\$\{?_(ENV|RANDOM)\b`)

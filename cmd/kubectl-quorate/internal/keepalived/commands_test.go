@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
+	"github.com/quorate/quorate/pkg/resourcetype/probing"
 )
 
 // TestChecksRun runs the generated health checks with the real shell and tools.
@@ -48,11 +50,14 @@ func TestChecksRun(t *testing.T) {
 		script(`script "sleep 60";timeout 0.01;fall 2`):                 false,
 		script(`script "</dev/null"`):                                   true,
 		script(`script "</no/such/file"`):                               false,
-		file("zero"):                                                    true,
-		file("missing"):                                                 true,
-		file("one"):                                                     false,
-		process("process sleep"):                                        true,
-		process("process sleep " + unique):                              true,
+		script(`script "pgrep -f ` + unique + `";fall 2`):               true,
+		script(`script "pgrep -f dead` + unique + `";fall 2`):           false,
+		script(`script "pgrep -f dead` + unique + `";weight 0 reverse`): true,
+		file("zero"):                       true,
+		file("missing"):                    true,
+		file("one"):                        false,
+		process("process sleep"):           true,
+		process("process sleep " + unique): true,
 		process("process sleep " + unique + ";quorum 2"):                false,
 		process("process sleep " + unique + ";quorum_max 0"):            false,
 		process("process sleep " + unique[:5] + ";param_match initial"): true,
@@ -66,11 +71,24 @@ func TestChecksRun(t *testing.T) {
 		if i < 0 {
 			t.Fatalf("no check was made of\n%s", text)
 		}
-		argv := r.Resources[i].Spec.GenericApplication.Health.IsAlive.Exec.Command
-		check := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
-		check.Dir = dir
-		if out, err := check.CombinedOutput(); (err == nil) != healthy || healthy && len(out) > 0 {
-			t.Errorf("%q: %v, %q; want healthy = %t", argv, err, out, healthy)
+		health := r.Resources[i].Spec.GenericApplication.Health
+		if err := runChecks(t.Context(), dir, health); (err == nil) != healthy {
+			t.Errorf("%q: %v; want healthy = %t", health.IsAlive.Exec.Command, err, healthy)
 		}
 	}
+}
+
+// runChecks runs a probe until it passes, or has reached its threshold.
+func runChecks(ctx context.Context, dir string, health *v1alpha1.Health) (err error) {
+	run := func(ctx context.Context, e *v1alpha1.ExecProbe) error {
+		check := exec.CommandContext(ctx, e.Command[0], e.Command[1:]...)
+		check.Dir = dir
+		return check.Run()
+	}
+	for range max(1, health.FailureThreshold) {
+		if err = probing.Run(ctx, health.IsAlive, probing.Host, run); err == nil {
+			break
+		}
+	}
+	return err
 }

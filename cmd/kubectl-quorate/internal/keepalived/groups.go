@@ -232,19 +232,20 @@ func (im *importer) reportTracker(t *tracker, moves bool) {
 	}
 }
 
+// maxFall is the highest failureThreshold.
+const maxFall = 1000
+
 // resource returns an idle process whose health check is the tracker's command.
 func (c *check) resource(id string, retry time.Duration, policy v1alpha1.RestartPolicy) draft {
-	argv, limit := c.argv, c.timeout
-	if c.reverse {
-		argv, limit = shell("reverse", negateProgram, slices.Concat([]string{secondsText(limit)}, argv)...), limit+2*time.Second
-	}
+	command := &v1alpha1.ExecProbe{Command: c.argv, Invert: c.reverse != c.findsFault}
+	health := &v1alpha1.Health{IsAlive: &v1alpha1.Probe{Exec: command, Timeout: duration(c.timeout)}}
+	limit := c.timeout
 	if c.fall > 1 {
-		argv = shell("retry", retryProgram, slices.Concat([]string{strconv.Itoa(c.fall), secondsText(c.interval), secondsText(limit)}, argv)...)
+		health.FailureThreshold = int32(min(c.fall, maxFall))
 		limit = time.Duration(c.fall) * (limit + time.Second + c.interval)
 	}
 	d := application(id, &v1alpha1.GenericApplication{
-		Command: []string{"/bin/sleep", "infinity"}, User: c.user,
-		Health: &v1alpha1.Health{IsAlive: &v1alpha1.Probe{Exec: &v1alpha1.ExecProbe{Command: argv}, Timeout: duration(limit)}},
+		Command: []string{"/bin/sleep", "infinity"}, User: c.user, Health: health,
 	})
 	// A start waits for the first success, so pendingTimeout is how long an unhealthy host keeps the group.
 	d.spec.IsAliveInterval, d.spec.PendingTimeout = duration(c.interval), duration(limit+2*time.Second)

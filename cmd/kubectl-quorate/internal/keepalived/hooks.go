@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
 )
@@ -74,7 +73,7 @@ func (im *importer) hookResources(b *block, priority int) (onStart, onStop []dra
 			if h.at.Keyword == "notify" {
 				argv = slices.Concat(argv, []string{kind, b.name, state, strconv.Itoa(priority)})
 			}
-			return application(b.name+"-"+suffix, &v1alpha1.GenericApplication{Command: shell("notify", program, argv...), User: h.user})
+			return application(b.name+"-"+suffix, hookApplication(program, argv, h.user))
 		}
 		if h.at.Keyword == "notify" && !im.usable(h.at, []string{b.name}) {
 			continue

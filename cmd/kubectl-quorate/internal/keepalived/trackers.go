@@ -43,6 +43,8 @@ type check struct {
 	fall int
 	// reverse makes success the failure.
 	reverse bool
+	// findsFault says that argv succeeds when keepalived's own check would fail.
+	findsFault bool
 }
 
 // identity is equal for trackers that become the same resource.
@@ -193,10 +195,13 @@ func (im *importer) readProcess(s *conf.Statement, t *tracker) {
 	t.fall += int(math.Ceil(im.seconds(s, 0, "terminate_delay", "delay").Seconds()))
 }
 
+const notZero = `^[[:space:]]*[-+]?0*[1-9]`
+
 func (im *importer) readFile(s *conf.Statement, t *tracker) {
 	t.weight = 1
 	if file := im.one(s, 1, "file"); file != nil && argument(file, 0) != "" && im.usable(file, file.Args) {
-		t.check = builtinCheck(shell("file", fileProgram, path.Join("/", file.Args[0])))
+		t.check = builtinCheck([]string{"/usr/bin/env", "grep", "-Eqs", notZero, path.Join("/", file.Args[0])})
+		t.findsFault = true
 	}
 }
 
