@@ -25,6 +25,7 @@ func main() {
 	// In lists of processes it has the name of the file that was run, which is a number for one without a name (package onhost).
 	_ = os.WriteFile("/proc/self/comm", []byte("quorate-agent"), 0)
 	manual.SetStandalone(pki.Host{Dir: pki.HostDir}.HasKey())
+	_ = pki.Host{Dir: pki.HostDir}.BypassProxy() // a request that then fails names the proxy
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	err := command().ExecuteContext(ctx)
 	stop()

@@ -47,6 +47,10 @@ var Cluster = newTable([]Definition{{
 	Meaning: "The API server does not respond, so the health is unknown.",
 	Advice:  "run `quorate-agent status` on a host",
 }, {
+	Code: APIDown, Severity: Warning, Urgency: Transient, Risk: riskControl,
+	Meaning: "A standalone cluster's API is down, so the command line answers from its host's copy.",
+	Advice:  RestoreAPI,
+}, {
 	Code: "ManagerSilent", Urgency: Transient, Risk: riskControl,
 	Meaning:    "No manager renews its Lease, so the health is [unknown](../concepts/stale-status.md).",
 	Advice:     checkManagers,
@@ -143,7 +147,8 @@ var Node = newTable([]Definition{{
 	Standalone: checkPower + checkAgent,
 }, {
 	Code: "NodeDown", Cause: "PodsWait",
-	Advice: "its pods wait until it is fenced; if no fence device works, power it off, then run on another host: " +
+	Advice: "its pods wait until it is fenced; if its Node has no spec.fencing or no device works, " +
+		"power it off, then run on another host: " +
 		"[quorate-agent fence confirm --node {node} --generation last --reason TEXT]",
 	Standalone: checkPower + checkAgent,
 }, {

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/explain"
@@ -52,6 +53,8 @@ type AskReply struct {
 	Entry *replica.Entry `json:"entry,omitempty"`
 	// Unanswered says that no answer came in time, and why. What was asked for may still be done.
 	Unanswered string `json:"unanswered,omitempty"`
+	// Bystanders are the absent nodes that did not hold the group when it was to go offline, separated by spaces.
+	Bystanders string `json:"bystanders,omitempty"`
 }
 
 // ExplainRequest names the group to explain.
@@ -66,6 +69,10 @@ func (a *agent) serveHostCommands(server *localapi.Server) {
 	localapi.Act(server, OpAsk, a.askCluster)
 	localapi.Query(server, OpProgress, a.askProgress)
 	localapi.Query(server, OpExplain, a.explainGroup)
+	localapi.Query(server, hostview.OpState, func(ctx context.Context, _ *Nothing) (*hostview.State, error) {
+		return a.alerts.State(ctx)
+	})
+	localapi.Query(server, hostview.OpOutput, a.logServer(nil, a.objects).Output)
 }
 
 func (a *agent) askCluster(ctx context.Context, caller localapi.Caller, q *AskRequest) (*AskReply, error) {
@@ -79,11 +86,13 @@ func (a *agent) askCluster(ctx context.Context, caller localapi.Caller, q *AskRe
 	if err := checkAsk(&ask); err != nil {
 		return nil, err
 	}
+	before, _ := a.clusterNow() // without it, the command only waits for more
 	got, err := a.answerOf(ctx, ask, q.Within.Duration, 10*time.Second)
 	if err != nil {
 		return nil, err
 	}
-	return &AskReply{Entry: got.Entry, Unanswered: got.Held}, nil
+	absent := bystanders(before, a.member.Snapshot().View, got.Entry)
+	return &AskReply{Entry: got.Entry, Unanswered: got.Held, Bystanders: absent}, nil
 }
 
 // checkAsk refuses what no cluster would take.
@@ -170,6 +179,7 @@ func (a *agent) askProgress(_ context.Context, q *AskReply) (*autonomy.Progress,
 	if err != nil {
 		return nil, err
 	}
+	omitBystanders(o, q)
 	p := autonomy.ProgressOf(q.Entry, o)
 	return &p, nil
 }

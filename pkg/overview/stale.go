@@ -29,6 +29,9 @@ type Silence struct {
 	EtcdFull bool
 	// Forbidden says that the client may not read the manager's Lease.
 	Forbidden bool
+	// Host names the node whose agent has supplied the objects in place of the API server. HostDoubt says why their
+	// statuses may be out of date; API is then set too.
+	Host, HostDoubt string
 }
 
 // Stale returns the reasons why the states in the objects cannot be trusted, or nil if they are current.
@@ -39,6 +42,10 @@ func Stale(o *snapshot.Objects, s Silence) []Finding {
 			f.Since = &metav1.Time{Time: since}
 			list = append(list, f)
 		}
+	}
+	if s.HostDoubt != "" {
+		return []Finding{aboutCluster(o).has(problem.Cluster.Find(ReasonAPIUnreachable),
+			"the API is down, and the state of nodes and groups is unknown: "+s.HostDoubt)}
 	}
 	add(s.API, aboutCluster(o).has(problem.Cluster.Find(ReasonAPIUnreachable),
 		"the API server is not responding: the state of nodes and groups is unknown"))
@@ -96,6 +103,10 @@ func (v *Overview) applySilence(o *snapshot.Objects, opts Options) {
 	if s.Forbidden {
 		v.Findings = append(v.Findings, aboutCluster(o).has(problem.Cluster.Find(ReasonLeaseForbidden),
 			"you lack permission to read the manager's Lease: if no manager is running, this status is out of date"))
+	}
+	if s.Host != "" && s.HostDoubt == "" {
+		v.Findings = slices.Insert(v.Findings, 0, aboutCluster(o).has(problem.Cluster.Find(problem.APIDown),
+			"the API is down, so this is the state that "+s.Host+" knows; groups still fail over"))
 	}
 	causes := Stale(o, s)
 	if len(causes) == 0 {

@@ -121,7 +121,9 @@ func (s *scene) statusWithoutAPI(host string) {
 	time.Sleep(reaction)
 	out, err := s.Host(host).Try("timeout 7 quorate status -o json")
 	var status struct{ Clusters []overview.Overview }
-	s.KnownDefect("quorate status does not answer without the API server", json.Unmarshal([]byte(out), &status))
+	if json.Unmarshal([]byte(out), &status) != nil || len(status.Clusters) != 1 {
+		s.Errorf("status does not answer without the API server: %v: %s", err, out)
+	}
 	if err == nil {
 		s.Errorf("status reports a healthy cluster: %s", out)
 	}

@@ -19,7 +19,7 @@ func (p hostPair) rescue() {
 	p.powerCycle("node-a")
 	p.a.Eventually("quorate-agent quorum status -o json | grep keepingFor")
 	p.a.Run("setsid quorate control-plane start >/tmp/background.log 2>&1 &")
-	p.a.Eventually("quorate status | grep StateDiskFull")
+	p.a.Eventually("quorate backup - >/dev/null; quorate status | grep StateDiskFull")
 	p.a.Run(systemKubectl + "--server https://127.0.0.1:6443 create configmap rescued; rm /var/lib/quorate/filler")
 	p.a.Eventually("grep 'has taken over' /tmp/background.log")
 	p.awaitReady("control-plane", "node-a")
@@ -69,7 +69,7 @@ func TestHostLockoutPinned(t *testing.T) {
 
 	t.Log("the hosts keep the API without the client network")
 	p.Must(p.CableOut(p.Ctx, "node-a", "lan", true))
-	p.b.Eventually("quorate status | grep NetworkLost")
+	p.b.Eventually("quorate backup - >/dev/null; quorate status | grep NetworkLost")
 	p.Must(p.CableOut(p.Ctx, "node-a", "lan", false))
 	p.awaitReady("control-plane", "node-a")
 

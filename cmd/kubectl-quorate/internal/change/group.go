@@ -42,43 +42,50 @@ placement policy chooses the target. A move to an ineligible node is refused wit
 func desiredCommand(env *cli.Env, verb replica.Verb, desired v1alpha1.DesiredState, short string) *cobra.Command {
 	s := &runner{Source: load.Source{Env: env}}
 	c := s.command(&cobra.Command{
-		Use:   string(verb) + " GROUP|res/NAME",
-		Short: short,
+		Use:        string(verb) + " GROUP|res/NAME",
+		Short:      short,
+		SuggestFor: map[replica.Verb][]string{replica.VerbOnline: {"start"}, replica.VerbOffline: {"stop"}}[verb],
 		Long: fmt.Sprintf(`Sets spec.desiredState of a group or resource to %s. While a resource or group is offline, so is
 everything that depends on it. "online" also retries a Failed group immediately.
 `, desired) + commonHelp,
 		Example: fmt.Sprintf("  kubectl quorate %[1]s shop -n demo\n  kubectl quorate %[1]s res/shop-web -n demo", verb),
 	}, 1, func(o *snapshot.Objects, args []string) (*operation.Plan, error) {
-		ref, err := s.ParseRef(args[0], cli.KindGroup, cli.KindResource)
-		if err != nil {
-			return nil, err
-		}
-		if namesResource(o, ref) {
-			res, err := s.FindResource(o.Resources, ref)
-			if err != nil {
-				return nil, err
-			}
-			return operation.SetResourceState(o, res, desired), nil
-		}
-		g, err := s.group(o, args[0])
-		if err != nil {
-			return nil, err
-		}
-		return operation.SetGroupState(g, desired), nil
+		return s.setState(o, args[0], desired)
 	})
-	c.ValidArgsFunction = func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		if len(args) > 0 {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		return s.Complete(c, func(o *snapshot.Objects) []string {
-			names := load.GroupNames(o)
-			for _, r := range o.Resources {
-				names = append(names, "res/"+r.Name)
-			}
-			return names
-		})
-	}
+	c.ValidArgsFunction = s.completeWorkloads
 	return c
+}
+
+func (s *runner) setState(o *snapshot.Objects, arg string, desired v1alpha1.DesiredState) (*operation.Plan, error) {
+	ref, err := s.ParseRef(arg, cli.KindGroup, cli.KindResource)
+	if err != nil {
+		return nil, err
+	}
+	if namesResource(o, ref) {
+		res, err := s.FindResource(o.Resources, ref)
+		if err != nil {
+			return nil, err
+		}
+		return operation.SetResourceState(o, res, desired), nil
+	}
+	g, err := s.group(o, arg)
+	if err != nil {
+		return nil, err
+	}
+	return operation.SetGroupState(g, desired), nil
+}
+
+func (s *runner) completeWorkloads(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return s.Complete(c, func(o *snapshot.Objects) []string {
+		names := load.GroupNames(o)
+		for _, r := range o.Resources {
+			names = append(names, "res/"+r.Name)
+		}
+		return names
+	})
 }
 
 // group finds the group that arg names.

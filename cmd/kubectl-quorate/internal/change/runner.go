@@ -140,6 +140,9 @@ func (s *runner) change(c *cobra.Command, r *operation.Plan, progress io.Writer)
 	if s.dryRun == cli.DryRunClient {
 		return nil, nil
 	}
+	if s.Outage() != nil {
+		return s.changeOnHost(c, r, progress)
+	}
 	api, err := s.Client()
 	if err != nil {
 		return nil, err
@@ -181,7 +184,7 @@ func (s *runner) confirm(c *cobra.Command, r *operation.Plan) error {
 func (s *runner) conclude(out io.Writer, r *operation.Plan) error {
 	text := ""
 	switch {
-	case s.dryRun == cli.DryRunServer && len(r.Changes) > 0:
+	case s.dryRun == cli.DryRunServer && len(r.Changes) > 0 && s.Outage() == nil:
 		text = "The API server would accept the change. Nothing was changed.\n"
 	case s.dryRun != "":
 		text = "Nothing was changed.\n"

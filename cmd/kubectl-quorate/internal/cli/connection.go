@@ -45,6 +45,9 @@ func (env *Env) ExplainOutage(err error) error {
 // RESTConfig returns the client configuration. Its transport fails over between the API servers in the kubeconfig,
 // unless --server names one.
 func (env *Env) RESTConfig() (*rest.Config, error) {
+	if env.Outage() != nil {
+		return nil, ErrAPIDown
+	}
 	// The client libraries report what matters in their errors.
 	ctrllog.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())

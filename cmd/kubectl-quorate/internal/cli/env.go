@@ -28,6 +28,8 @@ type Env struct {
 	waiting *waitNotice
 	// changes is shared by all copies of the Env.
 	changes *changeRecord
+	// outage is nil until NewRoot provides a stream for its notice.
+	outage *outage
 }
 
 // NewEnv returns an Env with the default kubeconfig and the system clock.

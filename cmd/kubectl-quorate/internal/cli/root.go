@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/pkg/version"
@@ -45,6 +46,9 @@ func NewRoot(name string, env *Env) *cobra.Command {
 	env.waiting = &waitNotice{delay: delay, print: func(host string) {
 		root.PrintErrf("waiting for the API server at %s, which has not responded for %s; set a limit with --request-timeout, "+
 			"or run `quorate-agent status` on a host\n", host, delay)
+	}}
+	env.outage = &outage{onFound: func(state *hostview.State) {
+		root.PrintErrf("warning: the API is down; using the copy of the cluster on %s\n", state.Node)
 	}}
 	flags := root.PersistentFlags()
 	flags.StringVar(&env.Cluster, "cluster", "", "name of the Quorate Cluster, if there are several")

@@ -117,7 +117,7 @@ func (o *options) connect(ctx context.Context, c *cobra.Command) (source feed.So
 // identity returns the user's name as the API server sees it, or "" if the server does not say.
 func identity(ctx context.Context, live *feed.Live) string {
 	review := &authenticationv1.SelfSubjectReview{}
-	if live.API.Create(ctx, review) != nil {
+	if state, _ := live.Current(); !state.ReachesAPI() || live.API.Create(ctx, review) != nil {
 		return ""
 	}
 	return review.Status.UserInfo.Username

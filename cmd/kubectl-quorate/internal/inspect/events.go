@@ -71,7 +71,7 @@ func (o *eventsOptions) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	var events eventsv1.EventList
-	if o.Live() {
+	if o.Live() && o.Outage() == nil {
 		api, err := o.Client()
 		if err != nil {
 			return err

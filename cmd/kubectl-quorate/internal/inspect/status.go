@@ -2,15 +2,20 @@ package inspect
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io"
 	"net/url"
+	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -77,7 +82,41 @@ func (o *statusOptions) run(c *cobra.Command) error {
 	if o.watch && o.output.Format != report.Table && o.output.Format != wide {
 		return errors.New(manual.Commands("flag --watch requires -o table or -o wide; for JSON, use kubectl get --watch -o json"))
 	}
+	if state := o.Outage(); state != nil {
+		return o.runOnHost(c, state)
+	}
 	return o.runLive(c)
+}
+
+// runOnHost answers from the local agent. A watch goes on with the API server when that is back.
+func (o *statusOptions) runOnHost(c *cobra.Command, state *hostview.State) error {
+	if !o.watch {
+		return o.show(c.OutOrStdout(), o.evaluateHost(state))
+	}
+	o.IgnoreOutage()
+	screen := o.screen(c.OutOrStdout())
+	for state != nil {
+		if err := screen.draw(o.evaluateHost(state)); err != nil {
+			return err
+		}
+		if tick.Sleep(c.Context(), time.Second) != nil {
+			return healthExit(screen.last)
+		}
+		state = o.CurrentOutage(c.Context())
+	}
+	// A starting API server accepts connections before it serves objects.
+	_ = wait.PollUntilContextTimeout(c.Context(), time.Second, time.Minute, true, func(ctx context.Context) (bool, error) {
+		_, err := o.ListLive(ctx)
+		return err == nil, nil
+	})
+	return o.runLive(c)
+}
+
+func (o *statusOptions) evaluateHost(state *hostview.State) []*overview.Overview {
+	objects := load.FromHost(state, o.Namespace)
+	looks := load.Overviews([]*snapshot.Objects{objects}, load.HostFreshness(state), nil, o.Now())
+	looks[0].AddTakeovers(objects, o.Now())
+	return looks
 }
 
 func (o *statusOptions) runLive(c *cobra.Command) error {
@@ -103,6 +142,11 @@ func (o *statusOptions) runLive(c *cobra.Command) error {
 		screen := o.screen(c.OutOrStdout())
 		source := &load.Watch{Source: &o.Source, Clusters: clusters, FindOrphans: true, Orphans: g.Orphans}
 		err := screen.follow(c.Context(), source, func(clusters []*snapshot.Objects) ([]*overview.Overview, error) {
+			if !o.Fresh.Silence("").API.IsZero() {
+				if state := o.CurrentOutage(c.Context()); state != nil {
+					return o.evaluateHost(state), nil
+				}
+			}
 			return withOrphans(o.evaluate(clusters, nil, whole), source.Orphans), nil
 		})
 		return cmp.Or(err, healthExit(screen.last))

@@ -65,11 +65,17 @@ type Freshness struct {
 	unreachable bool
 	// failures counts the polls that failed.
 	failures int
+	// ofHost is set, and nothing else, if the objects are from the local agent.
+	ofHost *overview.Silence
 }
 
 // CheckFreshness reads the Leases of live clusters.
 func (in *Source) CheckFreshness(ctx context.Context, clusters ...*snapshot.Objects) error {
 	if !in.Live() {
+		return nil
+	}
+	if state := in.Outage(); state != nil {
+		in.Fresh = HostFreshness(state)
 		return nil
 	}
 	if in.Fresh == nil {
@@ -177,6 +183,9 @@ func (f *Freshness) silentSources() map[string]time.Time {
 func (f *Freshness) Silence(cluster string) overview.Silence {
 	if f == nil {
 		return overview.Silence{}
+	}
+	if f.ofHost != nil {
+		return *f.ofHost
 	}
 	silent, name := f.silentSources(), v1alpha1.ReporterLeaseName(cluster)
 	reporter := f.leases[name]

@@ -87,6 +87,9 @@ func (m *Mirror) Err() error {
 	return err
 }
 
+// RetryAlways makes Run retry from its start.
+func (m *Mirror) RetryAlways() { m.synced.Store(true) }
+
 // Run watches the objects until the context ends. Until Err has first been nil, Run returns any error; afterwards it
 // retries.
 func (m *Mirror) Run(ctx context.Context, env *cli.Env) error {

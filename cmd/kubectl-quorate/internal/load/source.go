@@ -112,6 +112,9 @@ func (in *Source) selectCluster(names []string) (string, error) {
 
 // ReadLive reads the selected cluster from the API server, as the group controller does.
 func (in *Source) ReadLive(ctx context.Context) (*snapshot.Objects, error) {
+	if state := in.Outage(); state != nil {
+		return FromHost(state, ""), nil
+	}
 	api, err := in.Client()
 	if err != nil {
 		return nil, err
@@ -127,6 +130,9 @@ func (in *Source) ReadLive(ctx context.Context) (*snapshot.Objects, error) {
 
 // ListLive reads all objects of the selected clusters from the API server.
 func (in *Source) ListLive(ctx context.Context) ([]*snapshot.Objects, error) {
+	if state := in.Outage(); state != nil {
+		return []*snapshot.Objects{FromHost(state, in.Namespace)}, nil
+	}
 	api, err := in.Client()
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -68,6 +69,9 @@ func (w *Watch) watch(ctx context.Context, send func(watchUpdate)) error {
 
 // Wait blocks until there is a reason to redraw.
 func (w *Watch) Wait(ctx context.Context) error {
+	if w.Outage() != nil {
+		return cli.ErrAPIDown
+	}
 	began, silent := time.Now(), w.Fresh.silentSources()
 	for {
 		var u watchUpdate

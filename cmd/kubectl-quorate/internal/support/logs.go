@@ -82,6 +82,9 @@ func (o *logsOptions) run(c *cobra.Command, args []string) error {
 	if problems := validation.IsDNS1123Label(o.node); o.node != "" && len(problems) > 0 {
 		return fmt.Errorf("--node %q is not the name of a node", o.node)
 	}
+	if state := o.Outage(); state != nil {
+		return o.showOnHost(c, state, args)
+	}
 	own, err := newPodClient(o.Env)
 	if err != nil {
 		return err

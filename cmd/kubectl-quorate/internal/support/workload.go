@@ -125,7 +125,7 @@ func (o *logsOptions) showWorkload(c *cobra.Command, api client.Client, w *workl
 		_, err := fmt.Fprintf(c.OutOrStdout(), "%s%s has not run on any node yet, so it has no output.\n", statesOf(w.resources), w.name)
 		return err
 	}
-	output.Fetch(c.Context(), api, sections, lines)
+	o.fetch(c.Context(), api, sections, lines)
 	shown := output.WithOutput(sections)
 	if len(shown) == 0 {
 		_, err := fmt.Fprintf(c.OutOrStdout(), manual.Commands("%s%s has no processes of its own. To read its agent's log: kubectl quorate logs %s\n"),

@@ -128,8 +128,8 @@ func (n *Notifier) step(ctx context.Context, now time.Time) {
 		observing = observing || places[key] <= 1
 	}
 	n.observing.Store(observing)
+	own.WantsReport = quorate(s) && needsReports(w, s) && (observing || standalone(w))
 	if observing {
-		own.WantsReport = quorate(s) && needsReports(w, s)
 		n.observe(w, s, now)
 	} else {
 		n.observer.picture = picture{}
@@ -138,7 +138,7 @@ func (n *Notifier) step(ctx context.Context, now time.Time) {
 	for key, l := range n.lanes {
 		n.advance(ctx, l, places[key] == 0, now)
 	}
-	if len(n.lanes) > 0 {
+	if len(n.lanes) > 0 || own.WantsReport || n.peers.exchangeReports(now) {
 		n.gossip(s, own, now)
 	}
 	n.publish()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -181,5 +182,31 @@ func TestRateLimitAndNoStaleAlert(t *testing.T) {
 		w.start(3)
 		w.fail(nil, 1, 2, 3)
 		w.after(3*time.Minute, "1: event ReceiverReachable")
+	})
+}
+
+func TestStandaloneHostsKnowTheStateWithoutReceivers(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill(1, 2, 3)
+		synctest.Wait()
+		api := &v1alpha1.ResourceGroup{Spec: v1alpha1.ResourceGroupSpec{ClusterName: w.objects.Name}}
+		api.Namespace, api.Name = v1alpha1.SystemNamespace, snapshot.ControlPlaneGroup
+		api.Labels = map[string]string{snapshot.ControlPlaneLabel: w.objects.Name}
+		w.objects.Groups, w.objects.Cluster.Spec.Alerts = append(w.objects.Groups, api), nil
+		w.start(2, 3)
+		doubts := func(want string) *snapshot.Objects {
+			got, err := w.notifiers[3].State(w.Context())
+			if err != nil || (got.Doubt == "") != (want == "") || !strings.Contains(got.Doubt, want) {
+				w.Fatalf("got %+v, %v; want the doubt %q", got, err, want)
+			}
+			return got.Objects
+		}
+		doubts("has not reported")
+		w.after(3 * time.Second)
+		if first := doubts("").Nodes[0]; first.Status.State == v1alpha1.NodeUp {
+			w.Error("the dead node is Up")
+		}
+		w.kill(2)
+		doubts("no quorum")
 	})
 }

@@ -3,9 +3,11 @@ package logserver
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/lastoutput"
 	"github.com/quorate/quorate/internal/logcrypt"
 	"github.com/quorate/quorate/pkg/kube"
@@ -17,28 +19,43 @@ import (
 
 // status returns the answer to a request.
 func (s *Server) status(ctx context.Context, request *v1alpha1.LogRequest) v1alpha1.LogRequestStatus {
-	inst, err := s.instance(kube.Key{Namespace: request.Namespace, Name: request.Spec.ResourceName})
+	out, err := s.Output(ctx, &hostview.OutputRequest{
+		Namespace: request.Namespace, Name: request.Spec.ResourceName, Lines: int(request.Spec.TailLines),
+	})
 	if err != nil {
 		return failed(err)
+	}
+	if out.Result == v1alpha1.LogNotApplicable {
+		return v1alpha1.LogRequestStatus{Result: out.Result}
+	}
+	sealed, err := logcrypt.Seal(request, out.Text)
+	if err != nil {
+		return failed(err)
+	}
+	return v1alpha1.LogRequestStatus{Result: out.Result, Output: sealed}
+}
+
+// Output returns the end of a resource's output on this host.
+func (s *Server) Output(ctx context.Context, request *hostview.OutputRequest) (*hostview.Output, error) {
+	inst, err := s.instance(kube.Key{Namespace: request.Namespace, Name: request.Name})
+	if err != nil {
+		return nil, err
 	}
 	source := s.cfg.Types.Output(inst)
 	if source == (resourcetype.OutputSource{}) {
-		return v1alpha1.LogRequestStatus{Result: v1alpha1.LogNotApplicable}
+		return &hostview.Output{Result: v1alpha1.LogNotApplicable}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	tail, err := lastoutput.Read(ctx, source, lastoutput.Query{Lines: int(request.Spec.TailLines), Bytes: v1alpha1.MaxLogBytes, Annotated: true})
+	query := lastoutput.Query{Lines: request.Lines, Bytes: v1alpha1.MaxLogBytes, Annotated: true}
+	tail, err := lastoutput.Read(ctx, source, query)
 	if err != nil {
-		return failed(fmt.Errorf("reading the output: %w", err))
-	}
-	sealed, err := logcrypt.Seal(request, tail.Text)
-	if err != nil {
-		return failed(err)
+		return nil, fmt.Errorf("reading the output: %w", err)
 	}
 	if tail.Truncated {
-		return v1alpha1.LogRequestStatus{Result: v1alpha1.LogTruncated, Output: sealed}
+		return &hostview.Output{Result: v1alpha1.LogTruncated, Text: tail.Text}, nil
 	}
-	return v1alpha1.LogRequestStatus{Result: v1alpha1.LogReturned, Output: sealed}
+	return &hostview.Output{Result: v1alpha1.LogReturned, Text: tail.Text}, nil
 }
 
 func failed(err error) v1alpha1.LogRequestStatus {
@@ -49,6 +66,9 @@ func failed(err error) v1alpha1.LogRequestStatus {
 // it. Only a namespace that may start that unit, and so is root on the host, may read its journal.
 func (s *Server) instance(key kube.Key) (*resourcetype.Instance, error) {
 	objects := s.cfg.Objects()
+	if objects == nil {
+		return nil, errors.New("this host has no copy of the cluster's state yet")
+	}
 	r, err := objects.Resource(key)
 	if err != nil {
 		return nil, err

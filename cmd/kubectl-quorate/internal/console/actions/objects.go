@@ -72,7 +72,7 @@ func (a *Actions) subject(r *web.Request) (client.Object, error) {
 }
 
 func (a *Actions) connected(r *web.Request) bool {
-	return a.api != nil && r.State.Disconnected == "" && r.State.Silence.API.IsZero()
+	return a.api != nil && r.State.ReachesAPI()
 }
 
 // cluster holds the objects that a plan is made from.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -33,18 +34,25 @@ type Live struct {
 	// cluster is the name of the cluster. It is empty until a Cluster exists, unless --cluster is set.
 	cluster string
 	silence overview.Silence
+	// host is the local agent's state while a standalone cluster's API is down.
+	host *hostview.State
 }
 
 // Connect returns once it has read all objects, and follows them until the context ends.
 func Connect(ctx context.Context, env *cli.Env) (*Live, error) {
+	host := env.Outage()
+	env.IgnoreOutage()
 	api, err := env.Client()
 	if err != nil {
 		return nil, err
 	}
 	l := &Live{API: api, permissions: newPermissions(api), env: env, cluster: env.Cluster, mirror: load.NewMirror(env.Namespace, true)}
+	if l.host = host; host != nil {
+		l.mirror.RetryAlways()
+	}
 	failed := make(chan error, 1)
 	go func() { failed <- l.mirror.Run(ctx, env) }()
-	for l.mirror.Err() != nil {
+	for host == nil && l.mirror.Err() != nil {
 		select {
 		case err := <-failed:
 			return nil, err
@@ -55,8 +63,7 @@ func Connect(ctx context.Context, env *cli.Env) (*Live, error) {
 		return nil, err
 	}
 	leases := &load.Source{Env: env}
-	state := l.state()
-	if err := leases.CheckFreshness(ctx, existing(state)...); err != nil {
+	if err := leases.CheckFreshness(ctx, existing(l.mirrored())...); err != nil {
 		return nil, err
 	}
 	l.silence = leases.Fresh.Silence(l.cluster)
@@ -103,10 +110,16 @@ func existing(state *State) []*snapshot.Objects {
 }
 
 func (l *Live) publish(ctx context.Context, silences <-chan overview.Silence) {
+	outages := make(chan *hostview.State)
+	if l.env.OnOwnHost() {
+		go l.pollHost(ctx, outages)
+	}
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case host := <-outages:
+			l.takeHost(host)
 		case <-l.mirror.Changed:
 		case silence := <-silences:
 			if silence == l.silence {
@@ -120,7 +133,7 @@ func (l *Live) publish(ctx context.Context, silences <-chan overview.Silence) {
 	}
 }
 
-func (l *Live) state() *State {
+func (l *Live) mirrored() *State {
 	state := &State{Objects: &snapshot.Objects{Name: l.cluster}, Namespace: l.env.Namespace, Silence: l.silence}
 	if err := l.mirror.Err(); err != nil {
 		state.Disconnected = err.Error()

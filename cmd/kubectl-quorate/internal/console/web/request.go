@@ -40,7 +40,7 @@ func (r *Request) Denied(needs ...feed.Access) string {
 	switch {
 	case r.options.ReadOnly:
 		return readOnly
-	case r.State.Disconnected != "" || !r.State.Silence.API.IsZero():
+	case !r.State.ReachesAPI():
 		return disconnected
 	}
 	for _, access := range needs {

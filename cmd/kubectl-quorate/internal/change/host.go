@@ -1,0 +1,28 @@
+package change
+
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+)
+
+// changeOnHost is change while the API is down.
+func (s *runner) changeOnHost(c *cobra.Command, r *operation.Plan, progress io.Writer) (late, err error) {
+	request, possible := r.OnHost()
+	if !possible {
+		return nil, cli.ErrAPIDown
+	}
+	if s.dryRun != "" {
+		return nil, nil
+	}
+	if err := s.confirm(c, r); err != nil {
+		return nil, err
+	}
+	if err := request.Send(c.Context()); err != nil || !s.wait {
+		return nil, err
+	}
+	return request.Await(c.Context(), progress, s.timeout), nil
+}

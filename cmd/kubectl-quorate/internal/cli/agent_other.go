@@ -1,0 +1,13 @@
+//go:build !linux
+
+package cli
+
+import (
+	"context"
+	"errors"
+)
+
+// AskAgent fails, because agents run only on Linux.
+func AskAgent[Reply, Request any](context.Context, string, Request) (*Reply, error) {
+	return nil, errors.ErrUnsupported
+}
