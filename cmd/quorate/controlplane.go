@@ -14,12 +14,12 @@ import (
 func controlPlaneCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "control-plane",
-		Short: "Move the API's data to a disk, or repair the API",
+		Short: "Move the API's data to a disk, back it up, or repair the API",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(storeCommand(), startCommand(), rebuildCommand(), saveCommand(), serveCommand(), waitCommand())
-	cmd.AddCommand(rollForwardCommand(), acceptOldCommand())
+	cmd.AddCommand(rollForwardCommand(), acceptOldCommand(), backupCommand())
 	return cmd
 }
 
@@ -81,6 +81,17 @@ func acceptOldCommand() *cobra.Command {
 		Long: "Serve the old data. Groups and resources that it lacks are stopped, and later edits are reverted.\n" +
 			"A backup of the newer objects is kept.",
 	}), standalone.AcceptOld)
+}
+
+func backupCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "backup FILE",
+		Short: "Save the whole configuration, with its Secrets, for `quorate init --from`",
+		Args:  cobra.ExactArgs(1),
+	}
+	return changesHost(cmd, func(ctx context.Context, out io.Writer) error {
+		return standalone.Backup(ctx, out, cmd.Flags().Arg(0))
+	})
 }
 
 func saveCommand() *cobra.Command {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -30,11 +31,23 @@ func dispatch(ctx context.Context, root *cobra.Command, args []string) error {
 		}
 		root.Println()
 	}
+	if len(args) == 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
+		offerCommands(root, args[1])
+	}
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	return execClient(filepath.Join(filepath.Dir(self), "kubectl-quorate"), "quorate", args)
+}
+
+// offerCommands adds root's commands to the completions that the other program prints next.
+func offerCommands(root *cobra.Command, typed string) {
+	for _, c := range root.Commands() {
+		if strings.HasPrefix(c.Name(), typed) {
+			root.Println(c.Name())
+		}
+	}
 }
 
 // isOwn reports whether the arguments run, explain or complete one of root's commands.

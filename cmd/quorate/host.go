@@ -30,6 +30,10 @@ func changesHost(cmd *cobra.Command, run func(context.Context, io.Writer) error)
 		if *timeout <= 0 {
 			return errors.New("--timeout must be positive")
 		}
+		// These commands speak only to their own cluster, whose address init and join have not stored yet.
+		if err := os.Setenv("NO_PROXY", "*"); err != nil {
+			return err
+		}
 		ctx, cancel := context.WithTimeoutCause(cmd.Context(), *timeout, fmt.Errorf("timed out after %s: repeat the command to continue", *timeout))
 		defer cancel()
 		return standalone.Exclusively(ctx, func() error { return run(ctx, cmd.OutOrStdout()) })
@@ -78,17 +82,19 @@ func storageFlags(cmd *cobra.Command, s *standalone.Storage) {
 func initCommand() *cobra.Command {
 	var o standalone.InitOptions
 	cmd := &cobra.Command{
-		Use:   "init --address IP",
+		Use:   "init --address IP | --from FILE",
 		Short: "Create a cluster on this host",
 		Long: "Create a cluster on this host, and print the command with which the next host joins. Without a disk, the API runs only on\n" +
 			"this host; workloads fail over either way. If the command is interrupted, run it again.",
 		Example: "  quorate init --address 192.168.7.10",
 	}
-	cmd.Flags().StringVar(&o.Address, "address", "", "unused address in one of this host's subnets, for the cluster's API (required)")
+	cmd.Flags().StringVar(&o.Address, "address", "", "unused address in one of this host's subnets, for the cluster's API (required without --from)")
 	cmd.Flags().StringVar(&o.Cluster, "name", "quorate", "name of the cluster")
 	cmd.Flags().StringVar(&o.Node, "node", "", nodeUsage)
 	storageFlags(cmd, &o.Storage)
-	cobra.CheckErr(cmd.MarkFlagRequired("address"))
+	cmd.Flags().StringVar(&o.From, "from", "", "restore this backup, after the loss of all hosts")
+	cmd.MarkFlagsOneRequired("address", "from")
+	cmd.MarkFlagsMutuallyExclusive("name", "from")
 	return changesHost(cmd, func(ctx context.Context, out io.Writer) error { return standalone.Init(ctx, out, o) })
 }
 

@@ -12,11 +12,13 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/quorate/quorate/internal/pki"
 	"github.com/quorate/quorate/internal/printable"
 )
 
 func main() {
 	log.SetLogger(logr.Discard())
+	_ = pki.Host{Dir: pki.HostDir}.BypassProxy() // a request that then fails names the proxy
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	err := dispatch(ctx, command(), os.Args[1:])
 	stop()
@@ -32,5 +34,6 @@ func command() *cobra.Command {
 	cmd.SetErr(printable.NewWriter(os.Stderr))
 	cmd.AddCommand(initCommand(), joinCommand(), leaveCommand(), resetCommand(), controlPlaneCommand(), kubectlCommand())
 	cmd.AddCommand(tokenCommand(), kubeconfigCommand(), certificatesCommand(), prometheusCommand())
+	cmd.AddCommand(getCommand(), editCommand())
 	return cmd
 }

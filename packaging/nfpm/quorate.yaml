@@ -32,6 +32,8 @@ contents:
 - {src: packaging/standalone/quorate-save.service, dst: /usr/lib/systemd/system/quorate-save.service, file_info: {mode: 0644}}
 - {src: packaging/standalone/quorate-save.timer, dst: /usr/lib/systemd/system/quorate-save.timer, file_info: {mode: 0644}}
 - {src: packaging/quorate-agent.default, dst: /etc/default/quorate-agent, type: config|noreplace, file_info: {mode: 0644}}
+- {src: packaging/standalone/completion.bash, dst: /usr/share/bash-completion/completions/quorate, file_info: {mode: 0644}}
+- {src: packaging/standalone/quorate.8, dst: /usr/share/man/man8/quorate.8, file_info: {mode: 0644}}
 - {dst: /etc/quorate, type: dir, file_info: {mode: 0700}}
 - {dst: /usr/share/doc/quorate, type: dir, file_info: {mode: 0755}}
 - {src: packaging/standalone/README, dst: /usr/share/doc/quorate/README, file_info: {mode: 0644}}

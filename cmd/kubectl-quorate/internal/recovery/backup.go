@@ -72,6 +72,9 @@ func save(c *cobra.Command, env *cli.Env, path string) error {
 	if err := durable.Replace(path, raw, 0o600); err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
 	}
+	if env.OnOwnHost() {
+		defer c.PrintErrln("`quorate control-plane backup FILE` saves them too.")
+	}
 	_, err = fmt.Fprintf(c.OutOrStdout(), "Saved %s to %s. Secrets are not included.\n", describe(file), path)
 	return err
 }

@@ -20,13 +20,16 @@ import (
 // InitOptions are the flags of init.
 type InitOptions struct {
 	Cluster, Node, Address string
+	// From is a backup to restore, or empty.
+	From string
 	Storage
 }
 
 // Init creates a cluster on this host. It changes nothing until all checks have passed, and every later step can be repeated.
 func Init(ctx context.Context, out io.Writer, o InitOptions) error {
+	from, backupErr := o.readBackup()
 	own, err := hostAddresses()
-	if err != nil {
+	if err := errors.Join(err, backupErr); err != nil {
 		return err
 	}
 	node, nodeErr := nodeName(o.Node)
@@ -35,17 +38,33 @@ func Init(ctx context.Context, out io.Writer, o InitOptions) error {
 		return err
 	}
 	m := member{Node: node, Cluster: o.Cluster, Address: vip.prefix, Unfinished: "init"}
+	networks := detectNetworks(vip, own)
+	if from != nil {
+		if err := from.checkHost(node, vip.prefix.Addr()); err != nil {
+			return err
+		}
+		networks = from.Cluster.Spec.Networks
+		m.Unfinished = "init --from"
+	}
 	if err := beginInit(ctx, m, vip, o.Storage); err != nil {
 		return err
 	}
-	networks := detectNetworks(vip, own)
 	say(out, "Creating cluster %s on %s.", m.Cluster, m.Node)
 	for _, n := range networks {
 		say(out, "  Network %s: %s (%s)", n.Name, n.CIDRs[0], n.Role)
 	}
-	if err := bootstrap(ctx, m, objects.NewCluster(newNode(m.Cluster, node, networks, own, nil), networks)); err != nil {
+	initial := objects.NewCluster(newNode(m.Cluster, node, networks, own, nil), networks)
+	if from != nil {
+		from.applyTo(initial)
+	}
+	if err := bootstrap(ctx, m, initial); err != nil {
 		return err
 	}
+	return completeInit(ctx, out, m, o.Storage, from)
+}
+
+// completeInit runs the steps that need the API's group. from may be nil.
+func completeInit(ctx context.Context, out io.Writer, m member, storage Storage, from *fullBackup) error {
 	api, err := connect()
 	if err != nil {
 		return err
@@ -53,9 +72,14 @@ func Init(ctx context.Context, out io.Writer, o InitOptions) error {
 	if err := await(ctx, "the control plane", api.groupReady); err != nil {
 		return err
 	}
-	if o.Storage == (Storage{}) {
-		say(out, "The API runs only on %s. Workloads fail over without it; `quorate control-plane store` lets it fail over too.", node)
-	} else if err := Store(ctx, out, o.Storage); err != nil {
+	if from != nil {
+		if err := api.restoreBackup(ctx, out, from); err != nil {
+			return err
+		}
+	}
+	if storage == (Storage{}) {
+		say(out, "The API runs only on %s. Workloads fail over without it; `quorate control-plane store` lets it fail over too.", m.Node)
+	} else if err := Store(ctx, out, storage); err != nil {
 		return err
 	}
 	return api.finishInit(ctx, out, m)

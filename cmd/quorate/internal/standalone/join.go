@@ -74,6 +74,9 @@ func (a *admin) addNode(ctx context.Context, name string) (string, error) {
 		return "", fmt.Errorf("this host has no address in the cluster's networks, such as %s: add one, or add its subnet to the Cluster, "+
 			"and repeat the command", strings.Join(cluster.Spec.Networks[0].CIDRs, ", "))
 	}
+	if err := a.completeNode(ctx, node); err != nil {
+		return "", err
+	}
 	return cluster.Name, client.IgnoreAlreadyExists(a.Create(ctx, node))
 }
 

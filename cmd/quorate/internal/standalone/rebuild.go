@@ -11,6 +11,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -108,8 +109,8 @@ func beginRebuild(ctx context.Context, m member, copies saved, refused bool) err
 	)
 }
 
-func (a *admin) restore(ctx context.Context, copies saved) error {
-	for _, o := range copies.Objects {
+func (a *admin) createSaved(ctx context.Context, all []unstructured.Unstructured) error {
+	for _, o := range all {
 		o.SetResourceVersion("")
 		o.SetUID("")
 		o.SetOwnerReferences(nil) // the owners get new UIDs, so the garbage collector would delete the object
@@ -121,6 +122,13 @@ func (a *admin) restore(ctx context.Context, copies saved) error {
 		if client.IgnoreAlreadyExists(err) != nil && !namespaceDeleted {
 			return fmt.Errorf("restoring %s %s: %w", o.GetKind(), client.ObjectKeyFromObject(&o), err)
 		}
+	}
+	return nil
+}
+
+func (a *admin) restore(ctx context.Context, copies saved) error {
+	if err := a.createSaved(ctx, copies.Objects); err != nil {
+		return err
 	}
 	// Without --force, restore would refuse because of the lost host.
 	return run(ctx, "kubectl-quorate", "restore", rebuildSource, "--force", "--timeout=20s", "--kubeconfig="+credentials.AdminKubeconfig())
