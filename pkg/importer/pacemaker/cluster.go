@@ -24,9 +24,7 @@ func (im *importer) makeCluster() {
 		},
 	}
 	spec := &im.result.Cluster.Spec
-	im.report.add(Todo, nil, manual.Commands("create it: kubectl -n ")+v1alpha1.SystemNamespace+" create secret generic "+spec.Heartbeat.KeySecretRef.Name+
-		" --from-file=key=FILE, with a FILE of 32 random bytes (head -c 32 /dev/urandom), and allow agents to read it (config/rbac/heartbeat_key.yaml)",
-		"the import does not create the heartbeat key Secret, and does not reuse corosync's key")
+	im.reportKey(spec)
 	im.requireClasses(spec)
 	im.requireFencing(spec)
 	im.allow(spec)
@@ -45,6 +43,15 @@ func (im *importer) makeCluster() {
 	}
 	im.settleProperties()
 	im.reportCorosync()
+}
+
+func (im *importer) reportKey(spec *v1alpha1.ClusterSpec) {
+	if im.opts.Existing {
+		return
+	}
+	im.report.add(Todo, nil, manual.Commands("create it: kubectl -n ")+v1alpha1.SystemNamespace+" create secret generic "+spec.Heartbeat.KeySecretRef.Name+
+		" --from-file=key=FILE, with a FILE of 32 random bytes (head -c 32 /dev/urandom), and allow agents to read it (config/rbac/heartbeat_key.yaml)",
+		"the import does not create the heartbeat key Secret, and does not reuse corosync's key")
 }
 
 // fencingProperty finds a property by the name that Pacemaker 3.0.2 gave it, or else by its old name.
@@ -138,6 +145,7 @@ func (im *importer) reportCorosync() {
 	voters := len(slices.DeleteFunc(slices.Clone(im.c.nodes), func(n *node) bool { return n.kind != clusterNode }))
 	two := truth(c.value("quorum.two_node"), false)
 	switch model := c.value("quorum.device.model"); {
+	case im.opts.Existing: // it has its own quorum configuration
 	case model != "":
 		im.report.add(Todo, c.at("quorum.device.model"), "add a witness: QuorumConfig.spec.witness, a disk, a file share or a Lease of another cluster ("+manual.URL+"how-to/witness.md)",
 			"the quorum device (%s) is not carried over: without a witness an even number of nodes cannot survive an even split", model)

@@ -29,6 +29,8 @@ type Options struct {
 	Addresses map[string][]netip.Prefix
 	// Offline sets the desiredState of every group to Offline, so that the manifests can be applied while Pacemaker still runs.
 	Offline bool
+	// Existing says that the cluster exists already, so the report does not say how to set it up.
+	Existing bool
 }
 
 // Result is what an import makes.

@@ -13,6 +13,9 @@ import (
 // makeNodes makes a Node of each cluster node and remote node.
 func (im *importer) makeNodes() {
 	for _, name := range slices.Sorted(maps.Keys(im.opts.Addresses)) {
+		if im.opts.Existing {
+			break // its nodes may be more than the CIB's
+		}
 		if n := im.c.node(name); n == nil || n.name != name || n.kind == guestNode {
 			im.report.add(Todo, nil, "name one of the CIB's nodes", "an address is given for node %q, which the CIB does not have", name)
 		}

@@ -152,6 +152,9 @@ func (im *importer) makeCluster() {
 		TypeMeta: typeMeta("QuorumConfig"), ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec: v1alpha1.QuorumConfigSpec{ClusterName: name, Mode: v1alpha1.QuorumNodeMajority},
 	}
+	if im.opts.Existing {
+		return
+	}
 	im.add(report.Todo, nil, manual.Commands("kubectl -n ")+key.Namespace+" create secret generic "+key.Name+" --from-file=key=FILE, with 32 random bytes in FILE; "+
 		"let the agents read it (config/rbac/heartbeat_key.yaml)", "the import does not create the heartbeat key Secret")
 	if len(im.hosts) == 2 {

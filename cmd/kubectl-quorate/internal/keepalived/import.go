@@ -45,6 +45,8 @@ type Options struct {
 	ClusterName, Namespace string
 	// Offline imports every group with desiredState Offline.
 	Offline bool
+	// Existing says that the cluster exists already, so the report does not say how to set it up.
+	Existing bool
 }
 
 // Result holds the imported objects and the report.

@@ -12,13 +12,15 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/internal/importer/output"
 	importer "github.com/quorate/quorate/pkg/importer/pacemaker"
 )
 
 // importOptions are the flags that all importers have.
 type importOptions struct {
-	*cli.Env
+	load.Source
+	existing  bool
 	output    cli.Output
 	addresses []string
 	report    bool
@@ -37,6 +39,8 @@ func importCommand(env *cli.Env) *cobra.Command {
 func (o *importOptions) addFlags(c *cobra.Command) {
 	f := c.Flags()
 	o.output.AddFlag(c, output.YAML, output.JSON)
+	o.AddFlags(f)
+	f.BoolVar(&o.existing, "existing", false, "add to the cluster in the API server, instead of describing a new one")
 	f.BoolVar(&o.report, "report", false, "print only the report, to standard output (a table, or JSON with -o json)")
 	f.BoolVar(&o.offline, "offline", false, "import every group with desiredState Offline, to migrate beside the running cluster")
 	f.StringArrayVar(&o.addresses, "address", nil, "address of a node, as NODE=ADDRESS/LENGTH (repeatable)")
@@ -62,7 +66,7 @@ func (o *importOptions) print(c *cobra.Command, objects []runtime.Object, report
 }
 
 func importPacemakerCommand(env *cli.Env) *cobra.Command {
-	o := &importOptions{Env: env}
+	o := &importOptions{Source: load.Source{Env: env}}
 	var corosync string
 	c := &cobra.Command{
 		Use:   "pacemaker CIB",
@@ -73,7 +77,7 @@ behave differently are reported on standard error, with their XML id, line and a
 The command needs no cluster and changes nothing.
 
 A CIB contains no node addresses, so pass --corosync or --address too. --cluster sets the name of
-the Cluster, and -n the namespace of the groups and resources.`,
+the Cluster, and -n the namespace of the groups and resources.` + existingHelp,
 		Example: `  cibadmin --query > cib.xml
   kubectl quorate import pacemaker cib.xml --corosync /etc/corosync/corosync.conf > manifests.yaml
   kubectl quorate import pacemaker cib.xml --report
@@ -92,11 +96,16 @@ func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync string)
 	if err := o.output.Check(); err != nil {
 		return err
 	}
+	existing, err := o.readExisting(c)
+	if err != nil {
+		return err
+	}
 	options := importer.Options{ClusterName: o.Cluster, Namespace: cmp.Or(o.Namespace, metav1.NamespaceDefault), CorosyncName: corosync, Offline: o.offline}
-	var err error
 	if options.Addresses, err = nodeAddresses(o.addresses); err != nil {
 		return err
 	}
+	options.Addresses = withKnownAddresses(options.Addresses, existing)
+	options.Existing = existing != nil
 	files := &localFiles{stdin: c.InOrStdin()}
 	if corosync != "" {
 		if options.Corosync, err = files.Read(corosync, maxCorosyncBytes); err != nil {
@@ -110,6 +119,9 @@ func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync string)
 	result, err := importer.Import(cib, options)
 	if err != nil {
 		return fmt.Errorf("importing %s: %w", file, cmp.Or(wrongFormat(cib, "pacemaker"), err))
+	}
+	if existing != nil {
+		return o.printMergedCIB(c, existing, result)
 	}
 	return o.print(c, result.Objects(), &result.Report)
 }

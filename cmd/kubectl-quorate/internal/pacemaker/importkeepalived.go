@@ -15,10 +15,11 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 )
 
 func importKeepalivedCommand(env *cli.Env) *cobra.Command {
-	o := &importOptions{Env: env}
+	o := &importOptions{Source: load.Source{Env: env}}
 	var ids map[string]string
 	c := &cobra.Command{
 		Use:   "keepalived [NODE=]FILE...",
@@ -30,7 +31,7 @@ a suggested action. The command needs no cluster and changes nothing.
 
 NODE is the host's name. Without it, lb1.conf and lb1/keepalived.conf both belong to host lb1. The
 directory of FILE stands in for /etc/keepalived in includes. Pass the hosts' own addresses with
---address. --cluster sets the name of the Cluster, and -n the namespace of the groups and resources.`,
+--address. --cluster sets the name of the Cluster, and -n the namespace of the groups and resources.` + existingHelp,
 		Example: `  kubectl quorate import keepalived lb1/keepalived.conf lb2/keepalived.conf --offline > manifests.yaml
   kubectl quorate import keepalived lb1=a.conf lb2=b.conf --address lb1=10.20.0.11/24 --address lb2=10.20.0.12/24
   kubectl quorate import keepalived lb1=shared.conf lb2=shared.conf --config-id lb1=main,lb2=backup --report`,
@@ -57,8 +58,13 @@ func (o *importOptions) importKeepalived(c *cobra.Command, args []string, ids ma
 	if err != nil {
 		return err
 	}
+	existing, err := o.readExisting(c)
+	if err != nil {
+		return err
+	}
 	files := &localFiles{stdin: c.InOrStdin()}
-	for _, h := range hosts {
+	for i, h := range hosts {
+		hosts[i].Addresses = addressesOf(h.Name, withKnownAddresses(addresses, existing))
 		content, err := files.Read(h.File, conf.MaxBytes)
 		if err != nil {
 			return fmt.Errorf("reading the configuration of host %s: %w", h.Name, err)
@@ -67,9 +73,14 @@ func (o *importOptions) importKeepalived(c *cobra.Command, args []string, ids ma
 			return fmt.Errorf("importing %s: %w", h.File, err)
 		}
 	}
-	result, err := keepalived.Import(files, hosts, keepalived.Options{ClusterName: o.Cluster, Namespace: o.Namespace, Offline: o.offline})
+	result, err := keepalived.Import(files, hosts, keepalived.Options{
+		ClusterName: o.Cluster, Namespace: o.Namespace, Offline: o.offline, Existing: existing != nil,
+	})
 	if err != nil {
 		return err
+	}
+	if existing != nil {
+		return o.printMerged(c, existing, &result.Objects, nil, result.Report.Entries)
 	}
 	return o.print(c, result.Manifests(), &result.Report)
 }
