@@ -16,6 +16,8 @@ const (
 
 	// maxDocuments limits the documents of one Read, and the items of one List.
 	maxDocuments = 500_000
+	// maxObjectSize is several times what an API server accepts.
+	maxObjectSize = 16 << 20
 	// maxValues limits one document, because the parser needs several hundred bytes for each value.
 	maxValues = 4_000_000
 	// maxExpansion limits the bytes that aliases add to all documents together. A value counts as its text plus valueSize.
@@ -46,6 +48,10 @@ func (b *budget) charge(d *document) *Problem {
 	}
 	if len(d.text) > maxValues && countValues(d.text) > maxValues {
 		return new(d.problem(d.line, fmt.Sprintf("the document exceeds the limit of %d values: split it into several documents", maxValues)))
+	}
+	if mayBeList := bytes.Contains(d.text, []byte("items")); len(d.text) > maxObjectSize && !mayBeList {
+		message := fmt.Sprintf("the object exceeds the limit of %d MiB: shorten its values", maxObjectSize>>20)
+		return new(d.problem(d.line, message))
 	}
 	if d.json || bytes.IndexByte(d.text, '&') < 0 || bytes.IndexByte(d.text, '*') < 0 {
 		return nil
