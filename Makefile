@@ -139,6 +139,10 @@ stock-host-servers: setup nfpm
 stock-host-monitoring: setup
 	@hack/stock-host.sh monitoring
 
+.PHONY: stock-host-recipes
+stock-host-recipes: setup
+	@hack/stock-host.sh recipes
+
 stock-host-debian13: setup nfpm
 	@hack/stock-host.sh debian13
 

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Usage: hack/stock-host.sh [pacemaker|servers|debian13|monitoring]
+# Usage: hack/stock-host.sh [pacemaker|servers|debian13|monitoring|recipes]
 # Builds the Debian root file system that `quorate-lab up --systemd` boots, and links it as bin/stock-host. The first build takes about two
 # minutes; the result is kept in the tool cache. The lab adds each host's own configuration in an overlay (test/lab/internal/stockhost).
 # With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync and the OCF agents.
 # With "servers" it builds bin/stock-host-servers, which also has containerd, CNI plugins, the OCF agents, Samba and NFS-Ganesha.
 # With "debian13" it builds bin/stock-host-debian13: the same from Debian 13, with winbind and the file servers' clients.
 # With "monitoring" it builds bin/stock-host-monitoring, which is not booted, and has Postfix, Prometheus and Alertmanager.
+# With "recipes" it builds bin/stock-host-recipes, which has the servers of docs/recipes.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/debian-root.sh"
 
@@ -37,12 +38,18 @@ case "${1:-}" in
       kept=("${kept[@]/%-15/-17}")
     fi
     ;;
+  recipes)
+    name=stock-host-recipes
+    kept=(mariadb-server redis-server haproxy mosquitto tgt)
+    packages+=("${kept[@]}" mosquitto-clients libiscsi-bin acl)
+    disabled+=(mariadb redis-server haproxy mosquitto tgt)
+    ;;
   monitoring)
     name=stock-host-monitoring
     packages=(systemd nftables postfix prometheus prometheus-alertmanager)
     disabled=(prometheus)
     ;;
-  *) fail "unknown variant $1: use pacemaker, servers, debian13, monitoring, or no argument" ;;
+  *) fail "unknown variant $1: use pacemaker, servers, debian13, monitoring, recipes, or no argument" ;;
 esac
 options=(
   --mode=root --variant=minbase --include="${packages[*]}"

@@ -13,3 +13,5 @@ stage_types_failover() { QUORATE_TEST_FULL=1 RUN=^failover\$ required=$1/failove
 stage_upgrade_short() { QUORATE_TEST_FULL=1 only ./test/e2e/upgrade TestUpgradeFromLastRelease; }
 
 stage_upgrade_others() { go_test ./test/e2e/upgrade -skip '^TestRolling'; }
+
+stage_management() { only ./test/e2e/standalone TestManagement; }

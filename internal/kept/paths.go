@@ -58,8 +58,8 @@ func MountOf(dir string) string {
 	return longest
 }
 
-// checkUnused refuses paths in which a process has an open file or its working directory.
-func checkUnused(paths ...string) error {
+// CheckUnused refuses paths in which a process has an open file or its working directory.
+func CheckUnused(paths ...string) error {
 	paths = slices.Clone(paths)
 	for n, path := range paths {
 		paths[n] = resolveParent(path)

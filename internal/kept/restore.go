@@ -35,7 +35,7 @@ func (s Store) replace(ctx context.Context, id string, items []Item) (Entry, err
 	for _, item := range items {
 		present.Paths = append(present.Paths, item.Path)
 	}
-	if err := checkUnused(present.Paths...); err != nil {
+	if err := CheckUnused(present.Paths...); err != nil {
 		return Entry{}, err
 	}
 	for _, item := range items {
@@ -48,7 +48,7 @@ func (s Store) replace(ctx context.Context, id string, items []Item) (Entry, err
 			return Entry{}, err
 		}
 	}
-	if err := checkUnused(present.Paths...); err != nil { // the copy may have taken hours
+	if err := CheckUnused(present.Paths...); err != nil { // the copy may have taken hours
 		return Entry{}, err
 	}
 	replaced, err := s.move(nil, present)

@@ -2,7 +2,6 @@ package standalone
 
 import (
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/test/internal/barehosts"
@@ -39,14 +38,13 @@ func joinLineIn(output string) string {
 
 func (p hostPair) refuses(h e2etest.Host, script, want string) {
 	p.Helper()
-	if out, err := h.Try("exec 2>&1; " + script); err == nil || !strings.Contains(out, want) {
-		p.Errorf("%s: want a failure with %q, got %v\n%s", script, want, err, out)
-	}
+	h.Refuses(script, want)
 }
 
 func (p hostPair) awaitReady(group, host string) {
 	p.Helper()
-	p.Host(host).Eventually(`timeout 10 quorate status | grep -E "/$1 +Online +$2"`, group, host)
+	p.Host(host).Eventually(`timeout 10 quorate status >/tmp/ready 2>&1 || true
+		grep -E "/$1 +Online +$2" /tmp/ready; ! grep 'the API is down' /tmp/ready`, group, host)
 }
 
 func (p hostPair) powerCycle(hosts ...string) {

@@ -31,7 +31,7 @@ const (
 // Options describes such a lab. Its packages are those in QUORATE_DIST if that is set, and otherwise those of make packages.
 func Options(name string, hosts int) lab.Options {
 	packages := cmp.Or(os.Getenv("QUORATE_DIST"), filepath.Join(os.Getenv("QUORATE_BIN"), "packages"))
-	return lab.Options{Name: name, Hosts: hosts, Packages: packages, Disks: 2, DiskSize: 1 << 30}
+	return lab.Options{Name: name, Hosts: hosts, Packages: packages, Disks: 4, DiskSize: 1 << 30}
 }
 
 // Connect copies a host's administrator credentials to the lab's kubeconfig. Until ctx ends, clients of that file reach the

@@ -81,6 +81,9 @@ func buildPostgreSQL(d *draft) {
 	d.prepare(fmt.Sprintf("Install PostgreSQL on each host with a copy, and open TCP port %d between them.", server.Port),
 		fmt.Sprintf("apt install postgresql-%d", server.Version))
 	if secret := d.localSecret("password-secret", "The owner cannot log in without it.", `--from-literal=password="$(openssl rand -hex 16)"`); secret != nil {
+		if !d.Typed("password-secret") {
+			d.Preparations[len(d.Preparations)-1].Password = secret.Name
+		}
 		server.Users = []v1alpha1.PostgreSQLUser{{Name: owner, PasswordSecretKeyRef: v1alpha1.SecretKeyReference{Name: secret.Name, Key: "password"}}}
 		server.Databases = []v1alpha1.PostgreSQLDatabase{{Name: database, Owner: owner}}
 		d.Usage = Instruction{Text: "Read the password, and connect:", Commands: []string{

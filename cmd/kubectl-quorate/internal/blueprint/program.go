@@ -2,7 +2,6 @@ package blueprint
 
 import (
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -87,22 +86,6 @@ func applicationWizard() *Wizard {
 	}
 }
 
-func serviceWizard() *Wizard {
-	return &Wizard{
-		Kind: "service", Title: "systemd service",
-		Summary:  "A systemd unit that runs on one host at a time, with its disk and address.",
-		Examples: []string{"front --unit nginx.service --address 10.77.2.153 --health-port 80 --health-path /"},
-		Sections: []Section{
-			groupSection("my-service", v1alpha1.GroupModeFailover), {Title: "Service", Fields: []Field{unitField()}},
-			addressSection(nil, false), diskSection(nil), healthSection(), dnsSection(), placementSection(),
-		},
-		build: func(d *draft) {
-			d.addServer()
-			d.addService()
-		},
-	}
-}
-
 func containerWizard() *Wizard {
 	command := commandField()
 	command.required, command.Example = nil, ""
@@ -147,20 +130,6 @@ func (d *draft) addApplication() {
 		app.Health = &v1alpha1.Health{IsAlive: probe}
 	}
 	d.addResource("app", v1alpha1.TypeGenericApplication, v1alpha1.ResourceParameters{GenericApplication: app}, d.foundation()...)
-}
-
-var unitSuffixes = []string{".service", ".socket", ".target", ".timer", ".path", ".mount", ".automount", ".swap", ".device", ".slice", ".scope"}
-
-func (d *draft) addService() {
-	unit := d.get("unit")
-	if unit != "" && !slices.Contains(unitSuffixes, path.Ext(unit)) {
-		unit += ".service"
-	}
-	d.prepare("Install " + unit + " on every host. If it is running, Quorate restarts it on the group's owner and stops it on the other hosts.")
-	r := d.addResource("service", v1alpha1.TypeGenericService, v1alpha1.ResourceParameters{GenericService: &v1alpha1.GenericService{Unit: unit}}, d.foundation()...)
-	if probe := d.probe(); probe != nil {
-		r.Spec.Health = &v1alpha1.Health{LooksAlive: probe}
-	}
 }
 
 func (d *draft) addContainer() {

@@ -50,6 +50,8 @@ type Problem struct {
 type Instruction struct {
 	Text     string
 	Commands []string
+	// Password names the Secret that the commands create, if a random password is all that it needs.
+	Password string
 }
 
 // Build returns the objects that the form describes, and everything that is wrong with them.

@@ -105,7 +105,7 @@ func buildShare(d *draft) {
 	} else {
 		d.prepare("Install the NFS server on every host, and disable the host's own instance.",
 			"apt-get install nfs-ganesha nfs-ganesha-vfs", "systemctl disable --now nfs-ganesha")
-		d.Usage = Instruction{"Mount the share on a client.", []string{
+		d.Usage = Instruction{Text: "Mount the share on a client.", Commands: []string{
 			shellquote.Join("mount", "-t", "nfs4", bracketed(d.groupAddress())+":/"+share.ShareName, "/mnt"),
 		}}
 	}
@@ -154,5 +154,5 @@ func (d *draft) completeSMB(share *v1alpha1.FileShare) {
 	if share.SMB.UsersSecretRef == nil {
 		login = " -N"
 	}
-	d.Usage = Instruction{"Connect from a client.", []string{shellquote.Join("smbclient", "//"+d.groupAddress().String()+"/"+share.ShareName) + login}}
+	d.Usage = Instruction{Text: "Connect from a client.", Commands: []string{shellquote.Join("smbclient", "//"+d.groupAddress().String()+"/"+share.ShareName) + login}}
 }

@@ -40,6 +40,7 @@ type options struct {
 	dryRun        string
 	yes, wait     bool
 	timeout, hold time.Duration
+	hostSteps
 }
 
 // Commands returns the command `create`.

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/audit/report"
+	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/whatif"
 	"github.com/quorate/quorate/pkg/whatif/show"
 )
@@ -26,8 +27,17 @@ func (o *options) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	form := o.fill(objects)
-	result := form.Build()
+	if o.dryRun == "" && o.Outage() != nil {
+		return cli.ErrAPIDown
+	}
+	if g := o.unfinishedAdoption(objects); g != nil {
+		return o.resumeAdoption(c, objects, g)
+	}
+	return o.create(c, objects)
+}
+
+func (o *options) create(c *cobra.Command, objects *snapshot.Objects) error {
+	form, result := o.build(objects)
 	if err := inputErrors(form, result); err != nil {
 		if result.NotAllowed && o.Live() {
 			err = fmt.Errorf(manual.Commands("%w\nto change what is allowed: kubectl edit clusters.quorate.io %s"), err, objects.Name)
@@ -35,6 +45,9 @@ func (o *options) run(c *cobra.Command, args []string) error {
 		return cli.BadInput(err)
 	}
 	plan := form.Plan(result)
+	if err := o.planAdoption(c, objects, plan); err != nil {
+		return cli.BadInput(err)
+	}
 	if err := plan.Predict(objects, o.Now(), o.Live()); err != nil {
 		return cli.BadInput(err)
 	}
@@ -72,14 +85,18 @@ func (o *options) execute(c *cobra.Command, plan *operation.Plan, result *bluepr
 		_, err := io.WriteString(out, "The change was requested.\n")
 		return err
 	}
+	return o.await(c, out, plan, result)
+}
+
+func (o *options) await(c *cobra.Command, out io.Writer, plan *operation.Plan, result *blueprint.Result) error {
 	api, err := o.Client()
-	if err == nil {
+	if err == nil && o.adoption == nil {
 		err = plan.Await(c.Context(), api, out, o.timeout)
 	}
 	if err == nil {
 		err = plan.Hold(c.Context(), api, out, o.hold)
 	}
-	if undo := result.Undo(); err != nil && len(undo) > 0 {
+	if undo := result.Undo(); err != nil && len(undo) > 0 && o.adoption == nil {
 		return fmt.Errorf("%w\nto repeat the command with other values, first remove what it has created:\n  %s", err, strings.Join(undo, "\n  "))
 	}
 	if err == nil && result.Usage.Text != "" {
@@ -101,7 +118,7 @@ func (o *options) preview(out io.Writer, plan *operation.Plan, result *blueprint
 		for _, c := range plan.Changes {
 			fmt.Fprintf(&text, "%s: %s: %s -> %s\n", plan.Object, c.Field, cmp.Or(c.From, "unset"), cmp.Or(c.To, "unset"))
 		}
-		text.WriteString("\n")
+		text.WriteString(o.alsoDoes + "\n")
 	}
 	if o.forPeople() && len(plan.Follows.Actions) > 0 || whatif.ExitCode(plan.Follows) != whatif.ExitPlaced {
 		if err := show.Step(&text, "Plan", &plan.Follows); err != nil {
@@ -136,7 +153,7 @@ func (o *options) apply(c *cobra.Command, plan *operation.Plan, result *blueprin
 	if o.dryRun == cli.DryRunServer {
 		err = plan.Check(c.Context(), api)
 	} else if err = o.confirm(c, plan, result); err == nil {
-		err = plan.Apply(c.Context(), api)
+		err = o.write(c, api, plan)
 	}
 	if _, taken := errors.AsType[*operation.ExistsError](err); taken {
 		return cli.BadInput(err)

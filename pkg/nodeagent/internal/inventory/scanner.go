@@ -256,7 +256,7 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 			})
 		}
 	}
-	found.problems = append(found.problems, s.missingPrograms(w, resources)...)
+	found.problems = append(withoutIgnoredFiles(found.problems, resources), s.missingPrograms(w, resources)...)
 	if ctx.Err() != nil {
 		return // what was told under pressure of time may be wrong
 	}

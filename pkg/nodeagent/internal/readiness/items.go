@@ -25,7 +25,7 @@ var packaged = map[string][]string{
 // itemsOf surveys what a resource uses of its host, and returns those items.
 func itemsOf(ctx context.Context, r *v1alpha1.Resource, units Units, s *survey) []string {
 	d := typespec.Describe(&r.Spec)
-	if !d.Type.RunsAsRoot || r.Spec.DesiredState == v1alpha1.DesiredOffline {
+	if !d.Type.RunsAsRoot {
 		return nil // whoever may create the other types is not entitled to learn about the hosts' files
 	}
 	user, group, _ := strings.Cut(d.User, ":")
@@ -43,6 +43,13 @@ func itemsOf(ctx context.Context, r *v1alpha1.Resource, units Units, s *survey) 
 		s.addUnit("unit "+claim.Path, append([]string{u.Fragment}, withoutVolatile(u.DropIns)...))
 		items = append(items, "unit "+claim.Path)
 		items = append(items, unitItems(u)...)
+	}
+	if r.Spec.DesiredState == v1alpha1.DesiredOffline {
+		// `create service` compares the users before it starts the service. No difference is a problem yet.
+		for _, item := range slices.DeleteFunc(items, filepath.IsAbs) {
+			s.add(item)
+		}
+		return nil
 	}
 	for i := range items {
 		items[i] = filepath.Clean(items[i])

@@ -1,0 +1,277 @@
+package adoption
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
+)
+
+// Session connects an adoption to the cluster and the user.
+type Session struct {
+	API  client.Client
+	Read func(context.Context) (*snapshot.Objects, error)
+	Out  io.Writer
+	// Timeout limits each wait for the cluster, but not the copy.
+	Timeout time.Duration
+}
+
+const (
+	pollInterval = 500 * time.Millisecond
+	// moveInterval gives the cluster time to place the group by its preference before a move is requested.
+	moveInterval = 5 * time.Second
+	// compareTimeout covers three rounds of the agents' failover checks.
+	compareTimeout = 45 * time.Second
+)
+
+func (a *Adoption) say(format string, args ...any) { _, _ = fmt.Fprintf(a.Out, format+"\n", args...) }
+
+func (a *Adoption) annotate(g *v1alpha1.ResourceGroup) {
+	raw, _ := json.Marshal(a.record) // it has only strings
+	metav1.SetMetaDataAnnotation(&g.ObjectMeta, annotation, string(raw))
+}
+
+// view is the group and its cluster at one moment.
+type view struct {
+	*snapshot.Objects
+	group     *v1alpha1.ResourceGroup
+	resources []*v1alpha1.Resource
+}
+
+func (a *Adoption) read(ctx context.Context) (*view, error) {
+	o, err := a.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if o.Group(a.group) == nil {
+		return nil, fmt.Errorf("group %s no longer exists", a.group)
+	}
+	return &view{Objects: o, group: o.Group(a.group), resources: o.ResourcesByGroup()[a.group]}, nil
+}
+
+// await polls until nothing is pending, or until the check fails.
+func (a *Adoption) await(ctx context.Context, limit time.Duration, check func(*view) (string, error)) error {
+	for began := time.Now(); ; {
+		v, err := a.read(ctx)
+		if err != nil {
+			return err
+		}
+		pending, err := check(v)
+		if pending == "" || err != nil {
+			return err
+		}
+		if time.Since(began) > limit {
+			return fmt.Errorf("after %s, %s", limit, pending)
+		}
+		if err := tick.Sleep(ctx, pollInterval); err != nil {
+			return err
+		}
+	}
+}
+
+func (a *Adoption) editGroup(ctx context.Context, edit func(*v1alpha1.ResourceGroup)) error {
+	v, err := a.read(ctx)
+	if err != nil {
+		return err
+	}
+	edited := v.group.DeepCopy()
+	edit(edited)
+	return a.API.Patch(ctx, edited, client.MergeFrom(v.group))
+}
+
+func (a *Adoption) editResources(ctx context.Context, edit func(*view, *v1alpha1.ResourceSpec)) error {
+	v, err := a.read(ctx)
+	if err != nil {
+		return err
+	}
+	for _, r := range v.resources {
+		edited := r.DeepCopy()
+		edit(v, &edited.Spec)
+		if err := a.API.Patch(ctx, edited, client.MergeFrom(r)); err != nil {
+			return fmt.Errorf("editing %s: %w", operation.Describe(r), err)
+		}
+	}
+	return nil
+}
+
+// stage edits new objects, so that the group starts without its service, and with its disk on the staging path.
+func (a *Adoption) stage(objects []client.Object) {
+	for _, object := range objects {
+		switch o := object.(type) {
+		case *v1alpha1.ResourceGroup:
+			a.annotate(o)
+		case *v1alpha1.Resource:
+			if o.Spec.GenericService != nil {
+				o.Spec.DesiredState = v1alpha1.DesiredOffline
+			}
+			a.setMountPath(&o.Spec, a.staging())
+		}
+	}
+}
+
+// release mounts the disk in its place, and only then starts the service.
+func (a *Adoption) release(ctx context.Context) error {
+	err := a.editResources(ctx, func(v *view, spec *v1alpha1.ResourceSpec) {
+		a.setMountPath(spec, a.Directory)
+		if spec.GenericService != nil && v.group.Status.State != v1alpha1.GroupOnline {
+			spec.DesiredState = v1alpha1.DesiredOffline // this ends the back-off after a failed start
+		}
+	})
+	if err == nil {
+		err = a.awaitHere(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	a.say("Starting %s in the group.", a.Unit)
+	err = a.editResources(ctx, func(v *view, spec *v1alpha1.ResourceSpec) {
+		spec.DesiredState = v1alpha1.DesiredOnline
+		acceptsPackageFiles := a.Directory != "" && v.FunctionalLevel() >= version.Level4
+		if acceptsPackageFiles && spec.GenericService != nil && spec.FailoverChecks == nil {
+			spec.FailoverChecks = &v1alpha1.FailoverChecks{Ignore: []string{a.Directory}}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return a.awaitHere(ctx)
+}
+
+func (a *Adoption) setMountPath(spec *v1alpha1.ResourceSpec, path string) {
+	if field := typespec.MountPathField(spec); field != nil && a.Directory != "" {
+		*field = path
+	}
+}
+
+// awaitHere waits until the group's resources are as desired on this host. It brings back a group that has left.
+func (a *Adoption) awaitHere(ctx context.Context) error {
+	asked := time.Now()
+	return a.await(ctx, a.Timeout, func(v *view) (string, error) {
+		for _, r := range v.resources {
+			wanted := r.Spec.DesiredState != v1alpha1.DesiredOffline && r.Status.ObservedGeneration == r.Generation
+			if wanted && r.Status.State == v1alpha1.ResourceFailed {
+				return "", fmt.Errorf("%s has failed on %s: %s", r.Name, r.Status.Node, r.Status.Message)
+			}
+		}
+		owner := v.group.Status.Owner
+		if owner == a.Node {
+			return a.pendingResources(v), nil
+		}
+		var err error
+		if owner != "" && time.Since(asked) > moveInterval {
+			asked = time.Now()
+			err = a.bringBack(ctx, v.group)
+		}
+		refusal := cmp.Or(v.group.Status.LastMove, &v1alpha1.MoveRecord{}).Message
+		why := cmp.Or(await.NotReady(v.group.Status.Conditions), refusal)
+		return fmt.Sprintf("the group is not on %s: %s", a.Node, why), err
+	})
+}
+
+// bringBack moves the group to this host. A reboot may have started the unit here, and that copy blocks a move.
+func (a *Adoption) bringBack(ctx context.Context, g *v1alpha1.ResourceGroup) error {
+	if a.Phase != checking {
+		if err := a.host.systemctl(ctx, "stop", "--", a.Unit); err != nil {
+			return err
+		}
+	}
+	return operation.Move(g, a.Node, time.Now()).Apply(ctx, a.API)
+}
+
+func (a *Adoption) pendingResources(v *view) string {
+	var pending []string
+	for _, r := range v.resources {
+		text, asDesired := await.DescribeResource(r, r.Spec.GroupName)
+		stopped := r.Spec.DesiredState == v1alpha1.DesiredOffline && r.Status.State != v1alpha1.ResourceFailed
+		current := stopped || r.Status.Node == a.Node && r.Status.ObservedGeneration == r.Generation
+		if !asDesired || !current {
+			pending = append(pending, r.Name+" is "+text)
+		} else if path := typespec.DiskOf(&r.Spec).MountPath; path != "" && !a.host.isMounted(path) {
+			pending = append(pending, "nothing is mounted on "+path) // the status lags behind an edit or a reboot
+		}
+	}
+	return strings.Join(pending, "; ")
+}
+
+// compareHosts requires the unit on every running host, and equal ids for the owner of the data.
+func (a *Adoption) compareHosts(ctx context.Context, user string) error {
+	a.say("Comparing the unit and the user %s with the other hosts.", user)
+	began := time.Now()
+	return a.await(ctx, compareTimeout, func(v *view) (string, error) {
+		if v.FunctionalLevel() < version.Level4 {
+			a.say("The agents are too old for that. Check that `id %s` is equal on all hosts.", user)
+			return "", nil
+		}
+		pending, err := a.differences(v, user)
+		if err != nil && time.Since(began) < compareTimeout/2 {
+			return err.Error(), nil // the user may have corrected it since the agents' last round
+		}
+		return pending, err
+	})
+}
+
+func (a *Adoption) differences(v *view, user string) (pending string, err error) {
+	hosts := slices.DeleteFunc(slices.Clone(v.Nodes), func(n *v1alpha1.Node) bool {
+		return n.Status.State == v1alpha1.NodeDown || !snapshot.HasInstance(v.group, v.resources, n)
+	})
+	for _, n := range hosts {
+		if digestOf(n, "unit "+a.Unit) == "" {
+			return fmt.Sprintf("%s does not report %s: install its package there", n.Name, a.Unit), nil
+		}
+	}
+	own := digestOf(v.Node(a.Node), "user "+user)
+	if own == "" && user != "root" {
+		a.say("The unit does not name that user. Check that `id %s` is equal on all hosts.", user)
+		return "", nil
+	}
+	for _, n := range hosts {
+		if digestOf(n, "user "+user) != own {
+			return "", fmt.Errorf("the user %[1]s has other ids on %[2]s than here, so %[2]s could not use the data: "+
+				"compare `id %[1]s`, and change them there with usermod -u and groupmod -g", user, n.Name)
+		}
+	}
+	return "", nil
+}
+
+func digestOf(n *v1alpha1.Node, item string) string {
+	if n == nil || n.Status.Agent == nil || n.Status.Agent.Fingerprints == nil {
+		return ""
+	}
+	for _, line := range n.Status.Agent.Fingerprints.Items {
+		if digest, name, _ := strings.Cut(line, " "); name == item {
+			return digest
+		}
+	}
+	return ""
+}
+
+func (a *Adoption) removeGroup(ctx context.Context) error {
+	v, err := a.read(ctx)
+	if err != nil {
+		return err
+	}
+	plan := operation.Delete(v.group, true)
+	if err := plan.Predict(v.Objects, time.Now(), true); err != nil {
+		return err
+	}
+	if err := plan.Apply(ctx, a.API); err != nil {
+		return err
+	}
+	defer a.removeStaging()
+	return plan.Await(ctx, a.API, io.Discard, a.Timeout)
+}

@@ -1,0 +1,180 @@
+package adoption
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/moby/sys/mountinfo"
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/internal/typespec"
+)
+
+type linux struct{}
+
+func thisHost() host { return linux{} }
+
+func (linux) systemctl(ctx context.Context, args ...string) error {
+	_, err := proc.Output(ctx, proc.Command{Path: "systemctl", Args: args})
+	return err
+}
+
+func (linux) inspect(path string) (*directory, error) {
+	var top unix.Stat_t
+	if err := unix.Lstat(path, &top); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if target := kept.Resolve(path); target != path {
+		return nil, fmt.Errorf("%s leads through a symbolic link: use %s", path, target)
+	}
+	if top.Mode&unix.S_IFMT != unix.S_IFDIR || filepath.Dir(path) == "/usr" {
+		return nil, fmt.Errorf("%s is not a data directory", path)
+	}
+	mounts, err := mountinfo.GetMounts(mountinfo.PrefixFilter(path))
+	if err != nil {
+		return nil, err
+	}
+	if len(mounts) > 0 {
+		return nil, fmt.Errorf("%s is mounted on %s: unmount it first", mounts[0].Source, mounts[0].Mountpoint)
+	}
+	d := &directory{user: strconv.Itoa(int(top.Uid))}
+	if owner, err := user.LookupId(d.user); err == nil {
+		d.user = owner.Username
+	}
+	return d, d.measure(path)
+}
+
+// measure counts hard links once, and no holes, as the copy will.
+func (d *directory) measure(path string) error {
+	const blockSize = 512
+	seen := map[uint64]bool{}
+	err := filepath.WalkDir(path, func(name string, _ fs.DirEntry, err error) error {
+		var st unix.Stat_t
+		if unix.Lstat(name, &st) == nil && !seen[st.Ino] {
+			seen[st.Ino] = true
+			d.bytes += uint64(st.Blocks) * blockSize
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // the service still runs
+		}
+		return err
+	})
+	d.inodes = uint64(len(seen))
+	d.empty = d.inodes == 1
+	return err
+}
+
+// openDisk returns the root of a mounted disk, and a path that leads to it even if the group leaves meanwhile.
+func openDisk(mountPoint string) (root *os.File, pinned string, err error) {
+	if root, err = os.Open(mountPoint); err != nil {
+		return nil, "", err
+	}
+	var disk, parent unix.Stat_t
+	err = errors.Join(unix.Fstat(int(root.Fd()), &disk), unix.Stat(filepath.Dir(mountPoint), &parent))
+	if err != nil || disk.Dev == parent.Dev {
+		return nil, "", errors.Join(err, root.Close(), fmt.Errorf("the disk is not mounted on %s", mountPoint))
+	}
+	return root, fmt.Sprintf("/proc/%d/fd/%d/", os.Getpid(), root.Fd()), nil
+}
+
+func (linux) isMounted(path string) bool {
+	mounted, _ := mountinfo.Mounted(path)
+	return mounted
+}
+
+// contents lists a disk's root, without what mkfs and the agent have put there.
+func contents(root *os.File) ([]string, error) {
+	names, err := root.Readdirnames(0)
+	return slices.DeleteFunc(names, func(name string) bool {
+		return name == "lost+found" || strings.HasPrefix(name, ".quorate")
+	}), err
+}
+
+func (linux) checkDisk(mountPoint string, data *directory) error {
+	root, _, err := openDisk(mountPoint)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = root.Close() }()
+	var space unix.Statfs_t
+	names, err := contents(root)
+	if err := errors.Join(err, unix.Fstatfs(int(root.Fd()), &space)); err != nil {
+		return err
+	}
+	if len(names) > 0 {
+		return fmt.Errorf("%w, such as %q: give an empty disk, or move this host's data away to use the disk's",
+			errOtherData, slices.Min(names))
+	}
+	needed, free := data.bytes+data.bytes/10, space.Bavail*uint64(space.Bsize)
+	if needed > free || data.inodes > space.Ffree {
+		return fmt.Errorf("the disk is too small: the data needs %d MiB and %d inodes, and it has %d MiB and %d",
+			needed>>20+1, data.inodes, free>>20, space.Ffree)
+	}
+	return nil
+}
+
+func (linux) copyData(ctx context.Context, source, mountPoint string) error {
+	if _, err := os.Stat(source); err != nil {
+		return err
+	}
+	root, pinned, err := openDisk(mountPoint)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = root.Close() }()
+	names, err := contents(root)
+	if err := errors.Join(err, kept.CheckUnused(source)); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := os.RemoveAll(pinned + name); err != nil {
+			return err
+		}
+	}
+	_ = os.Remove(pinned + "lost+found") // MariaDB takes it for a database; e2fsck creates it when it needs it
+	// Without the second option, cp ignores a failure to copy extended attributes.
+	args := []string{"--archive", "--preserve=xattr", source + "/.", "."}
+	if _, err := proc.Output(ctx, proc.Command{Path: "cp", Args: args, Dir: pinned}); err != nil {
+		return err
+	}
+	return errors.Join(unix.Syncfs(int(root.Fd())), kept.CheckUnused(source))
+}
+
+// storeBeside returns a store on the same file system as the path, so that a rename reaches it.
+func storeBeside(path, owner string) kept.Store {
+	dir := filepath.Join(filepath.Dir(path), ".quorate-originals", filepath.Base(path))
+	return kept.Store{Dir: dir, StateDir: typespec.AgentStateDir, Owner: owner}
+}
+
+func (linux) setAside(path, owner, key string) error {
+	// The unit must be durably disabled first, or a reboot would start it without its data.
+	if units, err := os.Open("/etc/systemd/system"); err == nil {
+		if err := errors.Join(unix.Syncfs(int(units.Fd())), units.Close()); err != nil {
+			return err
+		}
+	}
+	request := kept.Request{Paths: []string{path}, Key: key, Hold: true, Reason: "before it moved to the group's disk"}
+	_, err := storeBeside(path, owner).Move(request)
+	return err
+}
+
+func (linux) isSetAside(path, key string) (bool, error) {
+	entries, err := storeBeside(path, "").List()
+	exists := func(item kept.Item) bool {
+		_, err := os.Lstat(item.Location)
+		return !errors.Is(err, fs.ErrNotExist)
+	}
+	return slices.ContainsFunc(entries, func(e kept.Entry) bool {
+		return e.Key == key && slices.ContainsFunc(e.Items, exists)
+	}), err
+}

@@ -1,0 +1,6 @@
+//go:build !linux
+
+package adoption
+
+// thisHost returns nil, because only Linux machines are hosts of a cluster.
+func thisHost() host { return nil }

@@ -1,0 +1,192 @@
+// Package adoption moves a service that runs on this host into a new group, with its data and configuration.
+// docs/design/standalone.md describes the steps, and why each can be interrupted.
+package adoption
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/snapshot"
+)
+
+// annotation holds the record on the group until the adoption is complete.
+const annotation = "quorate.io/adoption"
+
+// phase is how far an adoption has come.
+type phase string
+
+const (
+	// checking means that neither the service nor any data has been touched.
+	checking phase = "Checking"
+	// copying means that the disk was empty, so all that is on it now is our copy.
+	copying phase = "Copying"
+	// starting means that the original is set aside, and that the group may have run.
+	starting phase = "Starting"
+)
+
+// record is what a repeated command needs.
+type record struct {
+	Phase phase  `json:"phase"`
+	Node  string `json:"node"`
+	Unit  string `json:"unit"`
+	// Directory has the data. It is empty if only configuration files are taken over.
+	Directory string `json:"directory,omitempty"`
+	// Command is a digest of the command's values.
+	Command string `json:"command"`
+	// Preferred are the preferred owners that the group has in the end.
+	Preferred []string `json:"preferred,omitempty"`
+}
+
+// Adoption is one run of the procedure.
+type Adoption struct {
+	record
+	Session
+	group model.GroupKey
+	// uid is the group's. It marks the original among the kept data.
+	uid  string
+	host host
+}
+
+// host is this machine.
+type host interface {
+	// inspect describes a directory, and refuses one that cannot be moved. It returns nil if there is none.
+	inspect(path string) (*directory, error)
+	// checkDisk refuses a mounted disk that has files, or too little room.
+	checkDisk(mountPoint string, data *directory) error
+	// copyData durably replaces the contents of a mounted disk. The source must not be in use.
+	copyData(ctx context.Context, source, mountPoint string) error
+	// setAside renames a directory into the kept data, if it exists.
+	setAside(path, owner, key string) error
+	isSetAside(path, key string) (bool, error)
+	isMounted(path string) bool
+	systemctl(ctx context.Context, args ...string) error
+}
+
+// directory describes the data of a service.
+type directory struct {
+	empty         bool
+	bytes, inodes uint64
+	// user owns it.
+	user string
+}
+
+var errOtherData = errors.New("the disk holds other data")
+
+// localNode returns the node that this machine is, or "".
+func localNode(o *snapshot.Objects) string {
+	own, _ := net.InterfaceAddrs()
+	isOwn := func(address v1alpha1.NodeAddress) bool {
+		return slices.ContainsFunc(own, func(a net.Addr) bool {
+			subnet, ok := a.(*net.IPNet)
+			return ok && !subnet.IP.IsLoopback() && subnet.IP.Equal(net.ParseIP(address.Address))
+		})
+	}
+	isForeign := func(address v1alpha1.NodeAddress) bool { return !isOwn(address) }
+	for _, n := range o.Nodes {
+		if len(n.Spec.Addresses) > 0 && !slices.ContainsFunc(n.Spec.Addresses, isForeign) {
+			return n.Name
+		}
+	}
+	return ""
+}
+
+// Plan returns the adoption that a new group with a service needs, or nil if this machine has nothing to hand over.
+// It makes the group prefer this host, and writes nothing.
+func Plan(ctx context.Context, o *snapshot.Objects, created []client.Object, command string) (*Adoption, error) {
+	a := &Adoption{host: thisHost(), record: record{Phase: checking, Node: localNode(o), Command: command}}
+	g, isNew := created[0].(*v1alpha1.ResourceGroup)
+	if a.host == nil || a.Node == "" || !isNew || g.Spec.DesiredState == v1alpha1.DesiredOffline {
+		return nil, nil
+	}
+	var needed bool
+	for _, object := range created {
+		if r, isResource := object.(*v1alpha1.Resource); isResource {
+			if err := a.survey(r); err != nil {
+				return nil, err
+			}
+			needed = needed || a.Directory != "" || len(r.Spec.Checkpoints) > 0
+		}
+	}
+	if !needed {
+		return nil, nil
+	}
+	if os.Geteuid() != 0 {
+		return nil, errors.New("the service has files on this host that only root can take over: use sudo")
+	}
+	if err := a.host.systemctl(ctx, "cat", "--", a.Unit); err != nil {
+		return nil, fmt.Errorf("flag --unit: %s is not installed on this host: %w", a.Unit, err)
+	}
+	a.group = snapshot.Key(g)
+	a.Preferred = g.Spec.PreferredOwners
+	g.Spec.PreferredOwners = []string{a.Node}
+	return a, nil
+}
+
+// survey notes what this host has for a resource.
+func (a *Adoption) survey(r *v1alpha1.Resource) error {
+	if r.Spec.GenericService != nil {
+		a.Unit = r.Spec.GenericService.Unit
+	}
+	for _, file := range r.Spec.Checkpoints {
+		if _, err := os.Lstat(file.Path); err != nil {
+			return fmt.Errorf("flag --config: %w: run the command on the host that has the right files", err)
+		}
+	}
+	path := typespec.DiskOf(&r.Spec).MountPath
+	if path == "" {
+		return nil
+	}
+	data, err := a.host.inspect(path)
+	if err != nil {
+		return fmt.Errorf("flag --mount-path: %w", err)
+	}
+	if onlyMountPoint := data == nil || data.empty && data.user == "root"; !onlyMountPoint {
+		a.Directory = path
+	}
+	return nil
+}
+
+// Describe returns the lines that the adoption adds to a plan.
+func (a *Adoption) Describe() string {
+	if a.Directory == "" {
+		return fmt.Sprintf("Host %s: start here, with this host's configuration\n", a.Node)
+	}
+	return fmt.Sprintf("Host %s: stop and disable %s, copy %s to the disk, and keep the original\n",
+		a.Node, a.Unit, a.Directory)
+}
+
+// Unfinished reports whether a group's adoption has begun and is not complete.
+func Unfinished(g *v1alpha1.ResourceGroup) bool { return g.Annotations[annotation] != "" }
+
+// Resume returns the adoption of an Unfinished group.
+func Resume(o *snapshot.Objects, g *v1alpha1.ResourceGroup, command string) (*Adoption, error) {
+	a := &Adoption{host: thisHost(), group: snapshot.Key(g), uid: g.Identity()}
+	err := json.Unmarshal([]byte(g.Annotations[annotation]), &a.record)
+	switch {
+	case err != nil, !slices.Contains([]phase{checking, copying, starting}, a.Phase):
+		return nil, fmt.Errorf("the annotation %s of group %s is damaged, or from a newer version", annotation, a.group)
+	case a.host == nil || a.Node != localNode(o) || os.Geteuid() != 0:
+		return nil, fmt.Errorf("the creation of %s is unfinished: repeat the command as root on %s", a.group, a.Node)
+	case a.Phase != checking && a.Command != command:
+		return nil, fmt.Errorf("the creation of %s is unfinished (%s): repeat the command with the same values",
+			a.group, strings.ToLower(string(a.Phase)))
+	}
+	return a, nil
+}
+
+// Concerns reports whether continuing would touch nothing on the host but this unit and directory.
+func (a *Adoption) Concerns(unit, directory string) bool {
+	sameDirectory := a.Directory == "" || a.Directory == directory
+	return a.Phase == checking || a.Unit == unit && sameDirectory
+}

@@ -1,0 +1,185 @@
+package adoption
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/manual"
+)
+
+// staging is where the disk is mounted until it has the data. The Cluster allows it wherever it allows the directory.
+func (a *Adoption) staging() string { return a.Directory + ".adopting" }
+
+func (a *Adoption) removeStaging() {
+	if a.Directory != "" {
+		_ = os.Remove(a.staging()) // it stays if it has files
+	}
+}
+
+func lock(ctx context.Context) (unlock func(), err error) {
+	once, cancel := context.WithTimeout(ctx, 0)
+	defer cancel()
+	unlock, err = durable.Lock(once, "/run/quorate-adoption.lock")
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = errors.New("another command is taking over a service of this host: wait until it has finished")
+	}
+	return unlock, err
+}
+
+// Run creates the plan's objects, and returns when the service runs in its group.
+func (a *Adoption) Run(ctx context.Context, s Session, plan *operation.Plan) error {
+	a.Session = s
+	unlock, err := lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	a.stage(plan.Created())
+	if err := plan.Apply(ctx, a.API); err != nil {
+		return err
+	}
+	a.uid = string(plan.Created()[0].GetUID())
+	next, err := a.check(ctx)
+	if err != nil {
+		if undoErr := a.removeGroup(ctx); undoErr != nil {
+			return errors.Join(err, undoErr)
+		}
+		return cli.BadInput(fmt.Errorf("%w\nThe service and its data are unchanged, and the group is removed again", err))
+	}
+	return a.finish(ctx, next)
+}
+
+// Continue completes an interrupted adoption. One that had changed nothing is removed instead, and is not done.
+func (a *Adoption) Continue(ctx context.Context, s Session) (done bool, err error) {
+	a.Session = s
+	unlock, err := lock(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+	a.say("An earlier run of this command was interrupted.")
+	if a.Phase == checking {
+		return false, a.removeGroup(ctx)
+	}
+	return true, a.finish(ctx, a.Phase)
+}
+
+// check finds all reasons to refuse while the service still runs. It returns the next phase.
+func (a *Adoption) check(ctx context.Context) (phase, error) {
+	a.say("Starting the group on %s, without the service.", a.Node)
+	if err := a.awaitHere(ctx); err != nil || a.Directory == "" {
+		return starting, err
+	}
+	data, err := a.host.inspect(a.Directory)
+	if data == nil {
+		return "", errors.Join(err, fmt.Errorf("%s cannot be read", a.Directory))
+	}
+	if err := a.compareHosts(ctx, data.user); err != nil {
+		return "", err
+	}
+	err = a.host.checkDisk(a.staging(), data)
+	if data.empty && errors.Is(err, errOtherData) {
+		a.say("%s is empty, so the service gets the files that are on the disk.", a.Directory)
+		return starting, a.setAside(ctx)
+	}
+	return copying, err
+}
+
+// finish runs the phases from the given one. Each is recorded before it begins, and can be repeated.
+func (a *Adoption) finish(ctx context.Context, from phase) (err error) {
+	if from == copying {
+		err = a.enter(ctx, copying, a.moveData)
+	}
+	if err == nil {
+		err = a.enter(ctx, starting, a.start)
+	}
+	if err != nil {
+		return fmt.Errorf("%w\nNo data is lost. Remove the cause and repeat the command, or see %s",
+			err, manual.URL+"how-to/packages.md#if-the-command-fails")
+	}
+	return nil
+}
+
+func (a *Adoption) enter(ctx context.Context, next phase, run func(context.Context) error) error {
+	a.Phase = next
+	if err := a.editGroup(ctx, a.annotate); err != nil {
+		return err
+	}
+	return run(ctx)
+}
+
+// moveData commits the copy by renaming the original. Until then the service may have run on the original again,
+// for example after a reboot, so every attempt copies all of it. Afterwards the path may hold a blank data directory,
+// which must never replace the copy.
+func (a *Adoption) moveData(ctx context.Context) error {
+	committed, err := a.host.isSetAside(a.Directory, a.uid)
+	if err != nil {
+		return err
+	}
+	if committed {
+		return a.setAside(ctx)
+	}
+	undo := a.undoCommands(ctx)
+	if err = a.copyData(ctx); err == nil {
+		err = a.setAside(ctx)
+	}
+	if committed, unknown := a.host.isSetAside(a.Directory, a.uid); err == nil || committed || unknown != nil {
+		return err
+	}
+	a.say("Returning %s to its original data.", a.Unit)
+	for _, verb := range undo {
+		err = errors.Join(err, a.host.systemctl(context.WithoutCancel(ctx), verb, "--", a.Unit))
+	}
+	return err
+}
+
+// undoCommands returns the verbs of systemctl that restore the unit's present state.
+func (a *Adoption) undoCommands(ctx context.Context) (verbs []string) {
+	for check, verb := range map[string]string{"is-enabled": "enable", "is-active": "start"} {
+		if a.host.systemctl(ctx, check, "--", a.Unit) == nil {
+			verbs = append(verbs, verb)
+		}
+	}
+	return verbs
+}
+
+func (a *Adoption) copyData(ctx context.Context) error {
+	a.say("Stopping %s, and copying %s to the disk.", a.Unit, a.Directory)
+	err := a.awaitHere(ctx)
+	if err == nil {
+		err = a.host.systemctl(ctx, "stop", "--", a.Unit)
+	}
+	if err == nil {
+		err = a.host.copyData(ctx, a.Directory, a.staging())
+	}
+	if err == nil && a.host.systemctl(ctx, "is-active", "--", a.Unit) == nil {
+		err = fmt.Errorf("%s was started during the copy: stop the socket, timer or program that starts it", a.Unit)
+	}
+	return err
+}
+
+func (a *Adoption) setAside(ctx context.Context) error {
+	if err := a.host.systemctl(ctx, "disable", "--now", "--", a.Unit); err != nil {
+		return err
+	}
+	a.say("Keeping the original of %s: see `quorate-agent kept list`.", a.Directory)
+	return a.host.setAside(a.Directory, a.group.String(), a.uid)
+}
+
+func (a *Adoption) start(ctx context.Context) error {
+	if err := a.release(ctx); err != nil {
+		return err
+	}
+	a.removeStaging()
+	a.say("%s is Online.", a.group)
+	return a.editGroup(ctx, func(g *v1alpha1.ResourceGroup) {
+		delete(g.Annotations, annotation)
+		g.Spec.PreferredOwners = a.Preferred
+	})
+}

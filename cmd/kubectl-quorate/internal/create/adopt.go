@@ -1,0 +1,91 @@
+package create
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/adoption"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/blueprint"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/pkg/snapshot"
+)
+
+// planAdoption finds out whether the new service has data or configuration on this host that it must start with.
+func (o *options) planAdoption(c *cobra.Command, objects *snapshot.Objects, plan *operation.Plan) (err error) {
+	if o.wizard.Kind != "service" || !o.Live() {
+		return nil
+	}
+	o.adoption, err = adoption.Plan(c.Context(), objects, plan.Created(), o.digest())
+	if o.adoption == nil {
+		return err
+	}
+	if !o.wait {
+		return errors.New("flag --wait=false: the command has to stay until it has taken over this host's files")
+	}
+	o.alsoDoes += o.adoption.Describe()
+	return nil
+}
+
+// digest identifies the values of the command, apart from the namespace, which may be a default.
+func (o *options) digest() string {
+	sum := sha256.New()
+	for field := range o.wizard.Fields() {
+		if values := o.values[field.Name]; len(values) > 0 && field.Name != blueprint.NamespaceField {
+			_, _ = fmt.Fprintf(sum, "%s=%q", field.Name, values)
+		}
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:8])
+}
+
+func (o *options) session(c *cobra.Command, api client.Client) adoption.Session {
+	s := adoption.Session{API: api, Read: o.ReadLive, Out: c.ErrOrStderr(), Timeout: o.timeout}
+	if o.forPeople() {
+		s.Out = c.OutOrStdout()
+	}
+	return s
+}
+
+// unfinishedAdoption returns the group that an interrupted run of this command has left, or nil.
+func (o *options) unfinishedAdoption(objects *snapshot.Objects) *v1alpha1.ResourceGroup {
+	if o.wizard.Kind != "service" || o.dryRun != "" {
+		return nil
+	}
+	for _, g := range objects.Groups {
+		inNamespace := o.Namespace == "" || o.Namespace == g.Namespace
+		if inNamespace && slices.Contains(o.values[blueprint.NameField], g.Name) && adoption.Unfinished(g) {
+			return g
+		}
+	}
+	return nil
+}
+
+func (o *options) resumeAdoption(c *cobra.Command, objects *snapshot.Objects, g *v1alpha1.ResourceGroup) error {
+	unfinished, err := adoption.Resume(objects, g, o.digest())
+	if err != nil {
+		return cli.BadInput(err)
+	}
+	// Others may edit the group, so its record alone must not choose what root stops and copies.
+	unit, directory := o.fill(objects).Service()
+	if !unfinished.Concerns(unit, directory) {
+		return cli.BadInput(fmt.Errorf("the unfinished creation of %s is for another unit or directory", g.Name))
+	}
+	api, err := o.Client()
+	if err != nil {
+		return err
+	}
+	if done, err := unfinished.Continue(c.Context(), o.session(c, api)); done || err != nil {
+		return err
+	}
+	if objects, err = o.readCluster(c); err != nil {
+		return err
+	}
+	return o.create(c, objects)
+}
