@@ -84,6 +84,10 @@ func inEffect(o *snapshot.Objects) (*snapshot.Objects, []validation.Finding) {
 // nodeFacts leaves out what an agent says of groups, views and times.
 func nodeFacts(n *v1alpha1.Node, view *model.View, kinds map[string]v1alpha1.ReservationKind) *v1alpha1.Node {
 	out := &v1alpha1.Node{ObjectMeta: metav1.ObjectMeta{Name: n.Name, Labels: n.Labels}, Spec: n.Spec}
+	const disconnected = v1alpha1.NodeConditionAgentDisconnected
+	if meta.IsStatusConditionTrue(n.Status.Conditions, disconnected) {
+		out.Status.Conditions = []metav1.Condition{{Type: disconnected, Status: metav1.ConditionTrue}}
+	}
 	out.Status.ID, out.Status.State = n.Status.ID, v1alpha1.NodeState(snapshot.NodeState(n, view))
 	agent := n.Status.Agent
 	if agent == nil {
