@@ -124,6 +124,11 @@ var Group = newTable([]Definition{{
 	Advice: "to let the API fail over, run on {node}: [quorate control-plane store --disk DEVICE] (or " +
 		"--replicated-disk DEVICE)",
 }, {
+	Code: "AdoptionUnfinished", Severity: Warning, Urgency: Transient,
+	Meaning: "`create service` has not finished [taking over a service](../how-to/packages.md#if-the-command-fails).",
+	Risk:    "the service may be stopped or unmonitored, and may not fail over",
+	Advice:  "unless that command is still running, repeat it on the same host before you follow other advice",
+}, {
 	Code: "GroupsFailedOver", Severity: Warning,
 	Meaning: "Only in notifications: groups have failed over.",
 	Risk:    "clients were interrupted, and the cause may recur",

@@ -82,6 +82,7 @@ func findings(o *snapshot.Objects, now time.Time) []Finding {
 			if f := cmp.Or(blockedFinding(s, g, resources), groupFinding(o, g, resources), storageFinding(s, resources)); f != nil {
 				list = append(list, *f)
 			}
+			list = append(list, adoptionFindings(o, g)...)
 			list = append(list, checkpointFindings(s, resources)...)
 			list = append(list, uncodedWarnings(o, s, resources)...)
 			list = append(list, replicaFindings(s, g, resources)...)

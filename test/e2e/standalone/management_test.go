@@ -1,6 +1,7 @@
 package standalone
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/test/internal/e2etest"
@@ -74,7 +75,14 @@ func interruptAdoption(p hostPair) {
 
 func adoptWeb(p hostPair) {
 	p.a.Run("echo first >/var/www/html/page; rm /var/www/html/removed")
+	if e2etest.Full() {
+		wrongPort := strings.Replace(createWeb, "port 80", "port 81 --timeout 30s", 1)
+		p.a.Refuses(wrongPort+webDisk, "10.77.2.101:81: connect: connection refused")
+		p.b.Refuses("quorate status", "AdoptionUnfinished")
+		p.b.Run(wantsPage, "first")
+	}
 	p.Log(p.a.Run(createWeb + webDisk))
+	p.a.Run("quorate get web-service -o yaml | grep awaitReply; ! journalctl -u nginx | grep KILL")
 	p.a.Run(`mountpoint /var/www/html; test "$(stat -c %U:%a /var/www/html)" = www-data:2750
 		test ! -e /var/www/html/removed; quorate-agent kept list | grep 'until discarded.*/var/www/html'`)
 	p.b.Run(wantsPage, "first")
@@ -89,6 +97,7 @@ func useCommands(p hostPair) {
 	before := p.a.Run("cat /run/nginx.pid")
 	p.b.Run("quorate restart res/web-service")
 	p.a.Run(`test "$(cat /run/nginx.pid)" -ne $1`, before)
+	p.a.Run("quorate restart web; systemctl is-active nginx")
 }
 
 func freezeWeb(p hostPair) {

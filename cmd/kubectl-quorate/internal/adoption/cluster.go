@@ -118,6 +118,8 @@ func (a *Adoption) stage(objects []client.Object) {
 		case *v1alpha1.Resource:
 			if o.Spec.GenericService != nil {
 				o.Spec.DesiredState = v1alpha1.DesiredOffline
+				a.Health = o.Spec.Health
+				o.Spec.Health = nil
 			}
 			a.setMountPath(&o.Spec, a.staging())
 		}
@@ -126,10 +128,10 @@ func (a *Adoption) stage(objects []client.Object) {
 
 // release mounts the disk in its place, and only then starts the service.
 func (a *Adoption) release(ctx context.Context) error {
-	err := a.editResources(ctx, func(v *view, spec *v1alpha1.ResourceSpec) {
+	err := a.editResources(ctx, func(_ *view, spec *v1alpha1.ResourceSpec) {
 		a.setMountPath(spec, a.Directory)
-		if spec.GenericService != nil && v.group.Status.State != v1alpha1.GroupOnline {
-			spec.DesiredState = v1alpha1.DesiredOffline // this ends the back-off after a failed start
+		if spec.GenericService != nil {
+			spec.DesiredState = v1alpha1.DesiredOffline // a repeated command must load a corrected configuration
 		}
 	})
 	if err == nil {
@@ -150,6 +152,32 @@ func (a *Adoption) release(ctx context.Context) error {
 		return err
 	}
 	return a.awaitHere(ctx)
+}
+
+// addProbe tries the probe before the cluster acts on it. With a wrong probe, the agent would kill a healthy server.
+func (a *Adoption) addProbe(ctx context.Context) error {
+	if a.Health == nil {
+		return nil
+	}
+	reported := false
+	err := a.await(ctx, a.Timeout, func(*view) (pending string, _ error) {
+		if failure := a.host.probe(ctx, a.Health.LooksAlive); failure != nil {
+			if !reported {
+				a.say("Waiting for the probe: %v", failure)
+			}
+			reported = true
+			pending = "the service runs, but its probe fails: " + failure.Error()
+		}
+		return pending, nil
+	})
+	if err != nil {
+		return err
+	}
+	return a.editResources(ctx, func(_ *view, spec *v1alpha1.ResourceSpec) {
+		if spec.GenericService != nil {
+			spec.Health = a.Health
+		}
+	})
 }
 
 func (a *Adoption) setMountPath(spec *v1alpha1.ResourceSpec, path string) {
@@ -197,8 +225,11 @@ func (a *Adoption) pendingResources(v *view) string {
 	var pending []string
 	for _, r := range v.resources {
 		text, asDesired := await.DescribeResource(r, r.Spec.GroupName)
-		stopped := r.Spec.DesiredState == v1alpha1.DesiredOffline && r.Status.State != v1alpha1.ResourceFailed
-		current := stopped || r.Status.Node == a.Node && r.Status.ObservedGeneration == r.Generation
+		current := r.Status.Node == a.Node && r.Status.ObservedGeneration == r.Generation
+		if r.Spec.DesiredState == v1alpha1.DesiredOffline {
+			text = string(r.Status.State)
+			current = r.Status.State == "" || r.Status.State == v1alpha1.ResourceOffline
+		}
 		if !asDesired || !current {
 			pending = append(pending, r.Name+" is "+text)
 		} else if path := typespec.DiskOf(&r.Spec).MountPath; path != "" && !a.host.isMounted(path) {

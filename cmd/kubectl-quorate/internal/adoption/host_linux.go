@@ -15,9 +15,11 @@ import (
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/resourcetype/probing"
 )
 
 type linux struct{}
@@ -27,6 +29,14 @@ func thisHost() host { return linux{} }
 func (linux) systemctl(ctx context.Context, args ...string) error {
 	_, err := proc.Output(ctx, proc.Command{Path: "systemctl", Args: args})
 	return err
+}
+
+func (linux) probe(ctx context.Context, p *v1alpha1.Probe) error {
+	return probing.Run(ctx, p, probing.Host, func(ctx context.Context, e *v1alpha1.ExecProbe) error {
+		command := proc.Command{Path: e.Command[0], Args: e.Command[1:], Env: []string{probing.Path}, CleanEnv: true}
+		_, err := proc.Output(ctx, command)
+		return err
+	})
 }
 
 func (linux) inspect(path string) (*directory, error) {

@@ -17,11 +17,12 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // annotation holds the record on the group until the adoption is complete.
-const annotation = "quorate.io/adoption"
+const annotation = overview.AdoptionAnnotation
 
 // phase is how far an adoption has come.
 type phase string
@@ -52,7 +53,9 @@ type record struct {
 type Adoption struct {
 	record
 	Session
-	group model.GroupKey
+	// Health has the probe that the service gets once it has passed it. It may be nil.
+	Health *v1alpha1.Health
+	group  model.GroupKey
 	// uid is the group's. It marks the original among the kept data.
 	uid  string
 	host host
@@ -69,6 +72,7 @@ type host interface {
 	// setAside renames a directory into the kept data, if it exists.
 	setAside(path, owner, key string) error
 	isSetAside(path, key string) (bool, error)
+	probe(ctx context.Context, p *v1alpha1.Probe) error
 	isMounted(path string) bool
 	systemctl(ctx context.Context, args ...string) error
 }
@@ -179,7 +183,8 @@ func Resume(o *snapshot.Objects, g *v1alpha1.ResourceGroup, command string) (*Ad
 	case a.host == nil || a.Node != localNode(o) || os.Geteuid() != 0:
 		return nil, fmt.Errorf("the creation of %s is unfinished: repeat the command as root on %s", a.group, a.Node)
 	case a.Phase != checking && a.Command != command:
-		return nil, fmt.Errorf("the creation of %s is unfinished (%s): repeat the command with the same values",
+		return nil, fmt.Errorf("the creation of %s is unfinished (%s): repeat the command with the same values; "+
+			"only the --health flags may change",
 			a.group, strings.ToLower(string(a.Phase)))
 	}
 	return a, nil

@@ -99,6 +99,9 @@ func (a *Adoption) finish(ctx context.Context, from phase) (err error) {
 	if err == nil {
 		err = a.enter(ctx, starting, a.start)
 	}
+	if err != nil && ctx.Err() != nil {
+		return errors.New("interrupted; no data is lost: repeat the command to finish")
+	}
 	if err != nil {
 		return fmt.Errorf("%w\nNo data is lost. Remove the cause and repeat the command, or see %s",
 			err, manual.URL+"how-to/packages.md#if-the-command-fails")
@@ -177,6 +180,9 @@ func (a *Adoption) start(ctx context.Context) error {
 		return err
 	}
 	a.removeStaging()
+	if err := a.addProbe(ctx); err != nil {
+		return err
+	}
 	a.say("%s is Online.", a.group)
 	return a.editGroup(ctx, func(g *v1alpha1.ResourceGroup) {
 		delete(g.Annotations, annotation)

@@ -65,6 +65,13 @@ func (d *draft) addService() {
 	}
 }
 
+// ServiceHealth returns the probe that the form asks for, and the errors in those fields.
+func (f *Form) ServiceHealth() (*v1alpha1.Health, []Problem) {
+	d := &draft{Form: f}
+	health := d.serviceHealth()
+	return health, d.Errors
+}
+
 func (d *draft) serviceHealth() *v1alpha1.Health {
 	probe := d.probe()
 	if line := d.get("health-command"); line != "" {

@@ -53,6 +53,9 @@ func (s *runner) restart(c *cobra.Command, target string) error {
 	var start *operation.Plan
 	startErr := s.run(c, func(o *snapshot.Objects) (_ *operation.Plan, err error) {
 		start, err = s.setState(o, target, v1alpha1.DesiredOnline)
+		if g, isGroup := stop.Subjects()[0].(*v1alpha1.ResourceGroup); isGroup && err == nil && g.Status.Owner != "" {
+			start.StartOn(g.Status.Owner, s.Now())
+		}
 		return start, err
 	})
 	if startErr != nil && (start == nil || !start.Changed) {

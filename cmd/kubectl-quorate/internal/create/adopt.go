@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -34,11 +35,12 @@ func (o *options) planAdoption(c *cobra.Command, objects *snapshot.Objects, plan
 	return nil
 }
 
-// digest identifies the values of the command, apart from the namespace, which may be a default.
+// digest identifies the values of the command, apart from the probe and the namespace, which may be a default.
 func (o *options) digest() string {
 	sum := sha256.New()
 	for field := range o.wizard.Fields() {
-		if values := o.values[field.Name]; len(values) > 0 && field.Name != blueprint.NamespaceField {
+		mayChange := field.Name == blueprint.NamespaceField || strings.HasPrefix(field.Name, "health-")
+		if values := o.values[field.Name]; len(values) > 0 && !mayChange {
 			_, _ = fmt.Fprintf(sum, "%s=%q", field.Name, values)
 		}
 	}
@@ -73,9 +75,15 @@ func (o *options) resumeAdoption(c *cobra.Command, objects *snapshot.Objects, g 
 		return cli.BadInput(err)
 	}
 	// Others may edit the group, so its record alone must not choose what root stops and copies.
-	unit, directory := o.fill(objects).Service()
+	form := o.fill(objects)
+	unit, directory := form.Service()
 	if !unfinished.Concerns(unit, directory) {
 		return cli.BadInput(fmt.Errorf("the unfinished creation of %s is for another unit or directory", g.Name))
+	}
+	var problems []blueprint.Problem
+	unfinished.Health, problems = form.ServiceHealth()
+	if err := inputErrors(form, &blueprint.Result{Errors: problems}); err != nil {
+		return cli.BadInput(err)
 	}
 	api, err := o.Client()
 	if err != nil {

@@ -74,6 +74,13 @@ func SetGroupState(g *v1alpha1.ResourceGroup, desired v1alpha1.DesiredState) *Pl
 	return r
 }
 
+// StartOn makes a plan that brings a group online ask for a node. The group starts elsewhere if that is not eligible.
+func (r *Plan) StartOn(node string, now time.Time) {
+	if g, isGroup := r.after.(*v1alpha1.ResourceGroup); isGroup {
+		r.after = Move(g, node, now).after
+	}
+}
+
 // groupRequest asks for something of a group. How far it has come is told as it is for requests that are made on a host.
 func groupRequest(verb replica.Verb, g, edited *v1alpha1.ResourceGroup) *Plan {
 	key := snapshot.Key(g)
