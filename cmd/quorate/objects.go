@@ -90,5 +90,6 @@ func kubectlArguments(ctx context.Context, verb string, args []string, ownCluste
 		subject := []string{verb, found[0].Kind + ".quorate.io", args[0], "--namespace=" + found[0].Namespace}
 		return slices.Concat(subject, args[1:]), nil
 	}
-	return nil, fmt.Errorf("several objects are named %[2]s: add the kind, as in `quorate %[1]s group %[2]s`", verb, args[0])
+	return nil, fmt.Errorf("several objects are named %[2]s: add the kind, as in `quorate %[1]s group %[2]s`",
+		verb, args[0])
 }

@@ -145,7 +145,8 @@ func loseAPIHost(p hostPair) {
 	p.b.Run(wantsPage+"; grep adopted /etc/nginx/conf.d/own.conf", "second")
 	p.Log(p.b.Run(`quorate status >/tmp/status || test $? = 1; cat /tmp/status
 		grep -q APIDown /tmp/status; grep -Eq '^node-a +Down' /tmp/status`))
-	p.b.Run("quorate tree web | grep web-disk; quorate events | grep node-a; quorate quorum; quorate logs web | grep nginx")
+	p.b.Run("quorate tree web | grep web-disk; quorate events | grep node-a")
+	p.b.Run("quorate quorum; quorate logs web | grep nginx")
 	p.b.Run("systemd-run --unit console -p StandardOutput=file:/tmp/url quorate ui")
 	const page = `curl -fsSL -m 5 -c /tmp/jar "$(grep -o 'http://127.0.0.1.*' /tmp/url)" >/tmp/page; `
 	p.b.Eventually(page + "grep 'the state that node-b knows' /tmp/page")

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/typespec"
@@ -25,6 +26,16 @@ import (
 type linux struct{}
 
 func thisHost() host { return linux{} }
+
+func (linux) lock(ctx context.Context) (unlock func(), err error) {
+	once, cancel := context.WithTimeout(ctx, 0)
+	defer cancel()
+	unlock, err = durable.Lock(once, "/run/quorate-adoption.lock")
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = errors.New("another command is taking over a service of this host: wait until it has finished")
+	}
+	return unlock, err
+}
 
 func (linux) systemctl(ctx context.Context, args ...string) error {
 	_, err := proc.Output(ctx, proc.Command{Path: "systemctl", Args: args})

@@ -63,6 +63,8 @@ type Adoption struct {
 
 // host is this machine.
 type host interface {
+	// lock admits one adoption at a time.
+	lock(ctx context.Context) (unlock func(), err error)
 	// inspect describes a directory, and refuses one that cannot be moved. It returns nil if there is none.
 	inspect(path string) (*directory, error)
 	// checkDisk refuses a mounted disk that has files, or too little room.

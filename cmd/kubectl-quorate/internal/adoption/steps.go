@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
-	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/manual"
 )
 
@@ -22,20 +21,10 @@ func (a *Adoption) removeStaging() {
 	}
 }
 
-func lock(ctx context.Context) (unlock func(), err error) {
-	once, cancel := context.WithTimeout(ctx, 0)
-	defer cancel()
-	unlock, err = durable.Lock(once, "/run/quorate-adoption.lock")
-	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("another command is taking over a service of this host: wait until it has finished")
-	}
-	return unlock, err
-}
-
 // Run creates the plan's objects, and returns when the service runs in its group.
 func (a *Adoption) Run(ctx context.Context, s Session, plan *operation.Plan) error {
 	a.Session = s
-	unlock, err := lock(ctx)
+	unlock, err := a.host.lock(ctx)
 	if err != nil {
 		return err
 	}
@@ -58,7 +47,7 @@ func (a *Adoption) Run(ctx context.Context, s Session, plan *operation.Plan) err
 // Continue completes an interrupted adoption. One that had changed nothing is removed instead, and is not done.
 func (a *Adoption) Continue(ctx context.Context, s Session) (done bool, err error) {
 	a.Session = s
-	unlock, err := lock(ctx)
+	unlock, err := a.host.lock(ctx)
 	if err != nil {
 		return false, err
 	}

@@ -18,14 +18,18 @@ func TestImportIntoExistingCluster(t *testing.T) {
 	}
 	for _, c := range []struct{ input, args, want, unwanted string }{
 		{edge, hosts, "clusterName: demo|network: lan|- node-b\n", "kind: Cluster|kind: Node|kind: Quorum|Todo"},
-		{strings.ReplaceAll(edge, "10.77.2.", "10.9.9."), hosts, "kind: Cluster|10.9.9.0/24|name: hb|name: lan", "kind: Node"},
+		{
+			strings.ReplaceAll(edge, "10.77.2.", "10.9.9."), hosts,
+			"kind: Cluster|10.9.9.0/24|name: hb|name: lan", "kind: Node",
+		},
 		{strings.ReplaceAll(edge, "edge", "shop"), hosts, "already has group demo/shop", "kind:"},
 		{strings.ReplaceAll(edge, ".180", ".101"), hosts, "Todo|10.77.2.101", "kind: Cluster"},
 		{edge, "keepalived lb1=-" + demo, "lb1 is not a node of cluster demo", "kind:"},
 		{edge, "keepalived lb1=- --address lb1=10.77.2.13/24" + demo, "- node-c\n", "- lb1"},
 		{
 			strings.NewReplacer("alpha", "node-a", "beta", "node-b", "gamma", "node-c").Replace(string(cib)),
-			"pacemaker -" + strings.Replace(demo, "-n demo", "-n web", 1), "clusterName: demo|name: imported", "kind: Quorum|heartbeat key|placeholder|error:",
+			"pacemaker -" + strings.Replace(demo, "-n demo", "-n web", 1),
+			"clusterName: demo|name: imported", "kind: Quorum|heartbeat key|placeholder|error:",
 		},
 	} {
 		out := runImport(t, c.input, strings.Fields(c.args)...)
