@@ -148,7 +148,7 @@ var cases = map[string]struct{ first, second, want, mention string }{
 		want: plain + " eth1:Restart f:Restart p:Restart",
 	},
 	"a weighted file":               {first: lines("track_file f {;file /run/f;}") + vrrp("V", 80, priorities+"track_file { f }"), want: offline},
-	"notify":                        {first: vrrp("V", 80, priorities+"notify /bin/n"), want: plain + " on-start on-stop", mention: "- INSTANCE\n    - V\n    - BACKUP\n    - \"110\""},
+	"notify":                        {first: vrrp("V", 80, priorities+"notify /bin/n"), want: plain + " on-start on-stop", mention: notifyArguments},
 	"notify_fault":                  {first: vrrp("V", 80, priorities+"notify_fault /bin/n"), want: offline},
 	"notify_fault as notify_backup": {first: vrrp("V", 80, priorities+"notify_backup /bin/n;notify_fault /bin/n"), want: plain + " on-stop"},
 	"balancing among the hosts": {
@@ -159,6 +159,14 @@ var cases = map[string]struct{ first, second, want, mention string }{
 	"forwarding to another server":  {first: balancing("10.20.0.99 80", ""), want: offline, mention: "does not forward"},
 	"forwarding to another port":    {first: balancing("10.20.0.12 8080", ""), want: offline},
 }
+
+const notifyArguments = `value: INSTANCE
+    - name: WORD3
+      value: V
+    - name: WORD4
+      value: BACKUP
+    - name: WORD5
+      value: "110"`
 
 func TestConversion(t *testing.T) {
 	for name, tc := range cases {

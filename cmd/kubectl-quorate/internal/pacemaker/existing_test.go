@@ -27,7 +27,7 @@ func TestImportIntoExistingCluster(t *testing.T) {
 		{edge, "keepalived lb1=-" + demo, "lb1 is not a node of cluster demo", "kind:"},
 		{edge, "keepalived lb1=- --address lb1=10.77.2.13/24" + demo, "- node-c\n", "- lb1"},
 		{
-			strings.NewReplacer("alpha", "node-a", "beta", "node-b", "gamma", "node-c").Replace(string(cib)),
+			strings.NewReplacer("web1", "node-a", "web2", "node-b", "web3", "node-c").Replace(string(cib)),
 			"pacemaker -" + strings.Replace(demo, "-n demo", "-n web", 1),
 			"clusterName: demo|name: imported", "kind: Quorum|heartbeat key|placeholder|error:",
 		},

@@ -33,7 +33,7 @@ func NewCluster(first *v1alpha1.Node, networks []v1alpha1.ClusterNetwork) []clie
 			Namespaces:           []string{metav1.NamespaceDefault},
 			Types:                []string{"*"},
 			Devices:              []string{"/dev/disk/by-id/*", "/dev/disk/by-partlabel/*", "/dev/*", "/dev/*/*", "/dev/*/*/*"},
-			MountRoots:           []string{"/srv/quorate", "/srv", "/var/lib", "/var/spool", "/var/www", "/mnt", "/opt"},
+			MountRoots:           []string{"/srv/quorate"},
 			CheckpointRoots:      []string{"/etc"},
 			MountOptions:         []string{"dirsync", "noatime", "noexec", "ro", "sync"},
 			RequiredMountOptions: []string{"nosuid", "nodev"},
