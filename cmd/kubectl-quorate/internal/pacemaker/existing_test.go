@@ -1,7 +1,6 @@
 package pacemaker
 
 import (
-	"os"
 	"strings"
 	"testing"
 )
@@ -12,10 +11,10 @@ func TestImportIntoExistingCluster(t *testing.T) {
 		hosts = "keepalived node-a=- node-b.example.org=-" + demo
 	)
 	edge := "vrrp_instance edge {\ninterface eth0\nvirtual_router_id 5\nvirtual_ipaddress { 10.77.2.180/24 }\n}\n"
-	cib, err := os.ReadFile("../../../../pkg/importer/pacemaker/testdata/cib/web.xml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	const cib = `<cib><configuration><nodes><node id="1" uname="node-a"/><node id="2" uname="node-b"/></nodes>
+		<resources><primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="a">
+		<nvpair id="b" name="ip" value="10.77.2.180"/><nvpair id="c" name="cidr_netmask" value="24"/>
+		</instance_attributes></primitive></resources></configuration></cib>`
 	for _, c := range []struct{ input, args, want, unwanted string }{
 		{edge, hosts, "clusterName: demo|network: lan|- node-b\n", "kind: Cluster|kind: Node|kind: Quorum|Todo"},
 		{
@@ -27,9 +26,8 @@ func TestImportIntoExistingCluster(t *testing.T) {
 		{edge, "keepalived lb1=-" + demo, "lb1 is not a node of cluster demo", "kind:"},
 		{edge, "keepalived lb1=- --address lb1=10.77.2.13/24" + demo, "- node-c\n", "- lb1"},
 		{
-			strings.NewReplacer("web1", "node-a", "web2", "node-b", "web3", "node-c").Replace(string(cib)),
-			"pacemaker -" + strings.Replace(demo, "-n demo", "-n web", 1),
-			"clusterName: demo|name: imported", "kind: Quorum|heartbeat key|placeholder|error:",
+			cib, "pacemaker -" + strings.Replace(demo, "-n demo", "-n web", 1),
+			"clusterName: demo|name: imported|network: lan", "kind: Quorum|heartbeat key|placeholder|error:",
 		},
 	} {
 		out := runImport(t, c.input, strings.Fields(c.args)...)
