@@ -81,6 +81,10 @@ func (s statusSource) GenerationBegun() bool {
 	return s.a.groups.HasBegun(s.a.member.Snapshot().Self.Generation)
 }
 
+func (s statusSource) RollCallEnded(ctx context.Context, w *apicache.Reader) bool {
+	return s.a.groups.RollCallEnded(ctx, w)
+}
+
 func (s statusSource) BalancerStatus(uid string) (*v1alpha1.BalancerStatus, bool) {
 	return s.a.balancers.Status(uid)
 }

@@ -52,6 +52,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 	a.publisher = publish.New(publish.Config{
 		Log: a.log.WithName("publisher"), NodeName: node, Boot: a.boot, API: &a.api, Writer: &a.client, Source: statusSource{a},
 		Throttle: publish.NewThrottle(cluster, a.member.Snapshot), Metrics: a.metrics, Checkpoint: a.checkpointStatus,
+		RollCallEnded: statusSource{a}.RollCallEnded,
 	})
 	a.links = peerlink.New(peerlink.Config{
 		Log: a.log.WithName("mesh"), Snapshot: a.member.Snapshot, Source: a.gate.Current, Problems: a.problems,

@@ -21,7 +21,10 @@ func (a *agent) wire() {
 	ctx := context.Background()
 	a.problems = agentsim.NewProblems(a.nodeChanged)
 	a.publisher = agentsim.NewPublisher(
-		agentsim.PublisherConfig{Log: log, NodeName: n.name, Boot: a.boot, API: &a.api, Writer: &a.api, Source: statusSource{a}}, n.c.wall,
+		agentsim.PublisherConfig{
+			Log: log, NodeName: n.name, Boot: a.boot, API: &a.api, Writer: &a.api, Source: statusSource{a},
+			RollCallEnded: statusSource{a}.RollCallEnded,
+		}, n.c.wall,
 		newQueue(a, cmp.Compare[string], func(string) error { return a.publisher.StepNode(ctx) }),
 		newQueue(a, func(x, y kube.Key) int { return cmp.Compare(x.Name, y.Name) }, func(key kube.Key) error { return a.publisher.StepResource(ctx, key) }),
 	)
@@ -146,6 +149,10 @@ func (s statusSource) EpochFloor(uid string) model.Epoch {
 }
 
 func (s statusSource) BalancerStatus(string) (*v1alpha1.BalancerStatus, bool) { return nil, true }
+
+func (s statusSource) RollCallEnded(ctx context.Context, w *agentsim.Reader) bool {
+	return s.a.reconciler.RollCallEnded(ctx, w)
+}
 
 func (s statusSource) Journal() *v1alpha1.AgentJournal { return s.a.gate.Current().Status }
 

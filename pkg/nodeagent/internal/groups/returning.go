@@ -89,3 +89,18 @@ func (rec *Reconciler) rollCallComplete(w *apicache.Reader, cluster *v1alpha1.Cl
 		return n.Spec.ClusterName == cluster.Name && !answered && mayRun
 	})
 }
+
+// RollCallEnded reports whether the roll call that the API server shows now is complete. A cached token could be that
+// of a roll call from before a restore. Any goroutine may call it.
+func (rec *Reconciler) RollCallEnded(ctx context.Context, w *apicache.Reader) bool {
+	settings := rec.cfg.Membership.Snapshot().Settings
+	if settings == nil {
+		return false
+	}
+	cluster, err := w.FreshCluster(ctx, settings.Cluster)
+	if err != nil || cluster == nil {
+		return false
+	}
+	hasRollCall := cluster.Status.FunctionalLevel >= version.Level3 && cluster.Status.RollCall != ""
+	return !hasRollCall || rec.rollCallComplete(w, cluster)
+}

@@ -25,6 +25,9 @@ type Config struct {
 	Source Source
 	// Checkpoint returns the status of a resource's checkpoints, or nil to keep the published one. It is optional.
 	Checkpoint func(uid string) *v1alpha1.CheckpointStatus
+	// RollCallEnded reports whether every node that may hold a resource has answered the current roll call.
+	// It is optional.
+	RollCallEnded func(context.Context, *apicache.Reader) bool
 	// Throttle and Metrics are optional.
 	Throttle *Throttle
 	Metrics  *Metrics

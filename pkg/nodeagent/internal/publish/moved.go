@@ -46,7 +46,7 @@ const releaseRetry = 500 * time.Millisecond
 func (p *Publisher) release(
 	ctx context.Context, w *apicache.Reader, r *v1alpha1.Resource, gone *v1alpha1.ResourceStatus,
 ) error {
-	if !mayRelease(ctx, w, r, gone.Epoch) {
+	if !p.mayRelease(ctx, w, r, gone.Epoch) {
 		p.resources.AddAfter(kube.KeyOf(r), releaseRetry)
 		return nil
 	}
@@ -58,11 +58,16 @@ func (p *Publisher) release(
 //
 // A restore can bring back a change of group after the resource has gone to a third group. The restored assignment is
 // then outdated. Policy replaces it only after the roll call, which the holder answers only once the status names it.
-// So the order of the two reads matters.
-func mayRelease(ctx context.Context, w *apicache.Reader, r *v1alpha1.Resource, epoch int64) bool {
+// With autonomy, the hosts can replace it earlier, so the end of the roll call is checked too. The order of the reads
+// matters.
+func (p *Publisher) mayRelease(ctx context.Context, w *apicache.Reader, r *v1alpha1.Resource, epoch int64) bool {
 	old, err := w.FreshGroup(ctx, kube.Key{Namespace: r.Namespace, Name: r.Status.GroupName})
 	outdated := old != nil && int64(snapshot.Assignment(old.Status.Assignment).Epoch) < epoch
-	return err == nil && !outdated && w.ConfirmHolder(ctx, r) == nil
+	if err != nil || outdated {
+		return false
+	}
+	answered := p.cfg.RollCallEnded == nil || p.cfg.RollCallEnded(ctx, w)
+	return answered && w.ConfirmHolder(ctx, r) == nil
 }
 
 // without is the report of the resource's old group, if it runs here and nothing of the resource is here; else nil.
