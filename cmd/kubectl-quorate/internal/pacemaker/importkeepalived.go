@@ -63,8 +63,9 @@ func (o *importOptions) importKeepalived(c *cobra.Command, args []string, ids ma
 		return err
 	}
 	files := &localFiles{stdin: c.InOrStdin()}
+	known := withKnownAddresses(addresses, existing)
 	for i, h := range hosts {
-		hosts[i].Addresses = addressesOf(h.Name, withKnownAddresses(addresses, existing))
+		hosts[i].Addresses = addressesOf(h.Name, known)
 		content, err := files.Read(h.File, conf.MaxBytes)
 		if err != nil {
 			return fmt.Errorf("reading the configuration of host %s: %w", h.Name, err)
