@@ -48,8 +48,8 @@ type AgentInterface struct {
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	MTU int32 `json:"mtu,omitempty"`
-	// reach reports whether the host can reach any other node or gateway on the network. Set only for networks that serve
-	// clients.
+	// reach is Isolated if the host reaches no node or gateway on the network, or if the gateways answer only other
+	// nodes. Set only for networks that serve clients.
 	// +optional
 	Reach NetworkReach `json:"reach,omitempty"`
 	// reachSince is when reach last changed, by the host's clock.
@@ -65,7 +65,7 @@ type NetworkReach string
 const (
 	// NetworkReached hears another node or a gateway.
 	NetworkReached NetworkReach = "Reached"
-	// NetworkIsolated has heard nobody for a while, or has no carrier.
+	// NetworkIsolated has no carrier, hears nobody, or is not answered by a gateway that answers another node.
 	NetworkIsolated NetworkReach = "Isolated"
 	// NetworkReachUnknown was not looked at for long enough, or there is nobody whom it could hear.
 	NetworkReachUnknown NetworkReach = "Unknown"

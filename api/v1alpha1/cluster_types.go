@@ -169,7 +169,7 @@ type ClusterNetwork struct {
 	// role selects the traffic that the network carries.
 	// +required
 	Role NetworkRole `json:"role"`
-	// gateways are the network's routers. A host that can reach none of them and no other node is isolated from the network
+	// gateways are the network's routers. Virtual IPs leave a host that none of them answers, if they answer another host
 	// (docs/concepts/networks.md). If empty, each host uses the gateways of its own routes.
 	// +optional
 	// +listType=set

@@ -3,6 +3,7 @@ package v1alpha1
 // IPAddress is a virtual IP. The agent checks it for duplicates, adds it, announces it, and guards it with a lease in the
 // kernel.
 // +kubebuilder:validation:XValidation:rule="!has(self.sourceRoutes) || !has(self.sourceRoutes.gateway) || !isIP(self.sourceRoutes.gateway) || !isCIDR(self.address) || cidr(self.address).masked().containsIP(ip(self.sourceRoutes.gateway)) || (cidr(self.address).ip().family() == 6 && ip(self.sourceRoutes.gateway).isLinkLocalUnicast())",message="sourceRoutes.gateway must be in the address's own network",fieldPath=".sourceRoutes"
+// +kubebuilder:validation:XValidation:rule="!has(self.sourceRoutes) || !has(self.sourceRoutes.outgoingTo) || !self.address.contains(':')",message="sourceRoutes.outgoingTo needs an IPv4 address",fieldPath=".sourceRoutes"
 type IPAddress struct {
 	// network is the name of the cluster's network that the address is on.
 	// +required
@@ -15,8 +16,14 @@ type IPAddress struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && cidr(self).ip().isGlobalUnicast()",message="address must be a unicast IPv4 or IPv6 address with its prefix length, such as 192.168.7.50/24"
 	Address string `json:"address"`
-	// whenIsolated selects what happens when the host's link is up but the host can reach neither another node nor a gateway on
-	// the network, while another eligible node can (docs/concepts/networks.md); built-in default Fail.
+	// interface gets the address, and must have this name on every possible owner. It needs no address of the host.
+	// Defaults to the interface that has the host's address on the network.
+	// +optional
+	// +kubebuilder:validation:MaxLength=15
+	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9_][A-Za-z0-9_.-]*$`
+	Interface string `json:"interface,omitempty"`
+	// whenIsolated selects what happens when the host's link is up but the host is cut off from the network or its
+	// gateways, while another eligible node is not (docs/concepts/networks.md); built-in default Fail.
 	// +optional
 	WhenIsolated IsolationPolicy `json:"whenIsolated,omitempty"`
 	// sourceRoutes routes traffic from the address through a gateway on the address's own network, regardless of the host's
@@ -43,6 +50,12 @@ type SourceRoutes struct {
 	// +kubebuilder:validation:MaxLength=45
 	// +kubebuilder:validation:XValidation:rule="isIP(self)",message="gateway must be an address such as 192.168.7.1"
 	Gateway string `json:"gateway,omitempty"`
+	// outgoingTo makes the address the source of the owner's connections to an IPv4 network, such as 0.0.0.0/0. More
+	// specific routes of the host take precedence. Connections that root or the kernel opens keep the host's address.
+	// +optional
+	// +kubebuilder:validation:MaxLength=18
+	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && cidr(self).ip().family() == 4",message="outgoingTo must be an IPv4 network such as 0.0.0.0/0 or 198.51.100.0/24"
+	OutgoingTo string `json:"outgoingTo,omitempty"`
 }
 
 // ConnectionTracking selects what happens to the kernel's conntrack entries.

@@ -1,5 +1,12 @@
 package problem
 
+// The problems of client networks.
+const (
+	GatewayUnreachable = "GatewayUnreachable"
+	AddressConflict    = "AddressConflict"
+	MissingInterface   = "MissingInterface"
+)
+
 // Host has the problems that agents report in status.agent.problems.
 var Host = newTable(append([]Definition{{
 	Severity: Warning, Placement: NoEffect,
@@ -45,6 +52,21 @@ var Host = newTable(append([]Definition{{
 	Code: "PoorLink", Placement: NoEffect, Check: OwnCheck, Urgency: Transient, Risk: riskLink,
 	Meaning: "Heartbeats from a peer are lost or delayed.",
 	Advice:  "check the network's cables, switches and load",
+}, {
+	Code: GatewayUnreachable, Placement: NoEffect,
+	Meaning: "No gateway of a client network answers the host.",
+	Risk:    "clients behind the gateways cannot reach this host",
+	Advice:  "check the router and the host's switch port, or correct the network's gateways in the Cluster",
+}, {
+	Code: AddressConflict, Placement: NoEffect,
+	Meaning: "Another machine claims a virtual IP that this host serves.",
+	Risk:    "clients may reach the wrong machine",
+	Advice:  "remove the address from the machine that the message names",
+}, {
+	Code: MissingInterface, Placement: CannotRun,
+	Meaning: "The interface that a virtual IP names does not exist.",
+	Risk:    "the group cannot fail over to this host",
+	Advice:  "create the interface, or correct spec.ipAddress.interface",
 }, {
 	Code: "NetworkNotRepaired", Placement: NoEffect,
 	Meaning: "[Another program](../how-to/firewalls.md) changed Quorate's network configuration, and the agent " +

@@ -14,5 +14,8 @@ var ipAddress = Type{
 		d.Network = s.IPAddress.Network
 		d.VirtualIP, d.AddressField = s.IPAddress.Address, "spec.ipAddress.address"
 		d.gate(version.Level2, "spec.ipAddress.tickleACKs", s.IPAddress.TickleACKs)
+		d.gate(version.Level4, "spec.ipAddress.interface", s.IPAddress.Interface != "")
+		routes := s.IPAddress.SourceRoutes
+		d.gate(version.Level4, "spec.ipAddress.sourceRoutes.outgoingTo", routes != nil && routes.OutgoingTo != "")
 	},
 }

@@ -41,6 +41,15 @@ func (s *scope) networkRestriction(r *v1alpha1.Resource, e *v1alpha1.AllowedReso
 	if len(e.AddressRanges) == 0 {
 		return "", ""
 	}
+	const confined = "has addressRanges, and so does not allow a resource to choose the hosts' interfaces or reroute " +
+		"their traffic: remove this field, or use a namespace without addressRanges"
+	switch a := r.Spec.IPAddress; {
+	case a == nil:
+	case a.Interface != "":
+		return "spec.ipAddress.interface", confined
+	case a.SourceRoutes != nil && a.SourceRoutes.OutgoingTo != "":
+		return "spec.ipAddress.sourceRoutes.outgoingTo", confined
+	}
 	if used := s.occupiedRange(r); used.IsValid() && !slices.ContainsFunc(e.AddressRanges, func(cidr string) bool {
 		allowed, err := netip.ParsePrefix(cidr)
 		return err == nil && allowed.Bits() <= used.Bits() && allowed.Contains(used.Addr())

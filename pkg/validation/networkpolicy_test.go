@@ -74,3 +74,20 @@ func TestSeparateMonitorOfAnAddress(t *testing.T) {
 		t.Errorf("findings %v", Check(o).All())
 	}
 }
+
+func TestConfinedAddressLeavesTheHostsAlone(t *testing.T) {
+	for _, edit := range []func(*v1alpha1.IPAddress){
+		func(a *v1alpha1.IPAddress) { a.Interface = "storage0" },
+		func(a *v1alpha1.IPAddress) { a.SourceRoutes = &v1alpha1.SourceRoutes{OutgoingTo: "0.0.0.0/0"} },
+	} {
+		for _, ranges := range [][]string{nil, {"10.77.2.0/24"}} {
+			o := good()
+			o.Cluster.Spec.AllowedResourceTypes[0].AddressRanges = ranges
+			i := slices.IndexFunc(o.Resources, func(r *v1alpha1.Resource) bool { return r.Spec.IPAddress != nil })
+			edit(o.Resources[i].Spec.IPAddress)
+			if findingsMention(o, "reroute") != (ranges != nil) {
+				t.Errorf("with addressRanges %v: %v", ranges, Check(o).All())
+			}
+		}
+	}
+}

@@ -2145,6 +2145,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: connectionTracking
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ConnectionTracking
+    - name: interface
+      type:
+        scalar: string
     - name: network
       type:
         scalar: string
@@ -3943,6 +3946,9 @@ var schemaYAML = typed.YAMLObject(`types:
   map:
     fields:
     - name: gateway
+      type:
+        scalar: string
+    - name: outgoingTo
       type:
         scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.Stop

@@ -20,8 +20,8 @@ type AgentInterfaceApplyConfiguration struct {
 	State *apiv1alpha1.LinkState `json:"state,omitempty"`
 	// mtu is the interface's maximum packet size in bytes; 0 while no interface has the node's address.
 	MTU *int32 `json:"mtu,omitempty"`
-	// reach reports whether the host can reach any other node or gateway on the network. Set only for networks that serve
-	// clients.
+	// reach is Isolated if the host reaches no node or gateway on the network, or if the gateways answer only other
+	// nodes. Set only for networks that serve clients.
 	Reach *apiv1alpha1.NetworkReach `json:"reach,omitempty"`
 	// reachSince is when reach last changed, by the host's clock.
 	ReachSince *v1.Time `json:"reachSince,omitempty"`

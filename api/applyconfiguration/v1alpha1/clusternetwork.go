@@ -17,7 +17,7 @@ type ClusterNetworkApplyConfiguration struct {
 	CIDRs []string `json:"cidrs,omitempty"`
 	// role selects the traffic that the network carries.
 	Role *apiv1alpha1.NetworkRole `json:"role,omitempty"`
-	// gateways are the network's routers. A host that can reach none of them and no other node is isolated from the network
+	// gateways are the network's routers. Virtual IPs leave a host that none of them answers, if they answer another host
 	// (docs/concepts/networks.md). If empty, each host uses the gateways of its own routes.
 	Gateways []string `json:"gateways,omitempty"`
 }

@@ -16,8 +16,11 @@ type IPAddressApplyConfiguration struct {
 	Network *string `json:"network,omitempty"`
 	// address with its prefix length, IPv4 or IPv6, such as 192.168.7.50/24.
 	Address *string `json:"address,omitempty"`
-	// whenIsolated selects what happens when the host's link is up but the host can reach neither another node nor a gateway on
-	// the network, while another eligible node can (docs/concepts/networks.md); built-in default Fail.
+	// interface gets the address, and must have this name on every possible owner. It needs no address of the host.
+	// Defaults to the interface that has the host's address on the network.
+	Interface *string `json:"interface,omitempty"`
+	// whenIsolated selects what happens when the host's link is up but the host is cut off from the network or its
+	// gateways, while another eligible node is not (docs/concepts/networks.md); built-in default Fail.
 	WhenIsolated *apiv1alpha1.IsolationPolicy `json:"whenIsolated,omitempty"`
 	// sourceRoutes routes traffic from the address through a gateway on the address's own network, regardless of the host's
 	// default route, so that replies leave the way requests arrived. The routes and the routing rule are added and removed with
@@ -50,6 +53,14 @@ func (b *IPAddressApplyConfiguration) WithNetwork(value string) *IPAddressApplyC
 // If called multiple times, the Address field is set to the value of the last call.
 func (b *IPAddressApplyConfiguration) WithAddress(value string) *IPAddressApplyConfiguration {
 	b.Address = &value
+	return b
+}
+
+// WithInterface sets the Interface field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Interface field is set to the value of the last call.
+func (b *IPAddressApplyConfiguration) WithInterface(value string) *IPAddressApplyConfiguration {
+	b.Interface = &value
 	return b
 }
 

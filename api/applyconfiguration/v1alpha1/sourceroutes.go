@@ -10,6 +10,9 @@ type SourceRoutesApplyConfiguration struct {
 	// gateway is the next hop. Defaults to the first gateway of the address's family that the Cluster lists for the network, or
 	// else to the gateway of the host's own routes on the network's interface.
 	Gateway *string `json:"gateway,omitempty"`
+	// outgoingTo makes the address the source of the owner's connections to an IPv4 network, such as 0.0.0.0/0. More
+	// specific routes of the host take precedence. Connections that root or the kernel opens keep the host's address.
+	OutgoingTo *string `json:"outgoingTo,omitempty"`
 }
 
 // SourceRoutesApplyConfiguration constructs a declarative configuration of the SourceRoutes type for use with
@@ -23,5 +26,13 @@ func SourceRoutes() *SourceRoutesApplyConfiguration {
 // If called multiple times, the Gateway field is set to the value of the last call.
 func (b *SourceRoutesApplyConfiguration) WithGateway(value string) *SourceRoutesApplyConfiguration {
 	b.Gateway = &value
+	return b
+}
+
+// WithOutgoingTo sets the OutgoingTo field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the OutgoingTo field is set to the value of the last call.
+func (b *SourceRoutesApplyConfiguration) WithOutgoingTo(value string) *SourceRoutesApplyConfiguration {
+	b.OutgoingTo = &value
 	return b
 }

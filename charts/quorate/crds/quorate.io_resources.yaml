@@ -1910,6 +1910,13 @@ spec:
                     - Keep
                     - Clear
                     type: string
+                  interface:
+                    description: |-
+                      interface gets the address, and must have this name on every possible owner. It needs no address of the host.
+                      Defaults to the interface that has the host's address on the network.
+                    maxLength: 15
+                    pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]*$
+                    type: string
                   network:
                     description: network is the name of the cluster's network that
                       the address is on.
@@ -1932,6 +1939,16 @@ spec:
                         x-kubernetes-validations:
                         - message: gateway must be an address such as 192.168.7.1
                           rule: isIP(self)
+                      outgoingTo:
+                        description: |-
+                          outgoingTo makes the address the source of the owner's connections to an IPv4 network, such as 0.0.0.0/0. More
+                          specific routes of the host take precedence. Connections that root or the kernel opens keep the host's address.
+                        maxLength: 18
+                        type: string
+                        x-kubernetes-validations:
+                        - message: outgoingTo must be an IPv4 network such as 0.0.0.0/0
+                            or 198.51.100.0/24
+                          rule: isCIDR(self) && cidr(self).ip().family() == 4
                     type: object
                   tickleACKs:
                     description: |-
@@ -1940,8 +1957,8 @@ spec:
                     type: boolean
                   whenIsolated:
                     description: |-
-                      whenIsolated selects what happens when the host's link is up but the host can reach neither another node nor a gateway on
-                      the network, while another eligible node can (docs/concepts/networks.md); built-in default Fail.
+                      whenIsolated selects what happens when the host's link is up but the host is cut off from the network or its
+                      gateways, while another eligible node is not (docs/concepts/networks.md); built-in default Fail.
                     enum:
                     - Fail
                     - Ignore
@@ -1957,6 +1974,10 @@ spec:
                     || !isIP(self.sourceRoutes.gateway) || !isCIDR(self.address) ||
                     cidr(self.address).masked().containsIP(ip(self.sourceRoutes.gateway))
                     || (cidr(self.address).ip().family() == 6 && ip(self.sourceRoutes.gateway).isLinkLocalUnicast())'
+                - fieldPath: .sourceRoutes
+                  message: sourceRoutes.outgoingTo needs an IPv4 address
+                  rule: '!has(self.sourceRoutes) || !has(self.sourceRoutes.outgoingTo)
+                    || !self.address.contains('':'')'
               isAliveInterval:
                 description: isAliveInterval between thorough checks; built-in default
                   60s.

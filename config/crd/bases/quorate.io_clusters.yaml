@@ -701,7 +701,7 @@ spec:
                       x-kubernetes-list-type: set
                     gateways:
                       description: |-
-                        gateways are the network's routers. A host that can reach none of them and no other node is isolated from the network
+                        gateways are the network's routers. Virtual IPs leave a host that none of them answers, if they answer another host
                         (docs/concepts/networks.md). If empty, each host uses the gateways of its own routes.
                       items:
                         maxLength: 45

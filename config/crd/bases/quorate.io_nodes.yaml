@@ -1245,8 +1245,8 @@ spec:
                           type: string
                         reach:
                           description: |-
-                            reach reports whether the host can reach any other node or gateway on the network. Set only for networks that serve
-                            clients.
+                            reach is Isolated if the host reaches no node or gateway on the network, or if the gateways answer only other
+                            nodes. Set only for networks that serve clients.
                           enum:
                           - Reached
                           - Isolated

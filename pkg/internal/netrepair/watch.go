@@ -117,6 +117,20 @@ func WatchRemovals(ctx context.Context, onRemoval func(Removal)) error {
 	})
 }
 
+// WatchAdditions calls onAddition from a goroutine for each new IPv4 address, until ctx ends. The zero address stands
+// for notifications that were lost.
+func WatchAdditions(ctx context.Context, onAddition func(netip.Addr)) error {
+	return subscribe(ctx, unix.NETLINK_ROUTE, unix.RTMGRP_IPV4_IFADDR, nil, func(m *syscall.NetlinkMessage) {
+		switch {
+		case m == nil:
+			onAddition(netip.Addr{})
+		case m.Header.Type == unix.RTM_NEWADDR:
+			ip, _ := netip.AddrFromSlice(attribute(m.Data, unix.SizeofIfAddrmsg, unix.IFA_ADDRESS))
+			onAddition(ip)
+		}
+	})
+}
+
 func attribute(payload []byte, offset int, kind uint16) []byte {
 	d, err := netlink.NewAttributeDecoder(payload[min(offset, len(payload)):])
 	for err == nil && d.Next() {

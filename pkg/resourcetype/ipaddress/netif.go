@@ -23,13 +23,13 @@ const forever = 0xffffffff
 // place is where an address goes.
 type place struct {
 	link netlink.Link
-	// covered says that the interface has another address in whose prefix this one lies.
-	covered bool
+	// subnet is that of the host's own address on the interface, if it contains this address.
+	subnet netip.Prefix
 }
 
-// choose finds the interface on the address's network: one with an address in a prefix that holds the address, else one with any
-// address of the network.
-func (l *look) choose(network string, cidrs []string, want netip.Prefix) (place, error) {
+// choose finds the named interface. Without a name, it finds one with a host address in a prefix that holds the address,
+// else one with any host address of the network.
+func (l *look) choose(network, name string, cidrs []string, want netip.Prefix) (place, error) {
 	prefixes, err := prefixesOf(network, cidrs, want)
 	if err != nil {
 		return place{}, err
@@ -37,6 +37,13 @@ func (l *look) choose(network string, cidrs []string, want netip.Prefix) (place,
 	if len(l.on[want.Addr()]) > 0 {
 		return place{}, resourcetype.Unmet(model.PreconditionAddressInUse,
 			fmt.Errorf("address %s is already on this host, but this resource did not add it: remove it from the host", want.Addr()))
+	}
+	if name != "" {
+		link, err := kernel().LinkByName(name)
+		if err != nil {
+			return place{}, &resourcetype.NetworkLostError{Network: network, Message: noInterface(name, err)}
+		}
+		return l.placeOn(link, want), nil
 	}
 	best, second, covered := 0, 0, false
 	for _, own := range l.nets {
@@ -51,19 +58,34 @@ func (l *look) choose(network string, cidrs []string, want netip.Prefix) (place,
 	index := cmp.Or(best, second)
 	if index == 0 {
 		return place{}, &resourcetype.NetworkLostError{Network: network, Message: fmt.Sprintf(
-			"no interface of this host is on network %s (%s): give one an address there, or check its cable", network, strings.Join(cidrs, ", "))}
+			"no interface of this host is on network %s (%s): give one an address there, or set ipAddress.interface", network, strings.Join(cidrs, ", "))}
 	}
 	link, err := kernel().LinkByIndex(index)
 	if err != nil {
 		return place{}, fmt.Errorf("inspecting interface %d: %w", index, err)
 	}
-	return place{link: link, covered: covered}, nil
+	return l.placeOn(link, want), nil
+}
+
+func noInterface(name string, err error) string {
+	return fmt.Sprintf("interface %q: %v: create it on this host, or correct ipAddress.interface", name, err)
+}
+
+func (l *look) placeOn(link netlink.Link, want netip.Prefix) place {
+	at := place{link: link}
+	for _, own := range l.nets {
+		contains := own.link == link.Attrs().Index && own.prefix.Contains(want.Addr())
+		if contains && own.prefix.Addr() != want.Addr() && at.subnet != want.Masked() {
+			at.subnet = own.prefix.Masked()
+		}
+	}
+	return at
 }
 
 // choose is look.choose by what was seen a moment ago, unless that tells of something wrong or the address has come since.
-func (r *recent) choose(network string, cidrs []string, want netip.Prefix) (place, error) {
+func (r *recent) choose(network, name string, cidrs []string, want netip.Prefix) (place, error) {
 	if l, err := r.within(placesFor); err == nil && !r.isNew(want.Addr()) {
-		if at, err := l.choose(network, cidrs, want); err == nil {
+		if at, err := l.choose(network, name, cidrs, want); err == nil {
 			return at, nil
 		}
 	}
@@ -72,7 +94,7 @@ func (r *recent) choose(network string, cidrs []string, want netip.Prefix) (plac
 	if err != nil {
 		return place{}, err
 	}
-	return l.choose(network, cidrs, want)
+	return l.choose(network, name, cidrs, want)
 }
 
 // prefixesOf reads the network's prefixes, one of which must hold the address. A network that is not known is taken to be the
@@ -173,19 +195,20 @@ func find(ip netip.Addr) ([]netlink.Addr, error) {
 	}), nil
 }
 
-// add puts the address on the interface. If the interface has an address of the same network, this one is added without its
-// network: then the kernel does not tie the life of other addresses to it, and does not choose it for connections of the host.
+// add puts the address on the interface. Within a subnet of the host, it must not become the source of the host's own
+// connections. So it is a secondary IPv4 address, or else it gets no route to its prefix.
 func add(at place, want netip.Prefix) error {
-	ip, bits := want.Addr(), want.Bits()
-	if at.covered {
-		bits = ip.BitLen()
+	ip := want.Addr()
+	a := &netlink.Addr{IPNet: ipNet(want)}
+	secondary := ip.Is4() && at.subnet == want.Masked()
+	if at.subnet.IsValid() && !secondary {
+		a.Flags = unix.IFA_F_NOPREFIXROUTE
 	}
-	a := &netlink.Addr{IPNet: &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(bits, ip.BitLen())}}
 	if ip.Is6() {
 		// The kernel's own duplicate check takes a second or more; ours is done.
-		a.Flags = unix.IFA_F_NODAD
+		a.Flags |= unix.IFA_F_NODAD
 		a.ValidLft, a.PreferedLft = forever, forever
-		if at.covered {
+		if at.subnet.IsValid() {
 			a.PreferedLft = 0
 		}
 	}
@@ -203,7 +226,7 @@ func remove(ip netip.Addr) error {
 		return err
 	}
 	for _, a := range found {
-		link, err := netlink.LinkByIndex(a.LinkIndex)
+		link, err := kernel().LinkByIndex(a.LinkIndex)
 		if err != nil {
 			var gone netlink.LinkNotFoundError
 			if errors.As(err, &gone) {
@@ -219,8 +242,13 @@ func remove(ip netip.Addr) error {
 }
 
 func removeFrom(link netlink.Link, a netlink.Addr) error {
+	if own, _ := prefixOf(&a); own.Addr().Is4() && !own.IsSingleIP() && a.Flags&unix.IFA_F_SECONDARY == 0 {
+		if err := promoteSecondaries(link); err != nil {
+			return err
+		}
+	}
 	a.Label, a.Broadcast = "", nil
-	if err := netlink.AddrDel(link, &a); err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) {
+	if err := kernel().AddrDel(link, &a); err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) {
 		return fmt.Errorf("removing %s from %s: %w", a.IP, link.Attrs().Name, err)
 	}
 	return nil
@@ -240,11 +268,11 @@ func carrier(network string, link netlink.Link) error {
 
 // Interface names this host's interface on the network that the address is for. Without a carrier the error is a *resourcetype.NetworkLostError.
 func Interface(network string, cidrs []string, want netip.Prefix) (string, error) {
-	l, err := lookAround()
+	l, err := lookAround(nil)
 	if err != nil {
 		return "", err
 	}
-	at, err := l.choose(network, cidrs, want)
+	at, err := l.choose(network, "", cidrs, want)
 	if err != nil {
 		return "", err
 	}

@@ -20,6 +20,9 @@ const (
 
 // recent is the last look.
 type recent struct {
+	// virtual reports whether an address belongs to a resource. It may be nil.
+	virtual func(netip.Addr) bool
+
 	mu   sync.Mutex
 	look *look
 	// added are the addresses that this process has brought since then.
@@ -55,7 +58,7 @@ func (r *recent) within(age time.Duration) (*look, error) {
 		return r.look, nil
 	}
 	var err error
-	r.look, err = lookAround()
+	r.look, err = lookAround(r.virtual)
 	clear(r.added)
 	return r.look, err
 }
@@ -83,7 +86,7 @@ func (r *recent) forget() {
 	r.look = nil
 }
 
-func lookAround() (*look, error) {
+func lookAround(virtual func(netip.Addr) bool) (*look, error) {
 	l := &look{at: time.Now(), up: map[int]string{}}
 	links, err := netlink.LinkList()
 	if err != nil {
@@ -106,7 +109,7 @@ func lookAround() (*look, error) {
 		}
 		l.on[own.Addr()] = append(l.on[own.Addr()], addrs[i].LinkIndex)
 		// Another address of the cluster says nothing: it goes away.
-		if !own.IsSingleIP() {
+		if !own.IsSingleIP() && (virtual == nil || !virtual(own.Addr())) {
 			l.nets = append(l.nets, located{own, addrs[i].LinkIndex})
 		}
 	}

@@ -29,9 +29,8 @@ type held struct {
 	mu       sync.Mutex
 	released bool
 	record   record
-	// covered is place.covered of when the address was added. Restoring it with its prefix while the host's own address is away would make
-	// it the primary address, whose removal takes the host's along.
-	covered bool
+	// subnet is place.subnet of when the address was added.
+	subnet  netip.Prefix
 	gateway netip.Addr
 	// restored is when the address was restored; zero once the host's own address has been seen since.
 	restored time.Time
@@ -84,7 +83,9 @@ func (t *Type) resume(inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	h.covered = !slices.ContainsFunc(l.nets, func(n located) bool { return n.prefix.Addr() == ip })
+	if link, err := kernel().LinkByName(h.record.Interface); err == nil {
+		h.subnet = l.placeOn(link, h.record.Address).subnet
+	}
 	if h.record.Table != 0 {
 		routes, _ := sourceRoutes(&h.record) // without them, restore finds the gateway as Online does
 		for _, route := range routes {
@@ -100,9 +101,11 @@ func (t *Type) resume(inst *resourcetype.Instance) error {
 		if err := t.guard.Add(ip); err != nil {
 			return err
 		}
+		t.recent.forget()
 		t.onRepair("the address guard of " + ip.String())
 	}
 	t.hold(inst, h)
+	t.realignSoon()
 	return nil
 }
 
@@ -142,11 +145,11 @@ func intact(r *record) error {
 	if r.Table == 0 {
 		return nil
 	}
-	return sourceRouted(r)
+	return errors.Join(sourceRouted(r), outgoingRouted(r))
 }
 
 func (t *Type) restore(ctx context.Context, inst *resourcetype.Instance, h *held, link netlink.Link) error {
-	at, want := place{link: link, covered: h.covered}, h.record.Address
+	at, want := place{link: link, subnet: h.subnet}, h.record.Address
 	what := fmt.Sprintf("address %s of %s on %s", want.Addr(), inst.Resource, h.record.Interface)
 	if IsLocal(want.Addr()) {
 		what = "the source routes of " + what
@@ -166,6 +169,9 @@ func (t *Type) restore(ctx context.Context, inst *resourcetype.Instance, h *held
 	if err := (&extras{table: h.record.Table, gateway: h.gateway}).prepare(at, want); err != nil {
 		return err
 	}
+	if err := routeOutgoing(&h.record); err != nil {
+		return err
+	}
 	t.onRepair(what)
 	return nil
 }
@@ -173,6 +179,11 @@ func (t *Type) restore(ctx context.Context, inst *resourcetype.Instance, h *held
 // addAgain adds an address until the kernel serves it; a network manager may remove it several times in a row.
 func (t *Type) addAgain(ctx context.Context, inst *resourcetype.Instance, at place, want netip.Prefix) error {
 	ip := want.Addr()
+	if ip.Is4() && at.subnet.IsValid() {
+		// The host's own address may be away too, and must be the primary one when it returns.
+		want = netip.PrefixFrom(ip, ip.BitLen())
+		defer t.realignSoon()
+	}
 	for deadline := time.Now().Add(addTimeout); !IsLocal(ip); time.Sleep(time.Millisecond) {
 		if !t.leased(ip) || ctx.Err() != nil || time.Now().After(deadline) {
 			return errors.New("the kernel has not activated the address")
@@ -191,7 +202,7 @@ func (t *Type) addAgain(ctx context.Context, inst *resourcetype.Instance, at pla
 
 // subnetCheckDue reports whether checkSubnet has something to decide.
 func (h *held) subnetCheckDue() bool {
-	return h.covered && !h.restored.IsZero() && time.Since(h.restored) >= subnetTimeout
+	return h.subnet.IsValid() && !h.restored.IsZero() && time.Since(h.restored) >= subnetTimeout
 }
 
 // due is subnetCheckDue for a caller that must not wait for a repair.

@@ -28,7 +28,7 @@ func TestRepairInPlace(t *testing.T) {
 			r := &typ.heldBy(inst).record
 			ip := r.Address.Addr()
 			for _, command := range []string{
-				fmt.Sprintf("address del %s/%d dev q0", ip, ip.BitLen()), "rule del priority 20000",
+				"address del " + tc.address + " dev q0", "rule del priority 20000",
 				fmt.Sprint("route del default table ", r.Table), fmt.Sprint("route del ", r.Address.Masked(), " table ", r.Table),
 				"address flush dev q0 scope global; sleep 0.1; ip address add " + tc.own + " dev q0",
 			} {

@@ -27,9 +27,10 @@ const (
 // extras are what an address may have beside itself.
 type extras struct {
 	// table and gateway are those of its source routes; 0 for none.
-	table   int
-	gateway netip.Addr
-	clear   bool
+	table      int
+	gateway    netip.Addr
+	clear      bool
+	outgoingTo netip.Prefix
 }
 
 // extrasOf reads the spec and finds the gateway, and a table that nothing else uses.
@@ -49,6 +50,11 @@ func extrasOf(inst *resourcetype.Instance, at place, want netip.Prefix) (extras,
 		named = inst.Networks[s.IPAddress.Network].Gateways
 	}
 	var err error
+	if to := s.IPAddress.SourceRoutes.OutgoingTo; to != "" {
+		if x.outgoingTo, err = netip.ParsePrefix(to); err != nil {
+			return extras{}, fmt.Errorf("sourceRoutes.outgoingTo: %w", err)
+		}
+	}
 	if x.gateway, err = gatewayOf(named, at, want); err != nil {
 		return extras{}, fmt.Errorf("source routes of %s: network %s: %w", want.Addr(), s.IPAddress.Network, err)
 	}
@@ -102,9 +108,11 @@ func familyOf(ip netip.Addr) int {
 	return netlink.FAMILY_V6
 }
 
-func host(ip netip.Addr) *net.IPNet {
-	return &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(ip.BitLen(), ip.BitLen())}
+func ipNet(p netip.Prefix) *net.IPNet {
+	return &net.IPNet{IP: p.Addr().AsSlice(), Mask: net.CIDRMask(p.Bits(), p.Addr().BitLen())}
 }
+
+func host(ip netip.Addr) *net.IPNet { return ipNet(netip.PrefixFrom(ip, ip.BitLen())) }
 
 func sentFrom(r *netlink.Rule, ip netip.Addr) bool {
 	return r.Src != nil && r.Src.IP.Equal(ip.AsSlice()) && r.Src.String() == host(ip).String()
@@ -121,7 +129,7 @@ func (x *extras) prepare(at place, want netip.Prefix) error {
 		return nil
 	}
 	ip, index, network := want.Addr(), at.link.Attrs().Index, want.Masked()
-	local := &net.IPNet{IP: network.Addr().AsSlice(), Mask: net.CIDRMask(network.Bits(), ip.BitLen())}
+	local := ipNet(network)
 	anywhere := &net.IPNet{IP: make(net.IP, ip.BitLen()/8), Mask: net.CIDRMask(0, ip.BitLen())}
 	for _, r := range []netlink.Route{
 		{Family: familyOf(ip), Table: x.table, LinkIndex: index, Dst: local, Scope: netlink.SCOPE_LINK},

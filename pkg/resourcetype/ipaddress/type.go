@@ -13,6 +13,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/internal/tickle"
@@ -35,7 +36,10 @@ type Type struct {
 	ears   ears
 	closed tickle.Closed
 
-	onRepair func(what string)
+	onRepair    func(what string)
+	onConflicts func([]ConflictError)
+	// misaligned asks for a call of realign.
+	misaligned chan struct{}
 	// tickler is nil in processes that only stop addresses.
 	tickler *tickle.Tickler
 
@@ -50,10 +54,13 @@ type Type struct {
 
 // New returns the type with a guard for its addresses.
 func New(guard addressguard.Guard) *Type {
-	return &Type{
+	t := &Type{
 		guard: guard, timing: DefaultTiming(), announcers: map[string]context.CancelFunc{}, held: map[string]*held{}, onRepair: func(string) {},
-		stays: map[netip.Addr]stay{},
+		stays: map[netip.Addr]stay{}, onConflicts: func([]ConflictError) {}, misaligned: make(chan struct{}, 1),
 	}
+	t.recent.virtual = t.guarded
+	t.hub.onSubscribe = t.maintain
+	return t
 }
 
 var (
@@ -71,6 +78,8 @@ type record struct {
 	Interface string       `json:"interface"`
 	// Table is that of its source routes; 0 when it has none.
 	Table int `json:"table,omitempty"`
+	// OutgoingTo is the network for which it is the source address, if any.
+	OutgoingTo netip.Prefix `json:"outgoingTo,omitzero"`
 }
 
 func params(spec json.RawMessage) (network string, address netip.Prefix, err error) {
@@ -89,6 +98,15 @@ func params(spec json.RawMessage) (network string, address netip.Prefix, err err
 		return "", netip.Prefix{}, fmt.Errorf("ipAddress.address %s is not a unicast address", address)
 	}
 	return s.IPAddress.Network, address, nil
+}
+
+// interfaceName returns ipAddress.interface. params reports a spec that cannot be read.
+func interfaceName(spec json.RawMessage) string {
+	var s v1alpha1.ResourceSpec
+	if json.Unmarshal(spec, &s) != nil || s.IPAddress == nil {
+		return ""
+	}
+	return s.IPAddress.Interface
 }
 
 // Guarded implements resourcetype.Guarded.
@@ -113,7 +131,7 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 		return err
 	}
 	ip := want.Addr()
-	at, err := t.recent.choose(network, inst.Networks[network].CIDRs, want)
+	at, err := t.recent.choose(network, interfaceName(inst.Spec), inst.Networks[network].CIDRs, want)
 	if err != nil {
 		return err
 	}
@@ -124,16 +142,19 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	r := record{Address: want, Interface: at.link.Attrs().Name, Table: more.table}
+	r := record{Address: want, Interface: at.link.Attrs().Name, Table: more.table, OutgoingTo: more.outgoingTo}
 	if err := inst.Save(r); err != nil {
 		return err
 	}
 	if err := inst.MayStart(); err != nil {
 		return fmt.Errorf("adding %s: %w", ip, err)
 	}
-	h := &held{record: r, covered: at.covered, gateway: more.gateway}
+	h := &held{record: r, subnet: at.subnet, gateway: more.gateway}
 	if err = more.prepare(at, want); err == nil {
 		err = t.bringUp(ctx, inst, at, h)
+	}
+	if err == nil {
+		err = routeOutgoing(&r)
 	}
 	if err != nil {
 		return errors.Join(err, t.Terminate(context.WithoutCancel(ctx), inst))
@@ -182,9 +203,6 @@ func (t *Type) bringUp(ctx context.Context, inst *resourcetype.Instance, at plac
 		return err
 	}
 	t.recent.note(ip)
-	if !at.covered {
-		t.recent.forget() // from now on the interface is on this network
-	}
 	if err := t.waitUntilServed(ctx, ip); err != nil {
 		return err
 	}
@@ -274,7 +292,8 @@ func (t *Type) Terminate(_ context.Context, inst *resourcetype.Instance) error {
 	if err != nil || !found || !r.Address.IsValid() {
 		return err
 	}
-	if err := remove(r.Address.Addr()); err != nil {
+	// The address must go even if its rules cannot.
+	if err := errors.Join(unrouteOutgoing(&r), remove(r.Address.Addr())); err != nil {
 		return err
 	}
 	t.recent.forget()
@@ -355,6 +374,11 @@ func (t *Type) Check(_ context.Context, spec json.RawMessage) []resourcetype.Pro
 	}
 	if _, _, err := params(spec); err != nil {
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonInvalidSpec, Message: err.Error()}}
+	}
+	if name := interfaceName(spec); name != "" {
+		if _, err := kernel().LinkByName(name); errors.As(err, new(netlink.LinkNotFoundError)) {
+			return []resourcetype.Problem{{Reason: problem.MissingInterface, Message: noInterface(name, err)}}
+		}
 	}
 	return nil
 }

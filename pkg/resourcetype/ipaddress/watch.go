@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/internal/netrepair"
@@ -34,6 +35,8 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 		return nil, err
 	}
 	w := &watcher{ip: r.Address.Addr(), table: r.Table, held: t.heldBy(inst), failed: make(chan error, 1)}
+	w.mayAnnounce = func() bool { return t.mayAnnounce(inst, w.ip) == nil }
+	w.outgoing = r.OutgoingTo.IsValid()
 	w.silent = func() bool { return !t.leased(w.ip) && inst.MayStart() == nil }
 	w.look = func() error {
 		_, index, err := t.keep(ctx, inst)
@@ -67,6 +70,9 @@ type watcher struct {
 	// table holds its source routes; 0 if it has none.
 	table int
 	held  *held
+	// outgoing is set if the address also has a rule for the main table.
+	outgoing    bool
+	mayAnnounce func() bool
 	// link is the index of its interface; 0 is any, until the first look has found it.
 	link atomic.Int64
 	// news counts what has happened since the last look that found nothing wrong; lost says that the lease is gone.
@@ -106,6 +112,9 @@ func (w *watcher) finish(err error) { w.ended.Do(func() { w.end(err) }) }
 
 // hub gives the kernel's news of addresses and links to all watchers, from one subscription, which lives as long as there are any.
 type hub struct {
+	// onSubscribe starts work that lasts as long as the subscription.
+	onSubscribe func(context.Context) error
+
 	mu       sync.Mutex
 	watchers map[*watcher]struct{}
 	stop     chan struct{}
@@ -145,9 +154,13 @@ func (h *hub) subscribe(stop chan struct{}) (chan netlink.LinkUpdate, error) {
 	links := make(chan netlink.LinkUpdate, 256)
 	err := netrepair.WatchRemovals(ctx, func(r netrepair.Removal) {
 		h.wake(func(w *watcher) bool {
-			return r == netrepair.Removal{} || r.Address.Addr() == w.ip || w.table != 0 && r.Table == w.table
+			itsTable := w.table != 0 && r.Table == w.table || w.outgoing && r.Table == unix.RT_TABLE_MAIN
+			return r == netrepair.Removal{} || r.Address.Addr() == w.ip || itsTable
 		})
 	})
+	if err == nil {
+		err = h.onSubscribe(ctx)
+	}
 	if err == nil {
 		err = netlink.LinkSubscribe(links, stop)
 	}
@@ -184,10 +197,7 @@ func (h *hub) run(stop chan struct{}, links chan netlink.LinkUpdate) {
 
 // askGuard asks for all addresses at once: a timer for each would wake the agent as often a second as it has addresses.
 func (h *hub) askGuard() {
-	h.mu.Lock()
-	all := slices.Collect(maps.Keys(h.watchers))
-	h.mu.Unlock()
-	for _, w := range all {
+	for _, w := range h.all() {
 		if w.held.due() {
 			w.wake()
 		}
@@ -197,6 +207,23 @@ func (h *hub) askGuard() {
 			w.wake()
 		}
 	}
+}
+
+func (h *hub) all() []*watcher {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Collect(maps.Keys(h.watchers))
+}
+
+// maintain keeps the prefixes of the watched addresses right and defends them, until ctx ends.
+func (t *Type) maintain(ctx context.Context) error {
+	go t.keepAligned(ctx)
+	go t.defend(ctx)
+	return netrepair.WatchAdditions(ctx, func(ip netip.Addr) {
+		if !t.guarded(ip) {
+			t.realignSoon()
+		}
+	})
 }
 
 func (h *hub) wake(which func(*watcher) bool) {

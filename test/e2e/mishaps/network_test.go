@@ -7,7 +7,7 @@ import (
 )
 
 func virtualIPDeleted(s *scene) {
-	s.Host(s.owner).Run("ip addr del " + virtualIP + "/32 dev lan0")
+	s.Host(s.owner).Run("ip addr del " + virtualIP + "/24 dev lan0")
 }
 
 // hostAddressesLost rolls out a client network configuration without addresses, and then takes it back.

@@ -37,7 +37,7 @@ var mishaps = []struct {
 	{"flush chain", "nft flush chain inet quorate in", true},
 	{"flush gate", "nft flush set inet quorate gate", false},
 	{"agent restart", "systemctl restart quorate-agent", true},
-	{"address removed", "ip address del 10.77.2.101/32 dev lan0", false},
+	{"address removed", "ip address del 10.77.2.101/24 dev lan0", false},
 	{"networkd restart", "systemctl restart systemd-networkd", false},
 	{"all addresses removed", "ip address flush dev lan0 scope global; sleep 0.5; networkctl reconfigure lan0", false},
 	{"firewalld", "firewall-offline-cmd --set-default-zone=trusted; systemctl start firewalld; firewall-cmd --reload; systemctl stop firewalld", false},

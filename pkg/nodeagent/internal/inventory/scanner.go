@@ -252,7 +252,8 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 			// The host may use the directory for something else.
 			found.problems = slices.DeleteFunc(found.problems, func(p v1alpha1.AgentProblem) bool {
 				hasFiles := p.Reason == v1alpha1.ProblemMountPointOccupied || p.Reason == typespec.ProblemMountPointNotEmpty
-				return hasFiles && p.Object == typespec.DiskOf(&r.Spec).Device
+				lacksInterface := p.Reason == problem.MissingInterface && p.Object == typespec.ProblemObject(r)
+				return lacksInterface || hasFiles && p.Object == typespec.DiskOf(&r.Spec).Device
 			})
 		}
 	}

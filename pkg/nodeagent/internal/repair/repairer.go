@@ -16,6 +16,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/kube"
@@ -119,6 +120,15 @@ func (r *Repairer) Open(ctx context.Context, pin bool) error {
 	return nil
 }
 
+func (r *Repairer) reportConflicts(conflicts []ipaddress.ConflictError) {
+	var list []v1alpha1.AgentProblem
+	for _, c := range conflicts {
+		p := v1alpha1.AgentProblem{Reason: problem.AddressConflict, Object: c.Address.String(), Message: c.Error()}
+		list = append(list, p)
+	}
+	r.cfg.Problems.Set(problem.AddressConflict, list)
+}
+
 // Attach connects the resource types that repair in place.
 func (r *Repairer) Attach(types *resourcetype.Registry) {
 	for _, name := range types.Names() {
@@ -126,6 +136,7 @@ func (r *Repairer) Attach(types *resourcetype.Registry) {
 		switch t := t.(type) {
 		case *ipaddress.Type:
 			t.OnRepair(r.events.addressRestored)
+			t.OnConflicts(r.reportConflicts)
 		case *networkloadbalancer.Type:
 			if r.balancers = t; r.tables != nil {
 				t.EnableRepair(r.tables, r.events.addressRestored)

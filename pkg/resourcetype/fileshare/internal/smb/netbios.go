@@ -81,8 +81,8 @@ func netBIOSConfig(srv *backend.Server, run *runState) string {
 	})
 }
 
-// withSubnets returns the IPv4 addresses with the prefix lengths of their subnets. A virtual IP in one of the host's subnets is added
-// as /32, from which nmbd cannot derive the broadcast address.
+// withSubnets returns the IPv4 addresses with the prefix lengths of their subnets. A virtual IP in one of the host's subnets may be
+// a /32, from which nmbd cannot derive the broadcast address.
 func withSubnets(addresses []netip.Addr) []string {
 	local, _ := net.InterfaceAddrs() // without them, checkNetBIOS reports that broadcasts are not answered
 	var prefixes []string
