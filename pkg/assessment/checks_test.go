@@ -59,7 +59,7 @@ var cases = map[string]struct {
 	}, []string{"MTU Warning: the MTU of network hb is 1500 on node-a, node-b; 9000 on node-c [Cluster/demo]"}},
 	"alone among clients": {func(o *snapshot.Objects) {
 		agent(o, "node-c").Interfaces[1].Reach = v1alpha1.NetworkIsolated
-	}, []string{"Clients Fail: the host reaches no peer or gateway on network lan [Node/node-c]"}},
+	}, []string{"Clients Fail: the host is cut off from network lan [Node/node-c]"}},
 	"nobody to hear": {func(o *snapshot.Objects) {
 		agent(o, "node-c").Interfaces[1].Reach = v1alpha1.NetworkReachUnknown
 	}, []string{"Clients Unknown: these nodes cannot check client connectivity on network lan [Node/node-c]"}},

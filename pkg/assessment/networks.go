@@ -266,7 +266,7 @@ func clients(s *scene) []Finding {
 			switch {
 			case at < 0:
 			case n.Status.Agent.Interfaces[at].Reach == v1alpha1.NetworkIsolated:
-				found = append(found, fail([]string{nodeRef(n)}, "the host reaches no peer or gateway on network %s: "+
+				found = append(found, fail([]string{nodeRef(n)}, "the host is cut off from network %s or from its gateways: "+
 					"groups with virtual IPs on it move to other nodes; check the host's cable and switch", network.Name))
 			case n.Status.Agent.Interfaces[at].Reach != v1alpha1.NetworkReached:
 				untold = append(untold, nodeRef(n))

@@ -133,9 +133,13 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 	if err := a.startNames(ctx); err != nil {
 		return err
 	}
+	reaches := a.links.Channel(netwatch.ReachChannel, peerlink.ChannelConfig{
+		Needed:    func() bool { return a.reach.NeedsMesh() },
+		OnMessage: func(from model.NodeID, key string, data []byte) { a.reach.Receive(from, key, data) },
+	})
 	a.reach = netwatch.NewReachWatcher(netwatch.ReachConfig{
 		Log: a.log.WithName("reach"), Now: now, Boot: a.boot, Snapshot: a.member.Snapshot, Settings: a.enroller.Settings, API: &a.api,
-		OnChange: a.nodeChanged,
+		Objects: a.objects, Problems: a.problems, Send: reaches.Send, OnChange: a.nodeChanged,
 	})
 	if err := a.initMonitor(now); err != nil {
 		return err

@@ -31,6 +31,7 @@ type hostNetwork struct {
 
 	interfaces map[netip.Addr]net.Interface
 	gateways   map[int][]netip.Addr
+	subnets    map[int][]netlink.Addr
 	// noRoute caches the answers of unrouted, by the host's own address.
 	noRoute map[netip.Addr]bool
 }
@@ -92,7 +93,7 @@ func (h *hostNetwork) look(now time.Time) error {
 		return err
 	}
 	h.interfaces, h.gateways, h.listed = interfaces, map[int][]netip.Addr{}, now
-	h.noRoute = map[netip.Addr]bool{}
+	h.noRoute, h.subnets = map[netip.Addr]bool{}, map[int][]netlink.Addr{}
 	return nil
 }
 
@@ -122,6 +123,16 @@ func (h *hostNetwork) unrouted(own netip.Addr, index int, targets []netip.Addr) 
 		h.noRoute[own] = answer
 	}
 	return answer
+}
+
+// onLink reports whether the target is in a subnet of the interface.
+func (h *hostNetwork) onLink(index int, target netip.Addr) bool {
+	own, known := h.subnets[index]
+	if !known {
+		own, _ = netlink.AddrList(&netlink.Dummy{LinkAttrs: netlink.LinkAttrs{Index: index}}, netlink.FAMILY_ALL)
+		h.subnets[index] = own
+	}
+	return slices.ContainsFunc(own, func(a netlink.Addr) bool { return a.Contains(target.AsSlice()) })
 }
 
 // isDetour reports whether a neighbour in the interface's own subnet is routed to a gateway on another interface. The

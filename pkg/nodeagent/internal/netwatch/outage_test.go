@@ -37,6 +37,7 @@ func TestIsolationOutlastsTheAPI(t *testing.T) {
 	s.Peers = []membership.PeerStatus{{ID: 2}}
 	w := NewReachWatcher(ReachConfig{
 		Now: func() time.Duration { return time.Hour }, Snapshot: func() *state.Snapshot { return s }, API: api,
+		Objects: api.Reader,
 	})
 	lan := &reach{}
 	w.networks = map[string]*reach{"lan": lan}

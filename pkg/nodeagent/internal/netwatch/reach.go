@@ -2,12 +2,14 @@ package netwatch
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/heartbeat"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -36,6 +38,10 @@ type probeResult struct {
 	heard bool
 	// unrouted says that the host has no route to any of them.
 	unrouted bool
+	// answers are the neighbours that answered a probe. missed are the silent ones whose answer would be worth more.
+	answers, missed []netip.Addr
+	// noGateway says that missed includes the gateways.
+	noGateway bool
 }
 
 // reach is this host's reachability on one network. The zero value means unknown.
@@ -54,6 +60,15 @@ type reach struct {
 	// alone says that another node has been seen to reach the network since this host became isolated.
 	alone bool
 
+	// report is for the peers, as of the time looked. reports are theirs.
+	report  reachMessage
+	looked  time.Duration
+	reports map[model.NodeID]peerReport
+	// ignoredBy is a missed neighbour that answers another node.
+	ignoredBy netip.Addr
+	// gatewayHeard is the last check that missed no gateway.
+	gatewayHeard time.Duration
+
 	shown heartbeat.Hysteresis
 	// silent is when the looks began that found nobody; 0 while somebody is heard.
 	silent time.Duration
@@ -61,6 +76,12 @@ type reach struct {
 
 // look takes one look in, and says whether the state has changed.
 func (r *reach) look(now time.Duration, l probeResult) bool {
+	// Hearing somebody does not count if the host lacks a better answer that another host gets.
+	r.ignoredBy = r.answersOthers(l.missed, now)
+	l.heard = l.heard && !r.ignoredBy.IsValid()
+	if !l.noGateway || r.looked == 0 {
+		r.gatewayHeard = now
+	}
 	r.asked, r.heard, r.unrouted = l.asked, l.carrier && l.heard, l.unrouted
 	next := v1alpha1.NetworkReachUnknown
 	switch {
@@ -80,7 +101,7 @@ func (r *reach) look(now time.Duration, l probeResult) bool {
 	case r.silent == 0:
 		r.silent = now
 		next = r.state
-	case now-r.silent < reachConfirm:
+	case now-r.silent < reachConfirm-reachInterval/10: // ticks are not exact
 		next = r.state
 	default:
 		r.shown.Ill(now)
@@ -93,6 +114,11 @@ func (r *reach) look(now time.Duration, l probeResult) bool {
 	if changed {
 		r.state, r.since = next, now
 		r.alone = false
+	}
+	r.looked = now
+	r.report = reachMessage{Question: len(l.missed) > 0 || next == v1alpha1.NetworkIsolated, AnsweredBy: l.answers}
+	if r.heard { // otherwise it may be about to find itself isolated
+		r.report.Reach = next
 	}
 	return changed
 }
@@ -121,7 +147,9 @@ func isolatedFrom(network string, r *reach, now time.Duration, others []otherRea
 			"this host has no route to network %s, and node %s reaches it; restore the host's routes (ip route)", network, others[i].node)}
 	}
 	why := "its interface has no carrier"
-	if len(r.asked) > 0 && r.silent != 0 {
+	if r.ignoredBy.IsValid() {
+		why = r.ignoredBy.String() + " answers only other nodes"
+	} else if len(r.asked) > 0 && r.silent != 0 {
 		why = "no neighbour answers (" + strings.Join(r.asked, ", ") + ")"
 	}
 	return &resourcetype.NetworkLostError{Network: network, Message: fmt.Sprintf(

@@ -2,11 +2,13 @@ package netwatch
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net"
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -14,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/kube"
@@ -21,21 +24,18 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
-	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 const (
-	// askWait is how long answers to a question on the wire are awaited.
-	askWait = 300 * time.Millisecond
+	// gatewayGrace is how long the gateways may be silent before that is a problem.
+	gatewayGrace = 5 * time.Second
 	// heardSlack is how old the word of the heartbeats may be.
 	heardSlack = 2 * state.SnapshotInterval
 )
 
 // API is the agent's connection to the API server.
 type API interface {
-	// Reader returns the cache, or nil before it was first filled.
-	Reader() *apicache.Reader
 	Reachable() bool
 }
 
@@ -48,36 +48,45 @@ type ReachConfig struct {
 	Snapshot func() *state.Snapshot
 	Settings func() *state.Settings
 	API      API
+	// Objects returns the API cache or the host's copy, or nil.
+	Objects  func() *apicache.Reader
+	Problems *state.Problems
+	// Send queues a message on ReachChannel.
+	Send func(to model.NodeID, network string, data []byte)
 	// OnChange is called when a network's reachability has changed.
 	OnChange func()
 }
 
-// ReachWatcher finds out whether this host reaches any neighbour on each client network. Heartbeats are proof enough. Where none
-// arrive, it probes the gateways and other nodes, and then only the last one that answered for as long as that one does.
+// ReachWatcher finds out whether clients can reach this host on each client network. It probes the gateways, and the
+// other nodes if no gateway answers. A host that misses answers compares its results with those of its peers.
 type ReachWatcher struct {
 	cfg ReachConfig
 
 	mu       sync.Mutex
 	networks map[string]*reach
-	// answered is the last neighbour that answered, by network. It belongs to Run.
-	answered map[string]netip.Addr
+	// probes belong to Run.
+	probes     map[string]*probe
+	hasGateway atomic.Bool
 }
 
 // NewReachWatcher returns a watcher that knows no network yet.
-func NewReachWatcher(cfg ReachConfig) *ReachWatcher { return &ReachWatcher{cfg: cfg} }
+func NewReachWatcher(cfg ReachConfig) *ReachWatcher {
+	return &ReachWatcher{cfg: cfg, probes: map[string]*probe{}}
+}
 
 // Run checks the networks every second, and at once when a link changes, until ctx ends.
 func (w *ReachWatcher) Run(ctx context.Context) {
 	host := newHostNetwork(ctx, w.cfg.Log)
 	ticker := tick.NewTicker(reachInterval)
 	defer ticker.Stop()
-	w.lookAtAll(ctx, host)
+	defer w.keepProbes(nil)
+	w.lookAtAll(host)
 	for host.wait(ctx, ticker.C) {
-		w.lookAtAll(ctx, host)
+		w.lookAtAll(host)
 	}
 }
 
-func (w *ReachWatcher) lookAtAll(ctx context.Context, host *hostNetwork) {
+func (w *ReachWatcher) lookAtAll(host *hostNetwork) {
 	s := w.cfg.Settings()
 	if s == nil {
 		return
@@ -87,6 +96,7 @@ func (w *ReachWatcher) lookAtAll(ctx context.Context, host *hostNetwork) {
 		return
 	}
 	present := map[string]bool{}
+	var problems []v1alpha1.AgentProblem
 	for i := range s.Networks {
 		n := &s.Networks[i]
 		own, peers := addressesOn(s, n.Name)
@@ -94,15 +104,35 @@ func (w *ReachWatcher) lookAtAll(ctx context.Context, host *hostNetwork) {
 			continue
 		}
 		present[n.Name] = true
-		l := w.look(ctx, n, own, peers, host)
-		if ctx.Err() != nil {
-			return // the check was interrupted
+		r := w.take(n.Name, w.look(n, own, peers, host))
+		if r.report.Question {
+			w.askPeers(s, n.Name, r.report)
 		}
-		w.take(n.Name, l)
+		if r.looked-r.gatewayHeard >= gatewayGrace {
+			problems = append(problems, v1alpha1.AgentProblem{
+				Reason: problem.GatewayUnreachable, Object: n.Name,
+				Message: fmt.Sprintf("no gateway of network %s answers this host: %v", n.Name, w.probes[n.Name].gateways),
+			})
+		}
 	}
+	w.cfg.Problems.Set(problem.GatewayUnreachable, problems)
+	w.keepProbes(present)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	maps.DeleteFunc(w.networks, func(name string, _ *reach) bool { return !present[name] })
+}
+
+// keepProbes closes the probes of all other networks.
+func (w *ReachWatcher) keepProbes(networks map[string]bool) {
+	hasGateway := false
+	for name, p := range w.probes {
+		if !networks[name] {
+			p.close()
+			delete(w.probes, name)
+		}
+		hasGateway = hasGateway || len(p.gateways) > 0
+	}
+	w.hasGateway.Store(hasGateway)
 }
 
 // addressesOn are the address of this node on a network, and those of the others.
@@ -120,27 +150,39 @@ func addressesOn(s *state.Settings, network string) (own netip.Addr, peers []net
 	return own, peers
 }
 
-func (w *ReachWatcher) look(ctx context.Context, n *state.NetworkSettings, own netip.Addr, peers []netip.Addr, host *hostNetwork) probeResult {
+func (w *ReachWatcher) look(n *state.NetworkSettings, own netip.Addr, peers []netip.Addr, host *hostNetwork) probeResult {
 	i, found := host.interfaces[own]
 	l := probeResult{noAddress: !found, carrier: found && i.Flags&net.FlagUp != 0 && i.Flags&net.FlagRunning != 0}
 	if !l.carrier {
 		return l
 	}
-	targets := append(gatewaysOn(n, own, func() []netip.Addr { return host.gatewaysOf(i.Index) }), peers...)
+	gateways := gatewaysOn(n, own, func() []netip.Addr { return host.gatewaysOf(i.Index) })
+	// A gateway may be this host, or one of its virtual IPs. It gets no answer from itself, and is no worse off for that.
+	local := func(g netip.Addr) bool { return host.interfaces[g].Index != 0 }
+	if slices.ContainsFunc(gateways, local) {
+		gateways = nil
+	}
+	around := &neighbours{ifi: i, own: own, gateways: gateways, peers: peers}
+	targets := around.next(nil)
 	for _, t := range targets {
 		l.asked = append(l.asked, t.String())
 	}
 	if l.unrouted = len(targets) > 0 && host.unrouted(own, i.Index, targets); l.unrouted {
 		return l // packets still arrive, but the host cannot answer them
 	}
-	if l.heard = w.heartbeats(n); l.heard || len(targets) == 0 {
-		return l
+	if w.probes[n.Name] == nil {
+		w.probes[n.Name] = &probe{}
 	}
-	if last := w.answered[n.Name]; slices.Contains(targets, last) && w.ask(ctx, n.Name, &i, []netip.Addr{last}) {
-		l.heard = true
-		return l
+	p := w.probes[n.Name]
+	answers, err := p.check(around, w.cfg.Now())
+	if err != nil {
+		w.cfg.Log.V(1).Info("Failed to probe the neighbours on a network", "network", n.Name, "reason", err.Error())
 	}
-	l.heard = w.ask(ctx, n.Name, &i, targets)
+	l.answers, l.heard = answers, len(answers) > 0 || w.heartbeats(n)
+	if p.prober != nil {
+		l.missed = around.missed(answers, func(ip netip.Addr) bool { return host.onLink(i.Index, ip) })
+		l.noGateway = overlap(gateways, l.missed)
+	}
 	return l
 }
 
@@ -153,24 +195,6 @@ func (w *ReachWatcher) heartbeats(n *state.NetworkSettings) bool {
 	return slices.ContainsFunc(s.Links, func(l heartbeat.Link) bool {
 		return l.Network == n.Name && l.LastHeard != 0 && w.cfg.Now()-l.LastHeard <= state.SilenceTimeout(s.Settings)+heardSlack
 	})
-}
-
-// ask says whether any of the addresses answers on the wire.
-func (w *ReachWatcher) ask(ctx context.Context, network string, i *net.Interface, targets []netip.Addr) bool {
-	answers, err := ipaddress.WhoHas(ctx, i, targets, askWait)
-	if err != nil {
-		w.cfg.Log.V(1).Info("Failed to probe the neighbours on a network", "network", network, "interface", i.Name, "reason", err.Error())
-	}
-	for _, t := range targets {
-		if len(answers[t]) > 0 {
-			if w.answered == nil {
-				w.answered = map[string]netip.Addr{}
-			}
-			w.answered[network] = t
-			return true
-		}
-	}
-	return false
 }
 
 // gatewaysOn are the routers of the network: those that the Cluster names, else those of this host's routes over its interface there.
@@ -197,24 +221,25 @@ func gatewaysOn(n *state.NetworkSettings, own netip.Addr, routed func() []netip.
 	return all
 }
 
-func (w *ReachWatcher) take(network string, l probeResult) {
+func (w *ReachWatcher) take(network string, l probeResult) reach {
 	w.mu.Lock()
 	if w.networks == nil {
 		w.networks = map[string]*reach{}
 	}
 	r := w.networks[network]
 	if r == nil {
-		r = &reach{}
+		r = &reach{reports: map[model.NodeID]peerReport{}}
 		w.networks[network] = r
 	}
 	changed := r.look(w.cfg.Now(), l) || r.noAddress != l.noAddress
 	r.noAddress = l.noAddress
-	state := r.state
+	result := *r
 	w.mu.Unlock()
 	if changed {
-		w.cfg.Log.Info("The reachability of a network changed", "network", network, "reach", state, "asked", l.asked)
+		w.cfg.Log.Info("The reachability of a network changed", "network", network, "reach", result.state, "asked", l.asked)
 		w.cfg.OnChange()
 	}
+	return result
 }
 
 // Annotate returns a copy of the interfaces with their reachability filled in.
@@ -234,22 +259,20 @@ func (w *ReachWatcher) Annotate(interfaces []v1alpha1.AgentInterface) []v1alpha1
 	return out
 }
 
-// Isolated implements monitor.Options.Isolated. It needs the API server to learn what other nodes reach.
-// That knowledge outlasts the API server, which the first group to leave may take along.
+// Isolated implements monitor.Options.Isolated. It learns what other nodes reach from the mesh, or else from the API
+// server. That knowledge outlasts the API server, which the first group to leave may take along.
 func (w *ReachWatcher) Isolated(network string, group resourcetype.Identity) error {
 	w.mu.Lock()
 	var r *reach
-	if known := w.networks[network]; known != nil {
+	if known := w.networks[network]; known != nil && known.state == v1alpha1.NetworkIsolated {
 		r = new(*known)
+		r.reports = maps.Clone(r.reports)
 	}
 	w.mu.Unlock()
-	if r == nil || r.state != v1alpha1.NetworkIsolated {
+	if r == nil {
 		return nil
 	}
-	if !r.alone && !w.cfg.API.Reachable() {
-		return nil
-	}
-	others, err := w.others(network, group)
+	others, err := w.others(network, r, group)
 	if err != nil {
 		w.cfg.Log.V(1).Info("Failed to read which networks other nodes reach", "network", network, "reason", err.Error())
 		return nil
@@ -264,8 +287,8 @@ func (w *ReachWatcher) Isolated(network string, group resourcetype.Identity) err
 }
 
 // others are the other nodes, by what the cluster says of them and of the group's possible owners.
-func (w *ReachWatcher) others(network string, group resourcetype.Identity) ([]otherReach, error) {
-	s, objects := w.cfg.Snapshot(), w.cfg.API.Reader()
+func (w *ReachWatcher) others(network string, r *reach, group resourcetype.Identity) ([]otherReach, error) {
+	s, objects := w.cfg.Snapshot(), w.cfg.Objects()
 	if objects == nil || s.View == nil || s.Settings == nil {
 		return nil, nil
 	}
@@ -280,13 +303,19 @@ func (w *ReachWatcher) others(network string, group resourcetype.Identity) ([]ot
 	possible := snapshot.PossibleOwners(resources)
 	var list []otherReach
 	for _, n := range nodes {
-		if n.Spec.ClusterName != s.Settings.Cluster || n.Status.ID == int32(s.Self.ID) || n.Status.Agent == nil {
+		if n.Spec.ClusterName != s.Settings.Cluster || n.Status.ID == int32(s.Self.ID) {
 			continue
 		}
 		o := otherReach{node: n.Name, mayTake: state.IsLiveMember(s, model.NodeID(n.Status.ID)) && takes(n)}
 		o.mayTake = o.mayTake && (possible == nil || slices.Contains(possible, n.Name))
-		if i := slices.IndexFunc(n.Status.Agent.Interfaces, func(i v1alpha1.AgentInterface) bool { return i.Network == network }); i >= 0 {
-			o.state = n.Status.Agent.Interfaces[i].Reach
+		if report, recent := r.reportOf(model.NodeID(n.Status.ID), w.cfg.Now()); recent {
+			o.state = report.Reach
+		} else if n.Status.Agent != nil && (r.alone || w.cfg.API.Reachable()) {
+			for _, i := range n.Status.Agent.Interfaces {
+				if i.Network == network {
+					o.state = i.Reach
+				}
+			}
 		}
 		list = append(list, o)
 	}
