@@ -268,6 +268,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.PostgreSQLUserApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Probe"):
 		return &apiv1alpha1.ProbeApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ProcessProbe"):
+		return &apiv1alpha1.ProcessProbeApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ProgramReceiver"):
 		return &apiv1alpha1.ProgramReceiverApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Proof"):

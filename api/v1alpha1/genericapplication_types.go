@@ -74,6 +74,20 @@ type GenericApplication struct {
 	// Exec checks run in the same environment. The resource must depend on a NetworkName, directly or indirectly.
 	// +optional
 	UseNetworkName bool `json:"useNetworkName,omitempty"`
+	// postStart is a command that is launched like an exec check once the process is ready. The resource neither waits
+	// for it nor fails with it. What remains of it is killed when the resource stops.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=1024
+	PostStart []string `json:"postStart,omitempty"`
+	// preStop is a command that runs like an exec check before a graceful stop, for at most stop.timeout. The stop
+	// continues whatever its result. It does not run after a failure or when the host fences itself.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=1024
+	PreStop []string `json:"preStop,omitempty"`
 	// stop configures how the process is stopped.
 	// +optional
 	Stop *Stop `json:"stop,omitempty"`
@@ -165,8 +179,8 @@ type Health struct {
 	FailureThreshold int32 `json:"failureThreshold,omitempty"`
 }
 
-// Probe is one check. Exactly one of exec, http and tcp is set.
-// +kubebuilder:validation:ExactlyOneOf=exec;http;tcp
+// Probe is one check. Exactly one of exec, http, tcp and process is set.
+// +kubebuilder:validation:ExactlyOneOf=exec;http;tcp;process
 type Probe struct {
 	// exec runs a command in the process's environment; exit status 0 is healthy.
 	// +optional
@@ -177,6 +191,9 @@ type Probe struct {
 	// tcp opens a TCP connection; the check passes if it is accepted.
 	// +optional
 	TCP *TCPProbe `json:"tcp,omitempty"`
+	// process counts processes of the host. Only a GenericApplication may use it.
+	// +optional
+	Process *ProcessProbe `json:"process,omitempty"`
 	// timeout of the check; default 5s.
 	// +optional
 	// +kubebuilder:validation:Type=string
@@ -196,6 +213,29 @@ type ExecProbe struct {
 	// +kubebuilder:validation:items:MaxLength=1024
 	Command []string `json:"command"`
 	// invert makes the probe fail if the command exits with status 0, and pass in every other case.
+	// +optional
+	Invert bool `json:"invert,omitempty"`
+}
+
+// ProcessProbe passes if the number of matching processes is within a range.
+type ProcessProbe struct {
+	// pattern is a regular expression (RE2) for a process's name, which Linux cuts to 15 bytes.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=1024
+	Pattern string `json:"pattern"`
+	// fullCommand matches the command line instead, with spaces between its words.
+	// +optional
+	FullCommand bool `json:"fullCommand,omitempty"`
+	// min is the lowest healthy number; default 1.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	Min int32 `json:"min,omitempty"`
+	// max is the highest healthy number; default unlimited.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	Max int32 `json:"max,omitempty"`
+	// invert makes the probe pass only outside that range.
 	// +optional
 	Invert bool `json:"invert,omitempty"`
 }

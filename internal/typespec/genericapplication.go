@@ -25,6 +25,8 @@ var genericApplication = Type{
 		d.Stop = s.GenericApplication.Stop
 		d.Limits = p.Limits
 		d.UsesNetworkName = p.UseNetworkName
+		d.gate(version.Level4, "spec.genericApplication.postStart", len(p.PostStart) > 0)
+		d.gate(version.Level4, "spec.genericApplication.preStop", len(p.PreStop) > 0)
 		d.gate(version.Level2, "spec.genericApplication.limits.openFiles", p.Limits != nil && p.Limits.OpenFiles != nil)
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {

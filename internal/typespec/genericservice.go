@@ -1,6 +1,8 @@
 package typespec
 
 import (
+	"strings"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -13,9 +15,15 @@ var genericService = Type{
 		d.claimPath(Unit, "spec.genericService.unit", s.GenericService.Unit)
 		d.TimedByHost = s.PendingTimeout == nil
 		d.UsesNetworkName = s.GenericService.UseNetworkName
+		d.gate(version.Level4, "spec.genericService.unit (a timer or socket)", IsTriggerUnit(s.GenericService.Unit))
 		d.gate(version.Level2, "spec.genericService.useNetworkName", d.UsesNetworkName)
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
 		return p.Object == s.GenericService.Unit
 	},
+}
+
+// IsTriggerUnit reports whether a systemd unit is a timer or a socket, which starts a service on demand.
+func IsTriggerUnit(name string) bool {
+	return strings.HasSuffix(name, ".timer") || strings.HasSuffix(name, ".socket")
 }

@@ -27,7 +27,7 @@ var tunable = map[string][]string{
 	"loopbackDisk":       {"fsck", "resize", "size", "mountHolders"},
 	"physicalDisk":       {"fsck", "resize", "mountHolders"},
 	"replicatedDisk":     {"fsck", "resize", "mountHolders", "network", "maxSyncMiBPerSecond", "minSyncMiBPerSecond", "verifyAt", "verifyInterval"},
-	"genericApplication": {"stop", "health"},
+	"genericApplication": {"stop", "health", "postStart", "preStop"},
 	"container":          {"stop", "looksAlive", "isAlive", "pullPolicy"},
 	"fileShare":          {"clients", "subdirectories", "dfsRoot", "dfsLinks", "smb", "nfs"},
 	"postgreSQL":         {"version", "network", "clients", "users", "databases", "parameters", "binDirectory", "accessRules", "tls", "minSynchronousStandbys", "restore"},

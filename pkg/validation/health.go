@@ -1,6 +1,8 @@
 package validation
 
 import (
+	"regexp"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -10,6 +12,10 @@ import (
 // healthProbes refuses spec.health on a type without a server, and together with the type's own probes.
 func healthProbes(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
+		if message := invalidProcessProbe(&r.Spec); message != "" {
+			field := cmp.Or(s.describe(r).ProbeField, "spec.health")
+			return certain(aboutResource(r, field, v1alpha1.ReasonInvalid, message)), true
+		}
 		if r.Spec.Health == nil {
 			return Finding{}, false
 		}
@@ -40,4 +46,24 @@ func (s *scope) forbiddenProbe(r *v1alpha1.Resource) (Finding, bool) {
 	why, bad := s.allowed(program)
 	return aboutResource(r, "spec.health", v1alpha1.ResourceReasonNotAllowed,
 		"an exec probe runs as root on the hosts, like a GenericApplication: use a tcp or http probe, or allow that type. "+why.Message), bad
+}
+
+// invalidProcessProbe says what is wrong with a process probe, or returns "". Such a probe reveals the host's command
+// lines, so it is limited to the type that could read them anyway.
+func invalidProcessProbe(spec *v1alpha1.ResourceSpec) string {
+	for _, probe := range spec.Probes() {
+		p := probe.Process
+		if p == nil {
+			continue
+		}
+		switch _, err := regexp.Compile(p.Pattern); {
+		case spec.Type != v1alpha1.TypeGenericApplication:
+			return "only a GenericApplication may have a process probe: use an exec, tcp or http probe"
+		case err != nil:
+			return "process.pattern must be a regular expression: " + err.Error()
+		case p.Max != 0 && p.Max < p.Min:
+			return "process.max is below process.min: raise it or remove it"
+		}
+	}
+	return ""
 }

@@ -1934,6 +1934,18 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: output
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ApplicationOutput
+    - name: postStart
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
+    - name: preStop
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
     - name: stop
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.Stop
@@ -2973,12 +2985,33 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: http
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.HTTPProbe
+    - name: process
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.ProcessProbe
     - name: tcp
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.TCPProbe
     - name: timeout
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+- name: com.github.quorate.quorate.api.v1alpha1.ProcessProbe
+  map:
+    fields:
+    - name: fullCommand
+      type:
+        scalar: boolean
+    - name: invert
+      type:
+        scalar: boolean
+    - name: max
+      type:
+        scalar: numeric
+    - name: min
+      type:
+        scalar: numeric
+    - name: pattern
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ProgramReceiver
   map:
     fields:

@@ -32,6 +32,12 @@ type GenericApplicationApplyConfiguration struct {
 	// useNetworkName sets the process's host name to the network name that it depends on, and gives it a private /tmp and /run.
 	// Exec checks run in the same environment. The resource must depend on a NetworkName, directly or indirectly.
 	UseNetworkName *bool `json:"useNetworkName,omitempty"`
+	// postStart is a command that is launched like an exec check once the process is ready. The resource neither waits
+	// for it nor fails with it. What remains of it is killed when the resource stops.
+	PostStart []string `json:"postStart,omitempty"`
+	// preStop is a command that runs like an exec check before a graceful stop, for at most stop.timeout. The stop
+	// continues whatever its result. It does not run after a failure or when the host fences itself.
+	PreStop []string `json:"preStop,omitempty"`
 	// stop configures how the process is stopped.
 	Stop *StopApplyConfiguration `json:"stop,omitempty"`
 	// health configures the health checks. Without it, the process is healthy while it runs.
@@ -112,6 +118,26 @@ func (b *GenericApplicationApplyConfiguration) WithOutput(value apiv1alpha1.Appl
 // If called multiple times, the UseNetworkName field is set to the value of the last call.
 func (b *GenericApplicationApplyConfiguration) WithUseNetworkName(value bool) *GenericApplicationApplyConfiguration {
 	b.UseNetworkName = &value
+	return b
+}
+
+// WithPostStart adds the given value to the PostStart field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the PostStart field.
+func (b *GenericApplicationApplyConfiguration) WithPostStart(values ...string) *GenericApplicationApplyConfiguration {
+	for i := range values {
+		b.PostStart = append(b.PostStart, values[i])
+	}
+	return b
+}
+
+// WithPreStop adds the given value to the PreStop field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the PreStop field.
+func (b *GenericApplicationApplyConfiguration) WithPreStop(values ...string) *GenericApplicationApplyConfiguration {
+	for i := range values {
+		b.PreStop = append(b.PreStop, values[i])
+	}
 	return b
 }
 

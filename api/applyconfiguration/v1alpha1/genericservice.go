@@ -9,7 +9,8 @@ package v1alpha1
 // Restart= setting, so that only the cluster decides when and where it runs.
 type GenericServiceApplyConfiguration struct {
 	// unit is the name of the systemd service, such as postgresql.service or postgresql@17-main.service. It must be installed on
-	// every possible owner, and disabled so that only the cluster starts it.
+	// every possible owner, and disabled so that only the cluster starts it. It may also be a timer or a socket: the
+	// service that it triggers then runs only on the owner, and stops with the resource.
 	Unit *string `json:"unit,omitempty"`
 	// startParameters are passed to the unit in the variable QUORATE_START_PARAMETERS, which its ExecStart= may use. A change
 	// restarts the resource.

@@ -9,7 +9,7 @@ import (
 // ProbeApplyConfiguration represents a declarative configuration of the Probe type for use
 // with apply.
 //
-// Probe is one check. Exactly one of exec, http and tcp is set.
+// Probe is one check. Exactly one of exec, http, tcp and process is set.
 type ProbeApplyConfiguration struct {
 	// exec runs a command in the process's environment; exit status 0 is healthy.
 	Exec *ExecProbeApplyConfiguration `json:"exec,omitempty"`
@@ -17,6 +17,8 @@ type ProbeApplyConfiguration struct {
 	HTTP *HTTPProbeApplyConfiguration `json:"http,omitempty"`
 	// tcp opens a TCP connection; the check passes if it is accepted.
 	TCP *TCPProbeApplyConfiguration `json:"tcp,omitempty"`
+	// process counts processes of the host. Only a GenericApplication may use it.
+	Process *ProcessProbeApplyConfiguration `json:"process,omitempty"`
 	// timeout of the check; default 5s.
 	Timeout *v1.Duration `json:"timeout,omitempty"`
 }
@@ -48,6 +50,14 @@ func (b *ProbeApplyConfiguration) WithHTTP(value *HTTPProbeApplyConfiguration) *
 // If called multiple times, the TCP field is set to the value of the last call.
 func (b *ProbeApplyConfiguration) WithTCP(value *TCPProbeApplyConfiguration) *ProbeApplyConfiguration {
 	b.TCP = value
+	return b
+}
+
+// WithProcess sets the Process field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Process field is set to the value of the last call.
+func (b *ProbeApplyConfiguration) WithProcess(value *ProcessProbeApplyConfiguration) *ProbeApplyConfiguration {
+	b.Process = value
 	return b
 }
 

@@ -334,6 +334,39 @@ spec:
                         required:
                         - port
                         type: object
+                      process:
+                        description: process counts processes of the host. Only a
+                          GenericApplication may use it.
+                        properties:
+                          fullCommand:
+                            description: fullCommand matches the command line instead,
+                              with spaces between its words.
+                            type: boolean
+                          invert:
+                            description: invert makes the probe pass only outside
+                              that range.
+                            type: boolean
+                          max:
+                            description: max is the highest healthy number; default
+                              unlimited.
+                            format: int32
+                            minimum: 1
+                            type: integer
+                          min:
+                            description: min is the lowest healthy number; default
+                              1.
+                            format: int32
+                            minimum: 1
+                            type: integer
+                          pattern:
+                            description: pattern is a regular expression (RE2) for
+                              a process's name, which Linux cuts to 15 bytes.
+                            maxLength: 1024
+                            minLength: 1
+                            type: string
+                        required:
+                        - pattern
+                        type: object
                       tcp:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
@@ -366,9 +399,9 @@ spec:
                           rule: duration(self) > duration('0s')
                     type: object
                     x-kubernetes-validations:
-                    - message: exactly one of the fields in [exec http tcp] must be
-                        set
-                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
+                    - message: exactly one of the fields in [exec http tcp process]
+                        must be set
+                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)+(has(self.process)?1:0)
                         == 1
                   limits:
                     description: limits restrict the container's use of host resources.
@@ -470,6 +503,39 @@ spec:
                         required:
                         - port
                         type: object
+                      process:
+                        description: process counts processes of the host. Only a
+                          GenericApplication may use it.
+                        properties:
+                          fullCommand:
+                            description: fullCommand matches the command line instead,
+                              with spaces between its words.
+                            type: boolean
+                          invert:
+                            description: invert makes the probe pass only outside
+                              that range.
+                            type: boolean
+                          max:
+                            description: max is the highest healthy number; default
+                              unlimited.
+                            format: int32
+                            minimum: 1
+                            type: integer
+                          min:
+                            description: min is the lowest healthy number; default
+                              1.
+                            format: int32
+                            minimum: 1
+                            type: integer
+                          pattern:
+                            description: pattern is a regular expression (RE2) for
+                              a process's name, which Linux cuts to 15 bytes.
+                            maxLength: 1024
+                            minLength: 1
+                            type: string
+                        required:
+                        - pattern
+                        type: object
                       tcp:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
@@ -502,9 +568,9 @@ spec:
                           rule: duration(self) > duration('0s')
                     type: object
                     x-kubernetes-validations:
-                    - message: exactly one of the fields in [exec http tcp] must be
-                        set
-                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
+                    - message: exactly one of the fields in [exec http tcp process]
+                        must be set
+                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)+(has(self.process)?1:0)
                         == 1
                   mounts:
                     description: mounts are the directories to mount in the container,
@@ -1422,6 +1488,39 @@ spec:
                             required:
                             - port
                             type: object
+                          process:
+                            description: process counts processes of the host. Only
+                              a GenericApplication may use it.
+                            properties:
+                              fullCommand:
+                                description: fullCommand matches the command line
+                                  instead, with spaces between its words.
+                                type: boolean
+                              invert:
+                                description: invert makes the probe pass only outside
+                                  that range.
+                                type: boolean
+                              max:
+                                description: max is the highest healthy number; default
+                                  unlimited.
+                                format: int32
+                                minimum: 1
+                                type: integer
+                              min:
+                                description: min is the lowest healthy number; default
+                                  1.
+                                format: int32
+                                minimum: 1
+                                type: integer
+                              pattern:
+                                description: pattern is a regular expression (RE2)
+                                  for a process's name, which Linux cuts to 15 bytes.
+                                maxLength: 1024
+                                minLength: 1
+                                type: string
+                            required:
+                            - pattern
+                            type: object
                           tcp:
                             description: tcp opens a TCP connection; the check passes
                               if it is accepted.
@@ -1454,9 +1553,9 @@ spec:
                               rule: duration(self) > duration('0s')
                         type: object
                         x-kubernetes-validations:
-                        - message: exactly one of the fields in [exec http tcp] must
-                            be set
-                          rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
+                        - message: exactly one of the fields in [exec http tcp process]
+                            must be set
+                          rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)+(has(self.process)?1:0)
                             == 1
                       looksAlive:
                         description: looksAlive is the quick health check. It runs
@@ -1512,6 +1611,39 @@ spec:
                             required:
                             - port
                             type: object
+                          process:
+                            description: process counts processes of the host. Only
+                              a GenericApplication may use it.
+                            properties:
+                              fullCommand:
+                                description: fullCommand matches the command line
+                                  instead, with spaces between its words.
+                                type: boolean
+                              invert:
+                                description: invert makes the probe pass only outside
+                                  that range.
+                                type: boolean
+                              max:
+                                description: max is the highest healthy number; default
+                                  unlimited.
+                                format: int32
+                                minimum: 1
+                                type: integer
+                              min:
+                                description: min is the lowest healthy number; default
+                                  1.
+                                format: int32
+                                minimum: 1
+                                type: integer
+                              pattern:
+                                description: pattern is a regular expression (RE2)
+                                  for a process's name, which Linux cuts to 15 bytes.
+                                maxLength: 1024
+                                minLength: 1
+                                type: string
+                            required:
+                            - pattern
+                            type: object
                           tcp:
                             description: tcp opens a TCP connection; the check passes
                               if it is accepted.
@@ -1544,9 +1676,9 @@ spec:
                               rule: duration(self) > duration('0s')
                         type: object
                         x-kubernetes-validations:
-                        - message: exactly one of the fields in [exec http tcp] must
-                            be set
-                          rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
+                        - message: exactly one of the fields in [exec http tcp process]
+                            must be set
+                          rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)+(has(self.process)?1:0)
                             == 1
                     type: object
                   limits:
@@ -1611,6 +1743,26 @@ spec:
                     - File
                     - Journal
                     type: string
+                  postStart:
+                    description: |-
+                      postStart is a command that is launched like an exec check once the process is ready. The resource neither waits
+                      for it nor fails with it. What remains of it is killed when the resource stops.
+                    items:
+                      maxLength: 1024
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  preStop:
+                    description: |-
+                      preStop is a command that runs like an exec check before a graceful stop, for at most stop.timeout. The stop
+                      continues whatever its result. It does not run after a failure or when the host fences itself.
+                    items:
+                      maxLength: 1024
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
                   stop:
                     description: stop configures how the process is stopped.
                     properties:
@@ -1664,17 +1816,19 @@ spec:
                   unit:
                     description: |-
                       unit is the name of the systemd service, such as postgresql.service or postgresql@17-main.service. It must be installed on
-                      every possible owner, and disabled so that only the cluster starts it.
+                      every possible owner, and disabled so that only the cluster starts it. It may also be a timer or a socket: the
+                      service that it triggers then runs only on the owner, and stops with the resource.
                     maxLength: 255
                     minLength: 1
                     pattern: ^[A-Za-z0-9:_.\\@-]+$
                     type: string
                     x-kubernetes-validations:
-                    - message: 'unit must be a service: its name ends in .service'
-                      rule: self.endsWith('.service')
+                    - message: 'unit must be a service, timer or socket: its name
+                        ends in .service, .timer or .socket'
+                      rule: self.matches('[.](service|timer|socket)$')
                     - message: 'unit must not be a template: name an instance of it,
                         such as NAME@main.service'
-                      rule: '!self.endsWith(''@.service'')'
+                      rule: '!self.matches(''@[.](service|timer|socket)$'')'
                   useNetworkName:
                     description: |-
                       useNetworkName sets the host name of the unit's processes to the network name that the resource depends on, and makes that
@@ -1684,6 +1838,9 @@ spec:
                 required:
                 - unit
                 type: object
+                x-kubernetes-validations:
+                - message: useNetworkName needs a unit that is a service
+                  rule: '!has(self.useNetworkName) || !self.useNetworkName || self.unit.endsWith(''.service'')'
               groupName:
                 description: |-
                   groupName is the name of the ResourceGroup, in the same namespace, that the resource belongs to. A resource and its
@@ -1761,6 +1918,39 @@ spec:
                         required:
                         - port
                         type: object
+                      process:
+                        description: process counts processes of the host. Only a
+                          GenericApplication may use it.
+                        properties:
+                          fullCommand:
+                            description: fullCommand matches the command line instead,
+                              with spaces between its words.
+                            type: boolean
+                          invert:
+                            description: invert makes the probe pass only outside
+                              that range.
+                            type: boolean
+                          max:
+                            description: max is the highest healthy number; default
+                              unlimited.
+                            format: int32
+                            minimum: 1
+                            type: integer
+                          min:
+                            description: min is the lowest healthy number; default
+                              1.
+                            format: int32
+                            minimum: 1
+                            type: integer
+                          pattern:
+                            description: pattern is a regular expression (RE2) for
+                              a process's name, which Linux cuts to 15 bytes.
+                            maxLength: 1024
+                            minLength: 1
+                            type: string
+                        required:
+                        - pattern
+                        type: object
                       tcp:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
@@ -1793,9 +1983,9 @@ spec:
                           rule: duration(self) > duration('0s')
                     type: object
                     x-kubernetes-validations:
-                    - message: exactly one of the fields in [exec http tcp] must be
-                        set
-                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
+                    - message: exactly one of the fields in [exec http tcp process]
+                        must be set
+                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)+(has(self.process)?1:0)
                         == 1
                   looksAlive:
                     description: looksAlive is the quick health check. It runs every
@@ -1851,6 +2041,39 @@ spec:
                         required:
                         - port
                         type: object
+                      process:
+                        description: process counts processes of the host. Only a
+                          GenericApplication may use it.
+                        properties:
+                          fullCommand:
+                            description: fullCommand matches the command line instead,
+                              with spaces between its words.
+                            type: boolean
+                          invert:
+                            description: invert makes the probe pass only outside
+                              that range.
+                            type: boolean
+                          max:
+                            description: max is the highest healthy number; default
+                              unlimited.
+                            format: int32
+                            minimum: 1
+                            type: integer
+                          min:
+                            description: min is the lowest healthy number; default
+                              1.
+                            format: int32
+                            minimum: 1
+                            type: integer
+                          pattern:
+                            description: pattern is a regular expression (RE2) for
+                              a process's name, which Linux cuts to 15 bytes.
+                            maxLength: 1024
+                            minLength: 1
+                            type: string
+                        required:
+                        - pattern
+                        type: object
                       tcp:
                         description: tcp opens a TCP connection; the check passes
                           if it is accepted.
@@ -1883,9 +2106,9 @@ spec:
                           rule: duration(self) > duration('0s')
                     type: object
                     x-kubernetes-validations:
-                    - message: exactly one of the fields in [exec http tcp] must be
-                        set
-                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)
+                    - message: exactly one of the fields in [exec http tcp process]
+                        must be set
+                      rule: (has(self.exec)?1:0)+(has(self.http)?1:0)+(has(self.tcp)?1:0)+(has(self.process)?1:0)
                         == 1
                 type: object
               ipAddress:

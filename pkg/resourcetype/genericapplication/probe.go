@@ -24,32 +24,37 @@ func (t *Type) probe(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 	return probing.Run(ctx, probe, probing.Host, func(ctx context.Context, e *v1alpha1.ExecProbe) error { return probeExec(ctx, inst, p, e) })
 }
 
-// probeExec runs a command as the application's user, and in its cgroup, so that it ends with it.
 func probeExec(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.GenericApplication, probe *v1alpha1.ExecProbe) error {
-	cg, r, err := cgroupOf(inst)
-	if err != nil {
-		return err
-	}
-	who, err := accountOf(p.User)
-	if err != nil {
-		return err
-	}
-	argv, err := inVirtualServer(inst, p, &r, slices.Concat(who.become(), probe.Command))
+	command, err := sideCommand(inst, p, probe.Command)
 	if err != nil {
 		return fmt.Errorf("health check %s: %w", probe.Command[0], err)
 	}
-	env, err := probeEnvironment(inst, p, who, &r)
-	if err != nil {
-		return err
-	}
 	var output probing.Output
-	err = proc.Run(ctx, proc.Command{
-		Path: argv[0], Args: argv[1:], Env: env, CleanEnv: true, Dir: p.WorkingDir, Stdout: &output, Stderr: &output, Cgroup: birthplace(p, cg),
-	})
-	if err != nil {
+	command.Stdout, command.Stderr = &output, &output
+	if err := proc.Run(ctx, command); err != nil {
 		return fmt.Errorf("health check %s: %w: %s", probe.Command[0], err, output.String())
 	}
 	return nil
+}
+
+// sideCommand prepares a probe or a hook. It runs as the application's user, and in its cgroup, so that it ends with it.
+func sideCommand(inst *resourcetype.Instance, p *v1alpha1.GenericApplication, command []string) (proc.Command, error) {
+	cg, r, err := cgroupOf(inst)
+	if err != nil {
+		return proc.Command{}, err
+	}
+	who, err := accountOf(p.User)
+	if err != nil {
+		return proc.Command{}, err
+	}
+	argv, err := inVirtualServer(inst, p, &r, slices.Concat(who.become(), command))
+	if err != nil {
+		return proc.Command{}, err
+	}
+	env, err := probeEnvironment(inst, p, who, &r)
+	return proc.Command{
+		Path: argv[0], Args: argv[1:], Env: env, CleanEnv: true, Dir: p.WorkingDir, Cgroup: birthplace(p, cg),
+	}, err
 }
 
 // probeEnvironment is the environment with which the process was started. Values from Secrets that are lost are left out.

@@ -47,6 +47,9 @@ type record struct {
 	Done bool `json:"done,omitempty"`
 	// SignalledAt is resourcetype.GracefulStop's.
 	SignalledAt time.Duration `json:"signalledAt,omitempty"`
+	// PreStopPID and PreStopStartTime identify the preStop hook, once it has been started.
+	PreStopPID       int    `json:"preStopPID,omitempty"`
+	PreStopStartTime uint64 `json:"preStopStartTime,omitempty"`
 }
 
 func params(inst *resourcetype.Instance) (*v1alpha1.GenericApplication, error) {
@@ -138,6 +141,9 @@ func (t *Type) await(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 // settled completes a start whose wait has ended with err.
 func (t *Type) settled(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.GenericApplication, r record, err error) error {
 	cg := cgroup.At(r.Cgroup)
+	if err == nil && !proc.Detached(ctx) {
+		err = postStart(inst, p)
+	}
 	switch {
 	case proc.Detached(ctx):
 		return context.Cause(ctx)
@@ -173,6 +179,9 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	var stop *v1alpha1.Stop
 	if p, err := params(inst); err == nil {
 		stop = p.Stop
+		if err := preStop(ctx, inst, p, &r); err != nil {
+			return err
+		}
 	}
 	var target resourcetype.Stoppable = everyProcess{cg}
 	if process, err := openProcess(cg, r); err == nil {

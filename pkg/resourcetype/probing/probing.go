@@ -58,7 +58,7 @@ func Await(
 	interval := settle
 	switch {
 	case check == nil:
-	case check.Exec != nil:
+	case check.Exec != nil, check.Process != nil:
 		interval = PollExec
 	default:
 		interval = PollFast
@@ -102,6 +102,8 @@ func Run(ctx context.Context, p *v1alpha1.Probe, dial Dial, exec func(context.Co
 		return get(ctx, p.HTTP, dial)
 	case p.TCP != nil:
 		return connect(ctx, p.TCP, dial)
+	case p.Process != nil:
+		return checkProcesses(ctx, p.Process)
 	case p.Exec != nil && p.Exec.Invert:
 		if exec(ctx, p.Exec) == nil {
 			return fmt.Errorf("health check %s: the command has succeeded, and the probe is inverted", p.Exec.Command[0])
