@@ -121,6 +121,11 @@ func (m *Machine) onlineDone(r *resource, f *flight, in Result) {
 		m.becomeOnline(r)
 		return
 	}
+	if f.cancelled && in.Stoppable && m.mayStopEarly(r) && m.usersDown(r) {
+		r.Phase, r.Stopping = PhaseOfflining, true
+		m.launch(OpOffline, r)
+		return
+	}
 	r.Phase, r.doomed = PhaseDirty, true
 	switch {
 	case f.cancelled:

@@ -130,8 +130,17 @@ func (m *Machine) reconsider(r *resource) bool {
 		return false
 	}
 	m.cancel(r)
+	m.actions[len(m.actions)-1].Graceful = r.op.op == OpOnline && m.mayStopEarly(r)
 	m.timeouts(r)
 	return true
+}
+
+// mayStopEarly reports whether a start that is no longer wanted may end with a graceful stop. That holds after an edit
+// or for a move. After a failure or the loss of quorum, the resource is killed.
+func (m *Machine) mayStopEarly(r *resource) bool {
+	lostDisk := slices.ContainsFunc(m.resources, func(other *resource) bool { return other.lost })
+	failure := lostDisk || r.doomed || m.providerFailed(r)
+	return r.spec.Kind == KindProcess && m.burn == nil && !m.held && !failure
 }
 
 // forced says that the time to stop gracefully is over.

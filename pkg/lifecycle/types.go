@@ -148,6 +148,8 @@ type Action struct {
 	ProviderFailed bool
 	// Resumed says of an Online or Offline that the previous agent began it.
 	Resumed bool
+	// Graceful says of the Cancel of an Online that there is time to stop what has been started.
+	Graceful bool
 }
 
 // Input is one of Apply, Result, Progress, Unhealthy, Facts, Burn and Tick.
@@ -172,6 +174,8 @@ type Result struct {
 	Confined bool
 	// Resume says of a failed Adopt that the resource is still starting, and that Online can continue the start.
 	Resume bool
+	// Stoppable says of an Online that Offline can stop whatever it has started.
+	Stoppable bool
 	// Paused says that it failed because the disk did not respond, and may be repeated (O27).
 	Paused bool
 	// Reservation is the result of a successful OpReserve.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -33,7 +34,7 @@ func (g *group) act(a lifecycle.Action, persisted error) {
 	switch a.Op {
 	case lifecycle.OpCancel:
 		if cancel := g.cancels[a.Serial]; cancel != nil {
-			cancel()
+			cancel(a.Graceful)
 			time.AfterFunc(hangGrace, func() { g.abandon(a) })
 		}
 		return
@@ -53,8 +54,7 @@ func (g *group) act(a lifecycle.Action, persisted error) {
 
 // launch runs an op beside everything else; its outcome comes back through finish.
 func (g *group) launch(a lifecycle.Action, persisted error) {
-	ctx, cancel := context.WithCancel(g.monitor.ctx)
-	g.cancels[a.Serial] = cancel
+	ctx, cancel := context.WithCancelCause(g.monitor.ctx)
 	r := g.resources[a.UID]
 	var inst *resourcetype.Instance
 	var t resourcetype.Type
@@ -69,13 +69,14 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 			isolated = f
 		}
 	}
+	g.cancels[a.Serial] = func(graceful bool) { cancel(cancelCause(t, graceful)) }
 	var found handover
 	if a.Op == lifecycle.OpAdopt || a.Resumed {
 		found = g.handoverOf(r)
 	}
 	starting, began := a.Op == lifecycle.OpReserve || a.Op == lifecycle.OpOnline, g.monitor.opts.Now()
 	g.monitor.work.Go(func() {
-		defer cancel()
+		defer cancel(nil)
 		result := lifecycle.Result{UID: a.UID, Serial: a.Serial}
 		var err error
 		switch {
@@ -97,6 +98,19 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 		}
 		g.finish(a, began, result, err)
 	})
+}
+
+// stopFollowsError cancels a start whose processes are left to Offline.
+type stopFollowsError struct{}
+
+func (stopFollowsError) Error() string { return "the start is no longer wanted" }
+func (stopFollowsError) Unwrap() error { return proc.ErrDetached }
+
+func cancelCause(t resourcetype.Type, graceful bool) error {
+	if _, can := t.(resourcetype.EarlyStopper); can && graceful {
+		return stopFollowsError{}
+	}
+	return context.Canceled
 }
 
 // finish hands the outcome to the machine.
@@ -157,7 +171,7 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 	case lifecycle.OpReserve:
 		return g.reserve(ctx, t, inst, result)
 	case lifecycle.OpOnline:
-		return g.cameOnline(a.UID, g.online(ctx, t, inst, found))
+		return g.cameOnline(a.UID, g.online(ctx, t, inst, found, result))
 	case lifecycle.OpOffline:
 		if err := g.awaitApplications(ctx, inst); err != nil {
 			return err
@@ -174,7 +188,9 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 	return nil
 }
 
-func (g *group) online(ctx context.Context, t resourcetype.Type, inst *resourcetype.Instance, found handover) (err error) {
+func (g *group) online(
+	ctx context.Context, t resourcetype.Type, inst *resourcetype.Instance, found handover, result *lifecycle.Result,
+) (err error) {
 	if variables := g.monitor.opts.Variables; variables != nil {
 		if inst.Variables, err = variables(ctx, inst.Resource.Namespace, inst.Spec); err != nil {
 			return err
@@ -189,7 +205,9 @@ func (g *group) online(ctx context.Context, t resourcetype.Type, inst *resourcet
 	if err := g.prepare(ctx, inst, found); err != nil {
 		return err
 	}
-	if err = t.Online(ctx, inst); err == nil {
+	err = t.Online(ctx, inst)
+	result.Stoppable = err == nil || proc.Detached(ctx)
+	if err == nil {
 		err = g.awaitProbe(ctx, t, inst)
 	}
 	g.checkProviders(ctx, inst.Resource.UID, err)

@@ -34,7 +34,7 @@ type group struct {
 	applied   bool
 	resources map[string]*resource
 	// cancels end the ops under way, by serial.
-	cancels   map[uint64]context.CancelFunc
+	cancels   map[uint64]func(graceful bool)
 	saved     *lifecycle.SavedGroup
 	report    GroupReport
 	announced bool
@@ -67,7 +67,7 @@ func newGroup(m *Monitor, id resourcetype.Identity, machine *lifecycle.Machine) 
 	return &group{
 		monitor: m, id: id, machine: machine,
 		desired:   GroupDesired{Group: id},
-		resources: map[string]*resource{}, cancels: map[uint64]context.CancelFunc{},
+		resources: map[string]*resource{}, cancels: map[uint64]func(graceful bool){},
 		report: GroupReport{Group: id, Generation: m.opts.Generation},
 	}
 }
@@ -196,7 +196,7 @@ func (g *group) close() {
 	}
 	g.closeApplications()
 	for _, cancel := range g.cancels {
-		cancel()
+		cancel(false)
 	}
 }
 

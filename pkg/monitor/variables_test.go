@@ -6,6 +6,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -27,11 +28,11 @@ func TestVariables(t *testing.T) {
 		return map[string]string{namespace: string(spec)}, unread
 	}}}}
 	typ, inst := &listener{}, &resourcetype.Instance{Resource: resourcetype.Identity{Namespace: "demo"}, Spec: json.RawMessage("{}")}
-	if err := g.online(t.Context(), typ, inst, handover{}); err != nil || len(typ.told) != 1 || typ.told[0]["demo"] != "{}" {
+	if err := g.online(t.Context(), typ, inst, handover{}, &lifecycle.Result{}); err != nil || len(typ.told) != 1 || typ.told[0]["demo"] != "{}" {
 		t.Errorf("told %v, %v", typ.told, err)
 	}
 	unread = errors.New("no such Secret")
-	if err := g.online(t.Context(), typ, inst, handover{}); !errors.Is(err, unread) || len(typ.told) != 1 {
+	if err := g.online(t.Context(), typ, inst, handover{}, &lifecycle.Result{}); !errors.Is(err, unread) || len(typ.told) != 1 {
 		t.Errorf("without its Secret: told %v, %v", typ.told, err)
 	}
 }

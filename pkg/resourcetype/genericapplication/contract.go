@@ -10,6 +10,9 @@ import (
 // Resumes implements resourcetype.Resumer.
 func (*Type) Resumes() {}
 
+// StopsWhileStarting implements resourcetype.EarlyStopper.
+func (*Type) StopsWhileStarting() {}
+
 // RunsProbes implements resourcetype.Prober.
 func (*Type) RunsProbes() {}
 
