@@ -193,9 +193,10 @@ func strangeMounts(s *scene) []suspicion {
 }
 
 func (s *scene) keptForDisks(path string) bool {
+	shared := typespec.SharedMountRoots(s.Objects.Cluster)
 	for _, entry := range s.Objects.Cluster.Spec.AllowedResourceTypes {
 		for _, root := range entry.MountRoots {
-			if strings.HasPrefix(path, strings.TrimSuffix(root, "/")+"/") {
+			if strings.HasPrefix(path, strings.TrimSuffix(root, "/")+"/") && !slices.Contains(shared, root) {
 				return true
 			}
 		}

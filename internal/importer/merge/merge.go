@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/importer/output"
 	"github.com/quorate/quorate/internal/importer/report"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
 	"github.com/quorate/quorate/pkg/whatif"
@@ -144,6 +145,7 @@ func (m *merger) extendCluster() {
 		for _, entry := range wanted.AllowedResourceTypes {
 			nameOf := func(e v1alpha1.AllowedResourceTypes) string { return e.Name }
 			entry.Name = unusedName(entry.Name, spec.AllowedResourceTypes, nameOf)
+			typespec.ShareMountRoots(m.added.Cluster, entry.MountRoots...)
 			spec.AllowedResourceTypes = append(spec.AllowedResourceTypes, entry)
 		}
 	}

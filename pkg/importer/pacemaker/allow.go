@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 )
 
 // Bounds of allowedResourceTypes.
@@ -44,6 +45,7 @@ func (im *importer) allow(spec *v1alpha1.ClusterSpec) {
 				entry.MountRoots = append(entry.MountRoots, root)
 			}
 		}
+		typespec.ShareMountRoots(im.result.Cluster, entry.MountRoots...)
 		spec.AllowedResourceTypes = append(spec.AllowedResourceTypes, entry)
 	}
 }

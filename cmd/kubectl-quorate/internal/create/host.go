@@ -87,6 +87,7 @@ func extendLimits(cluster *v1alpha1.Cluster, objects []client.Object) (added []s
 		return nil
 	}
 	entry := &cluster.Spec.AllowedResourceTypes[at]
+	ownRoots := len(entry.MountRoots)
 	add := func(list *[]string, item string) {
 		covers := func(old string) bool {
 			matches, _ := path.Match(old, item)
@@ -112,6 +113,7 @@ func extendLimits(cluster *v1alpha1.Cluster, objects []client.Object) (added []s
 			}
 		}
 	}
+	typespec.ShareMountRoots(cluster, entry.MountRoots[ownRoots:]...)
 	return added
 }
 
