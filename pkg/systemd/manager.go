@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/dbus"
@@ -118,6 +119,19 @@ func (m *Manager) State(ctx context.Context, name string) (State, error) {
 			return State{}, fmt.Errorf("systemd returned %d units, expected one", len(all))
 		}
 		return State{Active: all[0].ActiveState, Sub: all[0].SubState, Job: all[0].JobId}, nil
+	})
+}
+
+// Instances returns the instances of a template, such as getty@.service, that run or have a job.
+func (m *Manager) Instances(ctx context.Context, template string) ([]string, error) {
+	return ask(ctx, m, template, func(ctx context.Context, conn *dbus.Conn) (names []string, err error) {
+		all, err := conn.ListUnitsByPatternsContext(ctx, nil, []string{strings.Replace(template, "@.", "@*.", 1)})
+		for _, u := range all {
+			if (State{Active: u.ActiveState}).Runs() || u.JobId != 0 {
+				names = append(names, u.Name)
+			}
+		}
+		return names, err
 	})
 }
 

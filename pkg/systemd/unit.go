@@ -39,6 +39,9 @@ type Unit struct {
 	StartedBy []string
 	// RevivedBy are those of StartedBy that can start this one at any time: its triggers, and the units that uphold it.
 	RevivedBy []string
+	// Triggers are the units that a timer or socket starts. Accept says that a socket starts one for each connection.
+	Triggers []string
+	Accept   bool
 	// ActiveSince is when the unit last became active, on CLOCK_MONOTONIC.
 	ActiveSince time.Duration
 	// Commands are the command lines of a service. SearchPath is its ExecSearchPath=.
@@ -100,6 +103,8 @@ func unitOf(p map[string]any) *Unit {
 		}
 	}
 	u.RevivedBy = slices.Concat(read[[]string](p, "UpheldBy"), read[[]string](p, "TriggeredBy"))
+	u.Triggers = read[[]string](p, "Triggers")
+	u.Accept = read[bool](p, "Accept")
 	u.ActiveSince = timeout(p, "ActiveEnterTimestampMonotonic")
 	slices.Sort(u.StartedBy)
 	u.StartedBy = slices.Compact(u.StartedBy)

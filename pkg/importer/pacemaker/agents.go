@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/internal/ocfcatalog"
 )
 
@@ -115,26 +116,40 @@ func (im *importer) program(p *primitive) {
 	im.keep(p, v1alpha1.TypeGenericApplication, v1alpha1.ResourceParameters{GenericApplication: application})
 }
 
-// otherUnits are the suffixes of systemd units that are not services.
-var otherUnits = []string{".socket", ".mount", ".automount", ".swap", ".target", ".timer", ".path", ".slice", ".scope", ".device"}
+// otherUnits are the suffixes of systemd units that a GenericService cannot run.
+var otherUnits = []string{".mount", ".automount", ".swap", ".target", ".path", ".slice", ".scope", ".device"}
 
 // service is a unit of systemd. An init script is one too: systemd makes a unit of each.
 func (im *importer) service(p *primitive) {
 	unit := strings.TrimSuffix(p.agent, ".service") + ".service"
 	if p.class == "lsb" {
 		unit = strings.TrimSuffix(strings.TrimPrefix(p.agent, "/etc/init.d/"), ".sh") + ".service"
+	} else if typespec.IsTriggerUnit(p.agent) {
+		unit = p.agent
 	}
 	switch {
-	case p.class != "lsb" && slices.Contains(otherUnits, path.Ext(p.agent)), strings.HasSuffix(unit, "@.service"):
-		im.drop(p, "use a service unit that has the same effect", "%s: %q is a template or not a service: only service units are supported", p.id, bounded(p.agent, 80))
+	case typespec.IsTriggerUnit(unit) && im.hasService(strings.TrimSuffix(unit, path.Ext(unit))):
+		im.drop(p, "keep one of the two: a timer or socket also controls its service",
+			"%s: the service of %q is a resource too", p.id, bounded(unit, 80))
+	case p.class != "lsb" && slices.Contains(otherUnits, path.Ext(p.agent)), strings.HasSuffix(unit, "@"+path.Ext(unit)):
+		im.drop(p, "use a service unit that has the same effect", "%s: %q is a template, or not a service, timer or socket", p.id, bounded(p.agent, 80))
 	case len(unit) > 255 || strings.Trim(unit, lettersAndDigits+`:_.\@-`) != "":
 		im.drop(p, "write a systemd unit for it", "%s: %q is not a valid systemd unit name", p.id, bounded(unit, 80))
 	default:
+		if typespec.IsTriggerUnit(unit) {
+			im.report.add(Changed, p.at, "", "the service of %s stops with the group, and no missed run is made up", unit)
+		}
 		if p.class == "lsb" {
 			im.report.add(Changed, p.at, "check it with systemctl cat "+unit, "init script %s became the unit that systemd generates for it", p.agent)
 		}
 		im.keep(p, v1alpha1.TypeGenericService, v1alpha1.ResourceParameters{GenericService: &v1alpha1.GenericService{Unit: unit}})
 	}
+}
+
+// hasService reports whether a primitive runs the systemd service with this name, which has no suffix.
+func (im *importer) hasService(name string) bool {
+	runsIt := func(p *primitive) bool { return p.class != "ocf" && strings.TrimSuffix(p.agent, ".service") == name }
+	return slices.ContainsFunc(im.c.resources, func(r *resource) bool { return slices.ContainsFunc(r.primitives, runsIt) })
 }
 
 // ocf runs a primitive with its own agent and all of its parameters.

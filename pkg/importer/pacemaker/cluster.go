@@ -147,7 +147,7 @@ func (im *importer) reportCorosync() {
 	switch model := c.value("quorum.device.model"); {
 	case im.opts.Existing: // it has its own quorum configuration
 	case model != "":
-		im.report.add(Todo, c.at("quorum.device.model"), "add a witness: QuorumConfig.spec.witness, a disk, a file share or a Lease of another cluster ("+manual.URL+"how-to/witness.md)",
+		im.report.add(Todo, c.at("quorum.device.model"), "add a witness: QuorumConfig.spec.witness, an arbiter, a disk, a file share or a Lease of another cluster ("+manual.URL+"how-to/witness.md)",
 			"the quorum device (%s) is not carried over: without a witness an even number of nodes cannot survive an even split", model)
 	case two || c == nil && voters == 2:
 		im.report.add(Todo, c.at("quorum.two_node"), "add a witness: QuorumConfig.spec.witness, a disk, a file share or a Lease of another cluster ("+manual.URL+"how-to/witness.md)",

@@ -1,6 +1,7 @@
 package genericservice
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,8 +35,11 @@ func (s *subject) addShutdownOrder(ctx context.Context) error {
 	return s.units.Reload(ctx)
 }
 
+// fileName is the unit that has the drop-ins. The instances of a socket share those of their template.
+func (s *subject) fileName() string { return cmp.Or(s.triggered, s.unit) }
+
 func (s *subject) dropInPath() string {
-	return filepath.Join(s.dropIns, s.unit+".d", dropInName)
+	return filepath.Join(s.dropIns, s.fileName()+".d", dropInName)
 }
 
 // environment is what the unit sees of the cluster, in the order in which it is written.
@@ -51,8 +55,19 @@ func (s *subject) environment() []string {
 // up, and moves the group; and what the guardian kills must stay down.
 func (s *subject) dropIn() (string, error) {
 	var b strings.Builder
-	b.WriteString("# Written by Quorate while its cluster runs this unit.\n" + s.mark() + "[Unit]\n" + shutdownOrder +
-		"StartLimitIntervalSec=0\n[Service]\nRestart=no\nRestartForceExitStatus=\n")
+	b.WriteString("# Written by Quorate while its cluster runs this unit.\n" + s.mark() + "[Unit]\n" + shutdownOrder)
+	if s.triggered == "" {
+		b.WriteString("StartLimitIntervalSec=0\n")
+	} else { // its own start limit stays: that is how a service that keeps crashing makes its socket fail
+		b.WriteString("ConditionPathExists=" + s.permitPath(s.triggered) + "\n")
+	}
+	if strings.HasSuffix(s.unit, ".timer") {
+		b.WriteString(timerSettings)
+	}
+	if s.isTrigger() {
+		return b.String(), nil
+	}
+	b.WriteString("[Service]\nRestart=no\nRestartForceExitStatus=\n")
 	for _, e := range s.environment() {
 		quoted, err := quote(e)
 		if err != nil {
@@ -69,7 +84,7 @@ const defaultTimeout = 90 * time.Second
 // timeoutSettings keeps systemd from cutting an explicit pendingTimeout short. A stop timeout that the unit has chosen stays,
 // because some units rely on the kill that follows it.
 func (s *subject) timeoutSettings(u *systemd.Unit) string {
-	if s.spec.PendingTimeout == nil {
+	if s.spec.PendingTimeout == nil || s.isTrigger() || s.triggered != "" {
 		return ""
 	}
 	settings, pending := "TimeoutStartSec=infinity\n", s.spec.PendingTimeout.Truncate(time.Second)
@@ -131,6 +146,9 @@ func (s *subject) takeCharge(ctx context.Context, found *systemd.Unit) error {
 		for _, e := range s.environment() {
 			inForce = inForce && slices.Contains(u.Environment, e)
 		}
+		if s.isTrigger() {
+			inForce = slices.Contains(u.DropIns, s.record.DropIn)
+		}
 		if inForce && (!u.Stale || reloaded) {
 			return nil
 		}
@@ -171,6 +189,11 @@ func writeInUnitDir(path, content string, replace func(string, []byte, fs.FileMo
 func (s *subject) remove() error {
 	if err := s.revokePermit(); err != nil {
 		return err
+	}
+	if service := s.service(s.record); service != nil {
+		if err := service.remove(); err != nil {
+			return err
+		}
 	}
 	if err := os.Remove(s.record.DropIn); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing the drop-in: %w", err)

@@ -8,5 +8,8 @@ func (t *Type) CgroupPath(inst *resourcetype.Instance) string {
 	if err != nil {
 		return ""
 	}
+	if service := s.service(s.record); service != nil {
+		return service.record.Cgroup
+	}
 	return s.record.Cgroup
 }

@@ -339,3 +339,5 @@ func unquote(t testing.TB, quoted string) string {
 	}
 	return out.String()
 }
+
+func (*fake) Instances(context.Context, string) ([]string, error) { return nil, nil }

@@ -40,6 +40,9 @@ func (s *subject) fit(ctx context.Context) (*systemd.Unit, error) {
 	if err := unitFits(s.unit, u); err != nil {
 		return nil, err
 	}
+	if err := s.serviceFits(ctx, u); err != nil {
+		return nil, err
+	}
 	if isGuarded(u) {
 		return u, nil
 	}
@@ -110,11 +113,11 @@ func nameFits(name string) error {
 	switch {
 	case !strings.Contains(name, "."):
 		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s has no type suffix: write %s.service", name, name)
-	case !strings.HasSuffix(name, ".service"):
-		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s is not a service, and only services have processes that Quorate can stop: name the corresponding .service", name)
+	case !strings.HasSuffix(name, ".service") && !typespec.IsTriggerUnit(name):
+		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s is not a service, timer or socket: name the corresponding .service", name)
 	case name == agentUnit || name == systemd.ShutdownUnit:
 		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s is part of Quorate, and must run on every host: name another unit", name)
-	case strings.Contains(name, "@.service"):
+	case isTemplate(name):
 		return unfit(resourcetype.ReasonInvalidSpec, "genericService.unit %s is a template: name an instance of it, such as %s", name, strings.Replace(name, "@.", "@main.", 1))
 	}
 	return nil

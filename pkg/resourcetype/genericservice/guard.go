@@ -68,8 +68,11 @@ func (t *Type) PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec
 		return nil // the host has no systemd, and creating the directory would suggest otherwise
 	}
 	g.checked = time.Time{}
-	err := t.removeGuardsExcept(units)
-	for unit := range units {
+	guarded, err := t.withServices(ctx, units)
+	if err == nil {
+		err = t.removeGuardsExcept(guarded)
+	}
+	for unit := range guarded {
 		err = errors.Join(err, t.writeGuard(unit))
 	}
 	if g.unloaded {
@@ -86,7 +89,7 @@ func (t *Type) PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec
 
 func (t *Type) removeGuardsExcept(units map[string]bool) (err error) {
 	for _, dir := range []string{t.guards.persistent, t.dropIns} {
-		paths, _ := filepath.Glob(filepath.Join(dir, "*.service.d", guardName)) // the pattern is valid
+		paths, _ := filepath.Glob(filepath.Join(dir, "*.d", guardName)) // the pattern is valid
 		for _, path := range paths {
 			if units[strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d")] {
 				continue
@@ -136,20 +139,28 @@ func (t *Type) permitPath(unit string) string { return filepath.Join(t.dropIns, 
 
 // grantPermit lets the unit start on this node. The drop-in's directory exists.
 func (s *subject) grantPermit() error {
-	if err := os.WriteFile(s.permitPath(s.unit), nil, 0o644); err != nil {
+	if err := os.WriteFile(s.permitPath(s.fileName()), nil, 0o644); err != nil {
 		return fmt.Errorf("permitting the start of %s: %w", s.unit, err)
+	}
+	if service := s.service(s.record); service != nil {
+		return service.grantPermit()
 	}
 	return nil
 }
 
 func (s *subject) hasPermit() bool {
-	_, err := os.Stat(s.permitPath(s.unit))
+	_, err := os.Stat(s.permitPath(s.fileName()))
 	return err == nil
 }
 
 // revokePermit comes before every stop, so that nothing can start the unit again behind it.
 func (s *subject) revokePermit() error {
-	if err := os.Remove(s.permitPath(s.unit)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if service := s.service(s.record); service != nil {
+		if err := service.revokePermit(); err != nil {
+			return err
+		}
+	}
+	if err := os.Remove(s.permitPath(s.fileName())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("revoking the permit to start %s: %w", s.unit, err)
 	}
 	return nil

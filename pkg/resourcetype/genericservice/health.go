@@ -47,6 +47,9 @@ func (s *subject) withoutSystemd(why error) error {
 	if !s.record.Begun {
 		return why
 	}
+	if s.isTrigger() { // it has no processes to judge by, and a busy systemd is no failure
+		return s.controlsService()
+	}
 	if populated, err := cgroup.At(s.record.Cgroup).Populated(); err != nil || !populated {
 		return errors.Join(why, err)
 	}
@@ -66,6 +69,9 @@ func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	}
 	if err := s.judge(ctx, u.State); err != nil {
 		return err
+	}
+	if s.isTrigger() {
+		return s.controlsService()
 	}
 	if u.Restart != "no" {
 		return fmt.Errorf("systemd would restart %s on its own (Restart=%s): the drop-in that prevents this, %s, was removed", s.unit, u.Restart, s.record.DropIn)

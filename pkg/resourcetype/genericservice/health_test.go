@@ -151,7 +151,7 @@ func TestCheck(t *testing.T) {
 		"template":       {unit: "web@.service", reason: resourcetype.ReasonInvalidSpec, want: "web@main.service"},
 		"the agent":      {unit: agentUnit, reason: resourcetype.ReasonInvalidSpec, want: "part of Quorate"},
 		"no type":        {unit: "web", reason: resourcetype.ReasonInvalidSpec, want: "web.service"},
-		"a timer":        {unit: "web.timer", reason: resourcetype.ReasonInvalidSpec, want: "not a service"},
+		"a mount":        {unit: "web.mount", reason: resourcetype.ReasonInvalidSpec, want: "not a service"},
 		"no program":     {change: starts("/usr/sbin/absent"), reason: resourcetype.ReasonToolMissing, want: "no program /usr/sbin/absent"},
 		"optional step":  {change: starts("/usr/sbin/absent", "ignore-failure")},
 		"on a disk":      {change: starts("/srv/absent")},

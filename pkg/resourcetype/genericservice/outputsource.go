@@ -2,6 +2,7 @@ package genericservice
 
 import (
 	"encoding/json"
+	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -14,6 +15,9 @@ func (*Type) Output(inst *resourcetype.Instance) resourcetype.OutputSource {
 	}
 	if json.Unmarshal(inst.Spec, &spec) != nil {
 		return resourcetype.OutputSource{}
+	}
+	if name, isTimer := strings.CutSuffix(spec.GenericService.Unit, ".timer"); isTimer {
+		return resourcetype.OutputSource{Unit: name + ".service"} // a timer has no output, and this is its usual service
 	}
 	return resourcetype.OutputSource{Unit: spec.GenericService.Unit}
 }

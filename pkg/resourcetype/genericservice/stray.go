@@ -23,8 +23,11 @@ func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (stri
 		return "", err
 	}
 	state, err := s.units.State(ctx, s.unit)
-	if err != nil || !state.Runs() || s.belongsToOther() {
+	if err != nil || s.belongsToOther() {
 		return "", err
+	}
+	if !state.Runs() {
+		return s.findStrayService(ctx)
 	}
 	return s.unit + " was started", nil
 }
@@ -48,16 +51,10 @@ func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error
 	if s.record, err = s.recordOf(u); err != nil {
 		return err
 	}
-	if err := s.revokePermit(); err != nil {
+	if err := s.claimService(ctx, u, &s.record); err != nil {
 		return err
 	}
-	if err := s.stop(ctx); err != nil {
-		return err
-	}
-	if _, err := s.end(ctx); err != nil {
-		return err
-	}
-	return s.release(ctx)
+	return s.shutDown(ctx)
 }
 
 // otherOwner names who else runs the unit by right, or returns "".

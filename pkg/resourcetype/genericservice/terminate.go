@@ -63,10 +63,13 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 func (s *subject) end(ctx context.Context) (told bool, err error) {
 	own := cgroup.At(s.record.Cgroup)
 	for pause := again; ; pause = min(2*pause, rarely) {
-		if err := own.KillProcesses(ctx); err != nil {
+		if err := errors.Join(s.killServices(ctx, (*cgroup.Cgroup).KillProcesses), own.KillProcesses(ctx)); err != nil {
 			return false, fmt.Errorf("killing %s: %w", s.unit, err)
 		}
 		left, told, err := s.left(ctx)
+		if left == "" && err == nil {
+			left, told, err = s.servicesLeft(ctx)
+		}
 		switch {
 		case err != nil:
 			return told, fmt.Errorf("killing %s: %w", s.unit, err)
@@ -87,7 +90,7 @@ func (s *subject) end(ctx context.Context) (told bool, err error) {
 func (s *subject) endAlone(ctx context.Context, own *cgroup.Cgroup, why string) error {
 	s.inst.Log.Info("Killing the processes of a unit without systemd", "unit", s.unit, "reason", why)
 	for {
-		err := own.Kill(ctx)
+		err := errors.Join(s.killServices(ctx, (*cgroup.Cgroup).Kill), own.Kill(ctx))
 		if err == nil {
 			break
 		}
@@ -122,6 +125,10 @@ func (s *subject) left(ctx context.Context) (what string, told bool, err error) 
 		if err := cgroup.At(filepath.Join(mount, u.ControlGroup)).KillProcesses(ctx); err != nil {
 			return "", true, err
 		}
+	}
+	if immuneToKill := s.isTrigger() || u.Sub == "exited"; u.Runs() && immuneToKill {
+		_ = s.units.Cancel(asked, s.unit)
+		return "systemd has yet to stop it", true, nil
 	}
 	if u.Runs() {
 		_ = s.units.Kill(asked, s.unit, int32(unix.SIGKILL))

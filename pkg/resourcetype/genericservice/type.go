@@ -36,9 +36,15 @@ type Units interface {
 	Changes(ctx context.Context, name string) (<-chan struct{}, error)
 }
 
+// manager has the methods that were added after Units was released.
+type manager interface {
+	Units
+	Instances(ctx context.Context, template string) ([]string, error)
+}
+
 // Type is the resource type GenericService.
 type Type struct {
-	units Units
+	units manager
 	// dropIns is where systemd looks for files that are gone after a reboot.
 	dropIns string
 	// mount finds where the control groups are that systemd makes.
@@ -83,6 +89,9 @@ type record struct {
 	Started bool `json:"started,omitempty"`
 	// DropIn is the file that was written.
 	DropIn string `json:"dropIn,omitempty"`
+	// Service is the service or template that a timer or socket starts. Slice is the directory of its control groups.
+	Service string `json:"service,omitempty"`
+	Slice   string `json:"slice,omitempty"`
 }
 
 // subject is an instance with all that is read from it.
@@ -95,6 +104,8 @@ type subject struct {
 	unit string
 	// hurried says that systemd was told not to wait for the end of a stop.
 	hurried bool
+	// triggered is set if unit is started by the resource's timer or socket. It is that record's Service.
+	triggered string
 }
 
 func (t *Type) subject(inst *resourcetype.Instance) (*subject, error) {
@@ -120,6 +131,9 @@ const settle = 10 * time.Millisecond
 
 // Resumes implements resourcetype.Resumer: systemd continues a job whether or not the agent waits for it.
 func (t *Type) Resumes() {}
+
+// StopsWhileStarting implements resourcetype.EarlyStopper: a stop job replaces the start job.
+func (t *Type) StopsWhileStarting() {}
 
 // Online starts the unit, and returns when systemd says that it has started. A copy that was started outside the cluster is stopped
 // first, because it started without the group's disks and addresses.
@@ -176,9 +190,17 @@ func (s *subject) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.claimService(ctx, u, &found); err != nil {
+		return err
+	}
 	ours := s.wasOurs()
 	if inUse && !ours {
 		if err := s.stopPredecessor(ctx); err != nil {
+			return err
+		}
+	}
+	if !ours {
+		if err := s.stopServices(ctx, found); err != nil {
 			return err
 		}
 	}
@@ -186,10 +208,13 @@ func (s *subject) begin(ctx context.Context) error {
 	if err := s.inst.Save(s.record); err != nil {
 		return err
 	}
-	if ours || inUse { // it was ended while systemd did not answer, or its stop left something behind
+	if ours || inUse || s.isTrigger() { // it was ended while systemd did not answer, or its stop left something behind
 		if _, err := s.end(ctx); err != nil {
 			return fmt.Errorf("cleaning up after an earlier start: %w", err)
 		}
+	}
+	if err := s.prepareService(ctx); err != nil {
+		return err
 	}
 	if err := s.takeCharge(ctx, u); err != nil {
 		return err
@@ -334,19 +359,32 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil || !s.record.Begun {
 		return err
 	}
+	if err := s.shutDown(ctx); err != nil {
+		return err
+	}
+	return s.forget()
+}
+
+// shutDown stops the unit and what it has triggered, and removes the drop-ins.
+func (s *subject) shutDown(ctx context.Context) error {
 	if err := s.revokePermit(); err != nil {
 		return err
 	}
 	if err := s.stop(ctx); err != nil {
 		return err
 	}
+	if err := s.stopServices(ctx, s.record); err != nil {
+		return err
+	}
 	if _, err := s.end(ctx); err != nil {
 		return err
 	}
-	if err := s.release(ctx); err != nil {
-		return err
+	if service := s.service(s.record); service != nil {
+		if err := service.release(ctx); err != nil {
+			return err
+		}
 	}
-	return s.forget()
+	return s.release(ctx)
 }
 
 // stop asks systemd to stop the unit, or joins the stop that is under way, and waits for it.

@@ -42,6 +42,15 @@ func (linux) systemctl(ctx context.Context, args ...string) error {
 	return err
 }
 
+func (l linux) stop(ctx context.Context, unit string) error {
+	show := proc.Command{Path: "systemctl", Args: []string{"show", "--value", "--property=Triggers", "--", unit}}
+	triggered, err := proc.Output(ctx, show)
+	if err != nil {
+		return err
+	}
+	return l.systemctl(ctx, append([]string{"stop", "--", unit}, strings.Fields(triggered)...)...)
+}
+
 func (linux) probe(ctx context.Context, p *v1alpha1.Probe) error {
 	return probing.Run(ctx, p, probing.Host, func(ctx context.Context, e *v1alpha1.ExecProbe) error {
 		command := proc.Command{Path: e.Command[0], Args: e.Command[1:], Env: []string{probing.Path}, CleanEnv: true}

@@ -75,6 +75,8 @@ type host interface {
 	setAside(path, owner, key string) error
 	isSetAside(path, key string) (bool, error)
 	probe(ctx context.Context, p *v1alpha1.Probe) error
+	// stop stops a unit, and what it has started if it is a timer or socket.
+	stop(ctx context.Context, unit string) error
 	isMounted(path string) bool
 	systemctl(ctx context.Context, args ...string) error
 }

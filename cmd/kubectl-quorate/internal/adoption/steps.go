@@ -145,7 +145,7 @@ func (a *Adoption) copyData(ctx context.Context) error {
 	a.say("Stopping %s, and copying %s to the disk.", a.Unit, a.Directory)
 	err := a.awaitHere(ctx)
 	if err == nil {
-		err = a.host.systemctl(ctx, "stop", "--", a.Unit)
+		err = a.host.stop(ctx, a.Unit)
 	}
 	if err == nil {
 		err = a.host.copyData(ctx, a.Directory, a.staging())

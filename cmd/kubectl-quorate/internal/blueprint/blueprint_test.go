@@ -172,7 +172,7 @@ func TestEachErrorBelongsToItsField(t *testing.T) {
 		{"application env=A=1 env=A=2", "env", "A is set twice"},
 		{"application secret-env=A=b", "secret-env", "NAME=SECRET/KEY"},
 		{"application memory=-1", "memory", "not a positive quantity"},
-		{"service unit=x.timer", "unit", "must be a service"},
+		{"service unit=x.mount", "unit", "must be a service"},
 		{"container image=NGINX:", "image", "not an image name"},
 		{"container disk=/array/disk-3.img data-path=data", "data-path", "absolute path"},
 		{"cluster node=b=192.168.7.255", "node", "broadcast"},

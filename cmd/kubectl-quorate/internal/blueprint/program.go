@@ -26,7 +26,7 @@ func commandField() Field {
 func unitField() Field {
 	return Field{
 		Name: "unit", Label: "systemd unit", Example: "nginx.service", required: always, paths: []string{"spec.genericService"},
-		Hint: "The systemd service. It must be installed on every host.",
+		Hint: "The systemd service, timer or socket. It must be installed on every host.",
 	}
 }
 
