@@ -3,6 +3,7 @@ package manifest
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -46,12 +47,11 @@ func (b *budget) charge(d *document) *Problem {
 	if b.documents++; b.documents > maxDocuments {
 		return new(d.problem(d.line, fmt.Sprintf("the input exceeds the limit of %d documents: pass fewer at a time", maxDocuments)))
 	}
+	if len(d.text) > maxObjectSize && (hasOversizedItem(d.text) || !listKind.Match(d.text)) {
+		return new(d.problem(d.line, oversized))
+	}
 	if len(d.text) > maxValues && countValues(d.text) > maxValues {
 		return new(d.problem(d.line, fmt.Sprintf("the document exceeds the limit of %d values: split it into several documents", maxValues)))
-	}
-	if mayBeList := bytes.Contains(d.text, []byte("items")); len(d.text) > maxObjectSize && !mayBeList {
-		message := fmt.Sprintf("the object exceeds the limit of %d MiB: shorten its values", maxObjectSize>>20)
-		return new(d.problem(d.line, message))
 	}
 	if d.json || bytes.IndexByte(d.text, '&') < 0 || bytes.IndexByte(d.text, '*') < 0 {
 		return nil
@@ -67,6 +67,21 @@ func (b *budget) charge(d *document) *Problem {
 			fmt.Sprintf("the aliases expand to more than the limit of %d MiB: use fewer or smaller anchors", maxExpansion>>20)))
 	}
 	return nil
+}
+
+var (
+	oversized = fmt.Sprintf("the object exceeds the limit of %d MiB: shorten its values", maxObjectSize>>20)
+	listKind  = regexp.MustCompile(`kind["']?\s*:\s*["']?\w*List\b`)
+)
+
+// hasOversizedItem finds an oversized object among many without parsing them. Every object has metadata.
+func hasOversizedItem(text []byte) bool {
+	for between := range bytes.SplitSeq(text, []byte("metadata")) {
+		if len(between) > maxObjectSize {
+			return true
+		}
+	}
+	return false
 }
 
 // countValues estimates the entries of all mappings and lists from the punctuation, without parsing the text.

@@ -108,6 +108,12 @@ func decodeAll(sources []Source) (files []*file, refusal *Problem) {
 			f.documents = []*document{{file: f, failure: &Problem{File: f.Name, Message: err.Error()}}}
 			continue
 		}
+		if f.Discovered && len(f.Content) > maxObjectSize && !mentionsAPI.Match(f.Content) {
+			continue
+		}
+		if f.isJSON() && hasOversizedItem(f.Content) { // splitting JSON already parses it
+			return nil, &Problem{File: f.Name, Message: oversized}
+		}
 		for d := range f.split() {
 			if refusal := used.charge(d); refusal != nil {
 				return nil, refusal

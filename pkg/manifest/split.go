@@ -67,12 +67,16 @@ func (f *file) normalize() error {
 
 func countLines(text []byte) int { return bytes.Count(text, []byte("\n")) }
 
+func (f *file) isJSON() bool {
+	return utilyaml.IsJSONBuffer(f.Content[:min(len(f.Content), kubectlBuffer)])
+}
+
 // split divides the content into documents by the rules of kubectl's YAMLOrJSONDecoder, which itself tells no positions: a text that
 // begins with a brace is a stream of JSON values, unless it turns out to be YAML before the second value ends.
 func (f *file) split() iter.Seq[*document] {
 	return func(yield func(*document) bool) {
 		rest, line := f.Content, 1
-		if !utilyaml.IsJSONBuffer(rest[:min(len(rest), kubectlBuffer)]) {
+		if !f.isJSON() {
 			f.splitYAML(rest, line, yield)
 			return
 		}
