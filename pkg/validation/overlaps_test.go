@@ -158,6 +158,8 @@ func TestHealthProbes(t *testing.T) {
 		{spec: "postgreSQL: {dataDirectory: /srv/db}" + exec, allowed: "PostgreSQL", want: "runs as root"},
 		{spec: "postgreSQL: {dataDirectory: /srv/db}" + exec, allowed: "PostgreSQL GenericApplication"},
 		{spec: "container: {}" + exec, allowed: "Container"},
+		{spec: "container: {isAlive: {process: {pattern: a}}}", allowed: "*", want: "only a GenericApplication"},
+		{spec: "genericApplication: {health: {isAlive: {process: {pattern: (}}}}", allowed: "*", want: "regular expression"},
 		{spec: "container: {isAlive: {}}" + tcp, allowed: "*", want: "spec.health and spec.container.isAlive"},
 		{spec: "genericApplication: {health: {}}" + tcp, allowed: "*", want: "spec.health and spec.genericApplication.health"},
 		{spec: "loopbackDisk: {file: /array/1}" + tcp, allowed: "*", want: "runs no server"},

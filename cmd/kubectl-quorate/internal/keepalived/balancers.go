@@ -247,7 +247,7 @@ func (im *importer) readChecker(s *conf.Statement, c check, port string) check {
 	if !urlPath.MatchString(path) {
 		im.invalid(at, "a path that begins with /")
 	} else if im.usable(at, []string{path}) {
-		c.argv = shell("http", httpProgram, "http://localhost:"+port+path, status)
+		c.argv = []string{"/bin/sh", "-c", httpProgram, "http", "http://localhost:" + port + path, status}
 	}
 	return c
 }

@@ -3,46 +3,19 @@ package keepalived
 import (
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
 	"github.com/quorate/quorate/internal/importer/secret"
 )
 
-// The shell programs of the import are constants. The user's text reaches them only as arguments or variables.
-const (
-	processProgram = `least=$1 most=$2; shift 2; n=$(pgrep -c "$@"); [ "$n" -ge "$least" ] && [ "$n" -le "$most" ]`
-	onStartProgram = `"$@"; exec sleep infinity`
-	onStopProgram  = `trap '"$@"; exit 0' TERM; sleep infinity & wait`
-)
-
-// maxArguments leaves room for the wrappers and for notify's arguments within the API's limit of 64.
+// maxArguments leaves room for env and for notify's arguments within the API's limit of 64.
 const maxArguments = 44
 
 const maxArgumentLength = 1024
-
-func shell(name, program string, args ...string) []string {
-	return append([]string{"/bin/sh", "-c", program, name}, args...)
-}
-
-// hookApplication runs a hook's command from a shell program. The command is in the environment, because a check such
-// as `pgrep -f haproxy` would find it among the arguments of the waiting shell.
-func hookApplication(program string, argv []string, user string) *v1alpha1.GenericApplication {
-	app := &v1alpha1.GenericApplication{User: user}
-	var words []string
-	for i, word := range argv {
-		name := "WORD" + strconv.Itoa(i)
-		app.Env = append(app.Env, v1alpha1.EnvVar{Name: name, Value: word})
-		words = append(words, `"$`+name+`"`)
-	}
-	app.Command = shell("notify", strings.ReplaceAll(program, `"$@"`, strings.Join(words, " ")))
-	return app
-}
 
 // unresolved matches the parameters whose values only the running keepalived knows.
 var unresolved = regexp.MustCompile(`\$\{?_(ENV|RANDOM)\b`)
@@ -81,6 +54,11 @@ func (im *importer) command(s *conf.Statement) (argv, rest []string) {
 		return nil, nil
 	}
 	if !im.usable(s, argv) {
+		return nil, nil
+	}
+	if strings.IndexAny(argv[0], "“”„‘’") == 0 {
+		im.drop(im.read[s], report.Todo, s, `replace them with straight quotes ("), and import again`,
+			"the command is in typographic quotes, which keepalived takes for part of its name")
 		return nil, nil
 	}
 	if slices.Contains(shellKeywords, argv[0]) || slices.ContainsFunc(argv, func(word string) bool { return slices.Contains(shellOperators, word) }) {

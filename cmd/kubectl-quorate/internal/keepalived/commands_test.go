@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -73,7 +74,7 @@ func TestChecksRun(t *testing.T) {
 		}
 		health := r.Resources[i].Spec.GenericApplication.Health
 		if err := runChecks(t.Context(), dir, health); (err == nil) != healthy {
-			t.Errorf("%q: %v; want healthy = %t", health.IsAlive.Exec.Command, err, healthy)
+			t.Errorf("%s: %v; want healthy = %t", text, err, healthy)
 		}
 	}
 }
@@ -91,4 +92,19 @@ func runChecks(ctx context.Context, dir string, health *v1alpha1.Health) (err er
 		}
 	}
 	return err
+}
+
+func TestPastedValues(t *testing.T) {
+	for setting, want := range map[string]string{
+		"unicast_src_ip 10.20.0.91/24":     "address: 10.20.0.91\n",
+		"notify_master “/bin/role master”": "replace them with straight quotes",
+	} {
+		r, err := tryImport(false, vrrp("V", 80, setting))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := linted(t, r); !strings.Contains(got, want) {
+			t.Errorf("%s: want %q in\n%s", setting, want, got)
+		}
+	}
 }

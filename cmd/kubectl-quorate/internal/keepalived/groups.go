@@ -26,6 +26,9 @@ func application(id string, app *v1alpha1.GenericApplication) draft {
 	return draft{id, v1alpha1.ResourceSpec{Type: v1alpha1.TypeGenericApplication, ResourceParameters: v1alpha1.ResourceParameters{GenericApplication: app}}}
 }
 
+// idle is the command of a resource that exists for its probe or hook.
+func idle() []string { return []string{"/bin/sleep", "infinity"} }
+
 func typeMeta(kind string) metav1.TypeMeta {
 	return metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: kind}
 }
@@ -235,17 +238,27 @@ func (im *importer) reportTracker(t *tracker, moves bool) {
 // maxFall is the highest failureThreshold.
 const maxFall = 1000
 
+func (c *check) probe() *v1alpha1.Probe {
+	probe, invert := &v1alpha1.Probe{Timeout: duration(c.timeout)}, c.reverse != c.findsFault
+	if c.argv != nil {
+		probe.Exec = &v1alpha1.ExecProbe{Command: c.argv, Invert: invert}
+	} else {
+		probe.Process = new(c.process)
+		probe.Process.Invert = invert
+	}
+	return probe
+}
+
 // resource returns an idle process whose health check is the tracker's command.
 func (c *check) resource(id string, retry time.Duration, policy v1alpha1.RestartPolicy) draft {
-	command := &v1alpha1.ExecProbe{Command: c.argv, Invert: c.reverse != c.findsFault}
-	health := &v1alpha1.Health{IsAlive: &v1alpha1.Probe{Exec: command, Timeout: duration(c.timeout)}}
+	health := &v1alpha1.Health{IsAlive: c.probe()}
 	limit := c.timeout
 	if c.fall > 1 {
 		health.FailureThreshold = int32(min(c.fall, maxFall))
 		limit = time.Duration(c.fall) * (limit + time.Second + c.interval)
 	}
 	d := application(id, &v1alpha1.GenericApplication{
-		Command: []string{"/bin/sleep", "infinity"}, User: c.user, Health: health,
+		Command: idle(), User: c.user, Health: health,
 	})
 	// A start waits for the first success, so pendingTimeout is how long an unhealthy host keeps the group.
 	d.spec.IsAliveInterval, d.spec.PendingTimeout = duration(c.interval), duration(limit+2*time.Second)

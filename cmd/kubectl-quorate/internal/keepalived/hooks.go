@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
 )
@@ -68,23 +69,24 @@ func (im *importer) hookResources(b *block, priority int) (onStart, onStop []dra
 		kind, priority = "GROUP", 0
 	}
 	for _, h := range b.hooks {
-		run := func(suffix, program, state string) draft {
-			argv := h.argv
-			if h.at.Keyword == "notify" {
-				argv = slices.Concat(argv, []string{kind, b.name, state, strconv.Itoa(priority)})
+		command := func(state string) []string {
+			if h.at.Keyword != "notify" {
+				return h.argv
 			}
-			return application(b.name+"-"+suffix, hookApplication(program, argv, h.user))
+			return slices.Concat(h.argv, []string{kind, b.name, state, strconv.Itoa(priority)})
 		}
 		if h.at.Keyword == "notify" && !im.usable(h.at, []string{b.name}) {
 			continue
 		}
 		if h.at.Keyword != "notify_backup" {
-			onStart = append(onStart, run("on-start", onStartProgram, "MASTER"))
+			app := &v1alpha1.GenericApplication{Command: idle(), User: h.user, PostStart: command("MASTER")}
+			onStart = append(onStart, application(b.name+"-on-start", app))
 			im.add(report.Changed, h.at, "make a service that the script starts a GenericService of the group",
 				"the script runs after the addresses are added, and processes that it leaves behind are killed when the group stops")
 		}
 		if h.at.Keyword != "notify_master" {
-			onStop = append(onStop, run("on-stop", onStopProgram, "BACKUP"))
+			app := &v1alpha1.GenericApplication{Command: idle(), User: h.user, PreStop: command("BACKUP")}
+			onStop = append(onStop, application(b.name+"-on-stop", app))
 			im.add(report.Changed, h.at, "do not rely on it to prevent split brain: make what it stops a resource of the group",
 				"the script runs for BACKUP only when the group stops gracefully, for at most 10 s; not at boot, and not after a loss of quorum")
 		}

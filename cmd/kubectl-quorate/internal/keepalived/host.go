@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
@@ -167,6 +168,7 @@ func (im *importer) readPreemption(in *instance) {
 }
 
 func (im *importer) hostAddress(s *conf.Statement, text string) netip.Addr {
+	text, _, _ = strings.Cut(text, "/") // keepalived ignores a prefix length here
 	a, err := netip.ParseAddr(text)
 	if err != nil {
 		im.invalid(s, "an IP address")

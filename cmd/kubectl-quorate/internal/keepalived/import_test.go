@@ -160,13 +160,13 @@ var cases = map[string]struct{ first, second, want, mention string }{
 	"forwarding to another port":    {first: balancing("10.20.0.12 8080", ""), want: offline},
 }
 
-const notifyArguments = `value: INSTANCE
-    - name: WORD3
-      value: V
-    - name: WORD4
-      value: BACKUP
-    - name: WORD5
-      value: "110"`
+const notifyArguments = `preStop:
+    - /usr/bin/env
+    - /bin/n
+    - INSTANCE
+    - V
+    - BACKUP
+    - "110"`
 
 func TestConversion(t *testing.T) {
 	for name, tc := range cases {

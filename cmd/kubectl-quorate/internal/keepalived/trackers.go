@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"fmt"
 	"math"
 	"path"
 	"regexp"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
 )
@@ -36,21 +38,26 @@ type tracker struct {
 
 // check is a command that must keep succeeding.
 type check struct {
-	argv              []string
+	argv []string
+	// process is counted if there is no argv.
+	process           v1alpha1.ProcessProbe
 	user              string
 	interval, timeout time.Duration
 	// fall is the number of consecutive failures that count as one.
 	fall int
 	// reverse makes success the failure.
 	reverse bool
-	// findsFault says that argv succeeds when keepalived's own check would fail.
+	// findsFault says that the check succeeds when keepalived's own check would fail.
 	findsFault bool
 }
+
+func (c *check) imported() bool { return c.argv != nil || c.process.Pattern != "" }
 
 // identity is equal for trackers that become the same resource.
 func (t *tracker) identity() string {
 	return strings.Join(append([]string{
 		t.user, t.interval.String(), t.timeout.String(), strconv.Itoa(t.fall), strconv.FormatBool(t.reverse), strconv.FormatBool(t.weight == 0),
+		fmt.Sprint(t.process, t.findsFault),
 	}, t.argv...), "\x00")
 }
 
@@ -95,7 +102,7 @@ func (im *importer) readTrackers(h *host, parent *conf.Statement) []tracker {
 			if t.definition != nil {
 				im.read[parent].needs = append(im.read[parent].needs, t.definition)
 			}
-			if t.argv != nil {
+			if t.imported() {
 				trackers = append(trackers, t)
 			}
 		}
@@ -116,7 +123,7 @@ func (im *importer) readWeight(t *tracker, s *conf.Statement, words []string) {
 
 var deviceName = regexp.MustCompile(`^\w[\w.@+-]{0,14}$`)
 
-// definition returns a tracker with its default weight, or nil. Its argv is nil if the definition cannot be imported.
+// definition returns a tracker with its default weight, or nil. Its check may not be imported.
 func (im *importer) definition(h *host, key trackerKey, use *conf.Statement) *tracker {
 	if key.kind == trackInterface {
 		if !deviceName.MatchString(key.name) {
@@ -138,7 +145,7 @@ func (im *importer) definition(h *host, key trackerKey, use *conf.Statement) *tr
 	default:
 		im.readFile(s, t)
 	}
-	if t.argv == nil && t.definition.blockedBy == nil {
+	if !t.imported() && t.definition.blockedBy == nil {
 		im.drop(t.definition, report.Todo, s, "complete it and import again", "the block does not say what to check")
 	}
 	if weight := im.one(s, anyNumber, "weight"); weight != nil {
@@ -180,18 +187,27 @@ func (im *importer) readProcess(s *conf.Statement, t *tracker) {
 		end = "( |$)"
 	case match != nil && argument(match, 0) == "initial" && len(process.Args) > 1:
 		end = ""
+	case match != nil && argument(match, 0) == "initial":
+		end = "( |$)"
 	}
-	selector := []string{"-f", "--", "^" + pattern + end}
+	selector := v1alpha1.ProcessProbe{Pattern: "^" + pattern + end, FullCommand: true}
 	if !whole && match == nil && len(process.Args) == 1 && len(process.Args[0]) <= maxProcessName {
-		selector = []string{"-x", "--", pattern}
+		selector = v1alpha1.ProcessProbe{Pattern: "^" + pattern + "$"}
 	}
-	if len(selector[2]) > maxArgumentLength {
+	if len(selector.Pattern) > maxArgumentLength {
 		im.invalid(process, "shorter")
 		return
 	}
-	most := im.number(s, "quorum_max", 0, math.MaxInt32, math.MaxInt32)
-	least := im.number(s, "quorum", 1, math.MaxInt32, min(most, 1))
-	t.check = builtinCheck(shell("processes", processProgram, append([]string{strconv.Itoa(least), strconv.Itoa(most)}, selector...)...))
+	const unlimited = -1
+	most := im.number(s, "quorum_max", 0, math.MaxInt32, unlimited)
+	least := im.number(s, "quorum", 1, math.MaxInt32, 0)
+	if most != unlimited && most < least {
+		im.invalid(s, "a block whose quorum is at most its quorum_max")
+		return
+	}
+	selector.Min, selector.Max = int32(least), int32(max(most, 0))
+	t.check = builtinCheck(nil)
+	t.process, t.findsFault = selector, most == 0
 	t.fall += int(math.Ceil(im.seconds(s, 0, "terminate_delay", "delay").Seconds()))
 }
 
