@@ -12,13 +12,25 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
+
+// Overlaps reports whether an import has the name of an existing cluster, or one of its hosts.
+func Overlaps(existing, imported *snapshot.Objects) bool {
+	m := &merger{existing: existing}
+	isNode := func(n *v1alpha1.Node) bool { return m.nodeFor(n) != nil }
+	return imported.Cluster.Name == existing.Name || slices.ContainsFunc(imported.Nodes, isNode)
+}
+
+func (m *merger) nodeFor(imported *v1alpha1.Node) *v1alpha1.Node {
+	short, _, _ := strings.Cut(strings.ToLower(imported.HostNameOrDefault()), ".")
+	return cmp.Or(m.existing.Node(imported.Name), m.existing.Node(short), m.nodeWithAddressOf(imported))
+}
 
 // matchNodes finds each imported host among the nodes, by its name or else by an address.
 func (m *merger) matchNodes() error {
 	for _, n := range m.imported.Nodes {
-		short, _, _ := strings.Cut(strings.ToLower(n.HostNameOrDefault()), ".")
-		match := cmp.Or(m.existing.Node(n.Name), m.existing.Node(short), m.nodeWithAddressOf(n))
+		match := m.nodeFor(n)
 		if match == nil {
 			return fmt.Errorf("host %[1]s is not a node of cluster %[2]s: join it first, or identify its node with "+
 				"--address %[1]s=ADDRESS/LENGTH", n.HostNameOrDefault(), m.existing.Name)

@@ -1,10 +1,12 @@
 package pacemaker
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/netip"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -18,23 +20,67 @@ import (
 const existingHelp = `
 
 With --existing or -f, the manifests add the workloads to a cluster whose nodes are those hosts.
-That is the default on a host of a standalone cluster.`
+On a host of a standalone cluster, that is the default if the import names one of its nodes.`
 
-// readExisting returns the cluster to add to, or nil for a new one. It sets the name of the cluster.
-func (o *importOptions) readExisting(c *cobra.Command) (*snapshot.Objects, error) {
-	byDefault := !c.Flags().Changed("existing") && (!o.Live() || o.OnOwnHost())
-	if !o.existing && !byDefault {
-		return nil, nil
+// ownClusterTimeout bounds the search for a cluster that the user has not asked for.
+const ownClusterTimeout = 10 * time.Second
+
+// conversion is the result of either importer.
+type conversion struct {
+	objects *snapshot.Objects
+	// manifests and report describe a new cluster.
+	manifests []runtime.Object
+	report    importReport
+	// secrets and entries are their parts that an existing cluster needs besides the objects.
+	secrets []runtime.Object
+	entries []report.Entry
+}
+
+// converter runs an importer. existing is nil for a new cluster.
+type converter func(existing *snapshot.Objects) (*conversion, error)
+
+// run prints the import for a new cluster or an existing one.
+func (o *importOptions) run(c *cobra.Command, convert converter) error {
+	unset := !c.Flags().Changed("existing")
+	if o.existing || unset && !o.Live() {
+		existing, err := o.Read(c)
+		if err != nil {
+			return err
+		}
+		if existing.Cluster == nil {
+			return fmt.Errorf("there is no Cluster %q: to import a new one, add --existing=false", existing.Name)
+		}
+		return o.printMerged(c, existing, convert)
 	}
-	existing, err := o.Read(c)
+	fresh, err := convert(nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if existing.Cluster == nil {
-		return nil, fmt.Errorf("there is no Cluster %q: to import a new one, add --existing=false", existing.Name)
+	if unset && o.OnOwnHost() {
+		if own := o.ownCluster(c); own != nil && merge.Overlaps(own, fresh.objects) {
+			// A report is of use even if the workloads cannot be added, for example because they exist already.
+			if err := o.printMerged(c, own, convert); err == nil || !o.report {
+				return err
+			}
+		}
 	}
-	o.Cluster = existing.Name
-	return existing, nil
+	return o.print(c, fresh.manifests, fresh.report)
+}
+
+// ownCluster returns this host's cluster. It returns nil if --cluster names another one, or if the API is down.
+func (o *importOptions) ownCluster(c *cobra.Command) *snapshot.Objects {
+	ctx, cancel := context.WithTimeout(c.Context(), ownClusterTimeout)
+	defer cancel()
+	o.IgnoreOutage() // a Cluster that is built on the host's copy could undo later edits
+	own, err := o.ReadLive(ctx)
+	if err != nil {
+		c.PrintErrf("Warning: describing a new cluster, because no existing one could be read: %v\n", err)
+		return nil
+	}
+	if own.Cluster == nil {
+		return nil
+	}
+	return own
 }
 
 // withKnownAddresses adds the addresses of the existing nodes to the given ones.
@@ -48,32 +94,34 @@ func withKnownAddresses(given map[string][]netip.Prefix, existing *snapshot.Obje
 }
 
 // printMerged is print for an existing cluster.
-func (o *importOptions) printMerged(
-	c *cobra.Command, existing, imported *snapshot.Objects, first []runtime.Object, entries []report.Entry,
-) error {
-	objects, more, err := merge.Into(existing, imported)
+func (o *importOptions) printMerged(c *cobra.Command, existing *snapshot.Objects, convert converter) error {
+	o.Cluster = existing.Name
+	imported, err := convert(existing)
+	if err != nil {
+		return err
+	}
+	objects, more, err := merge.Into(existing, imported.objects)
 	if err != nil {
 		return err
 	}
 	var all report.Builder
-	for _, entry := range append(more, entries...) {
+	for _, entry := range append(more, imported.entries...) {
 		all.Add(entry)
 	}
-	return o.print(c, append(first, objects...), new(all.Report()))
+	return o.print(c, append(imported.secrets, objects...), new(all.Report()))
 }
 
-func (o *importOptions) printMergedCIB(c *cobra.Command, existing *snapshot.Objects, result *importer.Result) error {
-	var secrets []runtime.Object
+func convertedCIB(result *importer.Result) *conversion {
+	c := &conversion{objects: result.Snapshot(), manifests: result.Objects(), report: &result.Report}
 	for _, s := range result.Secrets {
-		secrets = append(secrets, s)
+		c.secrets = append(c.secrets, s)
 	}
-	var entries []report.Entry
 	for _, e := range result.Report.Entries {
-		entries = append(entries, report.Entry{
+		c.entries = append(c.entries, report.Entry{
 			Severity: report.Severity(e.Severity), Element: e.Element, ID: e.ID, Line: e.Line, What: e.What, Do: e.Do,
 		})
 	}
-	return o.printMerged(c, existing, result.Snapshot(), secrets, entries)
+	return c
 }
 
 // addressesOf looks a host up by its full name, and then by the name that its node would have.

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/internal/importer/output"
 	importer "github.com/quorate/quorate/pkg/importer/pacemaker"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // importOptions are the flags that all importers have.
@@ -96,16 +97,13 @@ func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync string)
 	if err := o.output.Check(); err != nil {
 		return err
 	}
-	existing, err := o.readExisting(c)
+	options := importer.Options{
+		Namespace: cmp.Or(o.Namespace, metav1.NamespaceDefault), CorosyncName: corosync, Offline: o.offline,
+	}
+	addresses, err := nodeAddresses(o.addresses)
 	if err != nil {
 		return err
 	}
-	options := importer.Options{ClusterName: o.Cluster, Namespace: cmp.Or(o.Namespace, metav1.NamespaceDefault), CorosyncName: corosync, Offline: o.offline}
-	if options.Addresses, err = nodeAddresses(o.addresses); err != nil {
-		return err
-	}
-	options.Addresses = withKnownAddresses(options.Addresses, existing)
-	options.Existing = existing != nil
 	files := &localFiles{stdin: c.InOrStdin()}
 	if corosync != "" {
 		if options.Corosync, err = files.Read(corosync, maxCorosyncBytes); err != nil {
@@ -116,14 +114,15 @@ func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync string)
 	if err != nil {
 		return fmt.Errorf("reading the CIB: %w", err)
 	}
-	result, err := importer.Import(cib, options)
-	if err != nil {
-		return fmt.Errorf("importing %s: %w", file, cmp.Or(wrongFormat(cib, "pacemaker"), err))
-	}
-	if existing != nil {
-		return o.printMergedCIB(c, existing, result)
-	}
-	return o.print(c, result.Objects(), &result.Report)
+	return o.run(c, func(existing *snapshot.Objects) (*conversion, error) {
+		options.ClusterName, options.Existing = o.Cluster, existing != nil
+		options.Addresses = withKnownAddresses(addresses, existing)
+		result, err := importer.Import(cib, options)
+		if err != nil {
+			return nil, fmt.Errorf("importing %s: %w", file, cmp.Or(wrongFormat(cib, "pacemaker"), err))
+		}
+		return convertedCIB(result), nil
+	})
 }
 
 // nodeAddresses reads NODE=ADDRESS/LENGTH.

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 func importKeepalivedCommand(env *cli.Env) *cobra.Command {
@@ -58,14 +59,8 @@ func (o *importOptions) importKeepalived(c *cobra.Command, args []string, ids ma
 	if err != nil {
 		return err
 	}
-	existing, err := o.readExisting(c)
-	if err != nil {
-		return err
-	}
 	files := &localFiles{stdin: c.InOrStdin()}
-	known := withKnownAddresses(addresses, existing)
-	for i, h := range hosts {
-		hosts[i].Addresses = addressesOf(h.Name, known)
+	for _, h := range hosts {
 		content, err := files.Read(h.File, conf.MaxBytes)
 		if err != nil {
 			return fmt.Errorf("reading the configuration of host %s: %w", h.Name, err)
@@ -74,16 +69,19 @@ func (o *importOptions) importKeepalived(c *cobra.Command, args []string, ids ma
 			return fmt.Errorf("importing %s: %w", h.File, err)
 		}
 	}
-	result, err := keepalived.Import(files, hosts, keepalived.Options{
-		ClusterName: o.Cluster, Namespace: o.Namespace, Offline: o.offline, Existing: existing != nil,
+	return o.run(c, func(existing *snapshot.Objects) (*conversion, error) {
+		known := withKnownAddresses(addresses, existing)
+		for i, h := range hosts {
+			hosts[i].Addresses = addressesOf(h.Name, known)
+		}
+		r, err := keepalived.Import(files, hosts, keepalived.Options{
+			ClusterName: o.Cluster, Namespace: o.Namespace, Offline: o.offline, Existing: existing != nil,
+		})
+		if err != nil {
+			return nil, err
+		}
+		return &conversion{objects: &r.Objects, manifests: r.Manifests(), report: &r.Report, entries: r.Report.Entries}, nil
 	})
-	if err != nil {
-		return err
-	}
-	if existing != nil {
-		return o.printMerged(c, existing, &result.Objects, nil, result.Report.Entries)
-	}
-	return o.print(c, result.Manifests(), &result.Report)
 }
 
 func keepalivedHosts(args []string, addresses map[string][]netip.Prefix, ids map[string]string) ([]keepalived.Host, error) {
