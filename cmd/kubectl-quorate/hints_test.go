@@ -117,7 +117,7 @@ func TestPlansNameOfflineResources(t *testing.T) {
 	}
 	before, after, _ := strings.Cut(string(content), group)
 	stopped := tempFile(t, before+group+strings.Replace(after, "spec:\n", "spec:\n  desiredState: Offline\n", 1))
-	look(t, 0, "online web --dry-run=client -f "+stopped, "Offline -> Online", want)
+	look(t, 0, "online web --dry-run -f "+stopped, "Offline -> Online", want)
 }
 
 // TestSimulatedRetries: as on an agent, restart policy Never also rules out the retry after retryPeriodOnFailure.

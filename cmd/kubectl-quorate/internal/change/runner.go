@@ -73,6 +73,9 @@ func (s *runner) check() error {
 	if err := cli.CheckDryRun(s.dryRun); err != nil {
 		return err
 	}
+	if !s.Live() && s.dryRun == cli.DryRunServer { // a bare --dry-run; files have no server
+		s.dryRun = cli.DryRunClient
+	}
 	if !s.Live() && s.dryRun != cli.DryRunClient {
 		return fmt.Errorf("flag -f requires --dry-run=%s: the command cannot change manifests, only print the plan", cli.DryRunClient)
 	}

@@ -86,6 +86,9 @@ func (o *options) complete(c *cobra.Command, args []string, _ string) ([]string,
 
 // parse validates the flags and the argument, which must name its kind.
 func (o *options) parse(arg string) (cli.Ref, error) {
+	if !o.Live() && o.dryRun == cli.DryRunServer { // a bare --dry-run; files have no server
+		o.dryRun = cli.DryRunClient
+	}
 	if !o.Live() && o.dryRun != cli.DryRunClient {
 		return cli.Ref{}, fmt.Errorf("flag -f requires --dry-run=%s: the command cannot change manifests, only print the plan", cli.DryRunClient)
 	}

@@ -14,6 +14,7 @@ func TestOnManifests(t *testing.T) {
 		text string
 	}{
 		"rg/shop --cascade":                               {1, "flag -f requires --dry-run=client"},
+		"--dry-run rg/shop --cascade":                     {0, "shop-disk"},
 		"--dry-run=client shop":                           {1, "write rg/NAME or res/NAME"},
 		"--dry-run=client demo/shop":                      {1, "write rg/NAME or res/NAME"},
 		"--dry-run=client qnode/node-a":                   {1, "write rg/NAME or res/NAME"},
