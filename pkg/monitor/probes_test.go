@@ -82,3 +82,14 @@ func TestFailureThreshold(t *testing.T) {
 		})
 	}
 }
+
+func TestEditStopsAStartGracefully(t *testing.T) {
+	b := newBed(t)
+	b.apply(probedGroup(`{"isAlive":{"exec":{"command":["/bin/false"]}}}`))
+	b.eventually("waiting for the probe", appSays(model.ResourceOnlinePending, "health probe"))
+	b.apply(probedGroup(`{"isAlive":{"exec":{"command":["/bin/true"]}}}`))
+	b.eventually("online", isOnline)
+	if stops := strings.Join(only(b.host.log(), "Offline", "Terminate"), ", "); stops != "Offline app" {
+		t.Errorf("it was stopped with %s", stops)
+	}
+}
