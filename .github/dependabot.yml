@@ -1,4 +1,4 @@
-# See docs/development/dependencies.md. go.mod marks the module of a tool as indirect, and Dependabot updates an
+# See docs/development/releasing.md. go.mod marks the module of a tool as indirect, and Dependabot updates an
 # indirect module only if "allow" selects it.
 version: 2
 updates:

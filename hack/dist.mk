@@ -5,7 +5,7 @@
 DIST_VARIABLES = VERSION='$(VERSION)' IMAGE='$(IMAGE)' DOWNLOAD_URL='$(DOWNLOAD_URL)' PLATFORMS='$(PLATFORMS)'
 
 .PHONY: dist
-dist: ## Build the artifacts into dist/ (docs/reference/artifacts.md).
+dist: ## Build the artifacts into dist/ (docs/install.md#artifacts).
 	@$(DIST_VARIABLES) hack/dist.sh
 
 .PHONY: release release-check release-sign release-publish release-tools

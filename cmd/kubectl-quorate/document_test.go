@@ -16,7 +16,7 @@ var rewriteDocument = flag.Bool("document", false, "write what the commands prin
 func TestDocument(t *testing.T) {
 	t.Setenv("KUBECONFIG", "/nonexistent")
 	t.Chdir("../..")
-	for page, least := range map[string]int{"docs/how-to/what-if.md": 5, "docs/tutorial.md": 4, "docs/reference/kubectl-quorate-changes.md": 3, "docs/resources/balancer.md": 1} {
+	for page, least := range map[string]int{"docs/how-to/what-if.md": 5, "docs/tutorial.md": 1, "docs/reference/kubectl-quorate.md": 3, "docs/resources/balancer.md": 1} {
 		document(t, page, least)
 	}
 }

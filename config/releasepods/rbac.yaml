@@ -1,4 +1,4 @@
-# What the manager needs for --release-pods-after (docs/how-to/release-pods.md).
+# What the manager needs for --release-pods-after (docs/how-to/kubernetes.md).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

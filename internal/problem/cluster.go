@@ -52,7 +52,7 @@ var Cluster = newTable([]Definition{{
 	Advice:  RestoreAPI,
 }, {
 	Code: "ManagerSilent", Urgency: Transient, Risk: riskControl,
-	Meaning:    "No manager renews its Lease, so the health is [unknown](../concepts/stale-status.md).",
+	Meaning:    "No manager renews its Lease, so the health is [unknown](../concepts/control-plane-outages.md#stale-status).",
 	Advice:     checkManagers,
 	Standalone: checkControlPlane,
 }, {

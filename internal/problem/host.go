@@ -69,7 +69,7 @@ var Host = newTable(append([]Definition{{
 	Advice:  "create the interface, or correct spec.ipAddress.interface",
 }, {
 	Code: "NetworkNotRepaired", Placement: NoEffect,
-	Meaning: "[Another program](../how-to/firewalls.md) changed Quorate's network configuration, and the agent " +
+	Meaning: "[Another program](../how-to/clients.md#firewalls-and-network-managers) changed Quorate's network configuration, and the agent " +
 		"could not restore it.",
 	Risk:   "virtual IPs may be unreachable or unguarded",
 	Advice: "configure the firewall or network manager to leave Quorate's tables and addresses alone",

@@ -22,9 +22,10 @@ func TestProblemReference(t *testing.T) {
 		problem.Host, problem.API, problem.Instance, problem.Cluster, problem.Node, problem.Group, problem.Balancer,
 	} {
 		text := "| Reason | Meaning | Effect | What to do |\n| --- | --- | --- | --- |\n"
+		advised := map[string]string{}
 		for _, d := range slices.Concat(table.Definitions[1:], table.Definitions[:1]) {
 			if d.Meaning != "" {
-				text += problemRow(&d)
+				text += problemRow(&d, advised)
 			}
 		}
 		tables = append(tables, text)
@@ -32,7 +33,8 @@ func TestProblemReference(t *testing.T) {
 	wantGenerated(t, "docs/reference/reasons.md", tables...)
 }
 
-func problemRow(d *problem.Definition) string {
+// problemRow gives a long piece of advice only once. advised maps it to the first reason of the table that has it.
+func problemRow(d *problem.Definition, advised map[string]string) string {
 	step := problem.Step{
 		Template: d.Advice, Cluster: "CLUSTER", Node: "NODE", Namespace: "NAMESPACE", Group: "GROUP", Resource: "RESOURCE",
 		Detail: "NAME",
@@ -54,7 +56,13 @@ func problemRow(d *problem.Definition) string {
 	if d.Code != "" {
 		code = "`" + d.Code + "`"
 	}
-	return fmt.Sprintf("| %s | %s | %s | %s |\n", code, d.Meaning, strings.Join(effects, "; "), step.Markdown())
+	advice := step.Markdown()
+	if first := advised[advice]; first != "" && first != code && len(advice) > 60 {
+		advice = "as for " + first
+	} else {
+		advised[advice] = code
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s |\n", code, d.Meaning, strings.Join(effects, "; "), advice)
 }
 
 // TestCodesAreInTheCatalogue finds the reasons that agents report, and the codes that are looked up by name.

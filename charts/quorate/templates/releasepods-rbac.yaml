@@ -1,6 +1,6 @@
 # Generated from config/releasepods/rbac.yaml by hack/chart.sh. DO NOT EDIT.
 {{- if .Values.manager.releasePodsAfter }}
-# What the manager needs for --release-pods-after (docs/how-to/release-pods.md).
+# What the manager needs for --release-pods-after (docs/how-to/kubernetes.md).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,4 @@
-// Package podrelease frees the pods and volumes of a host that is proven to be off. docs/how-to/release-pods.md lists
+// Package podrelease frees the pods and volumes of a host that is proven to be off. docs/how-to/kubernetes.md lists
 // the steps.
 package podrelease
 
