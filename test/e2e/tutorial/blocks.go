@@ -1,6 +1,9 @@
 package tutorial
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // Step is a command that a reader types.
 type Step struct {
@@ -13,7 +16,7 @@ type Step struct {
 
 // Steps returns the commands of a page's shell code blocks. It leaves out ```console blocks, which a test of the command line
 // compares word for word. A command is one line, a here-document that ends with EOF, a loop that ends with done, a function, or
-// lines that are joined with &&. Comments are left out.
+// lines that are joined with && or a backslash. Comments are left out.
 func Steps(page string) []Step {
 	var steps []Step
 	section, fence, indent, until := "", "", "", ""
@@ -32,7 +35,7 @@ func Steps(page string) []Step {
 			if line == until {
 				until = ""
 			}
-		case len(steps) > 0 && strings.HasSuffix(steps[len(steps)-1].Command, "&&"):
+		case len(steps) > 0 && continues(steps[len(steps)-1].Command):
 			steps[len(steps)-1].Command += "\n" + strings.TrimPrefix(line, indent)
 		case (fence == "```" || fence == "```sh") && text != "" && !strings.HasPrefix(text, "#"):
 			steps = append(steps, Step{Section: section, Line: i + 1, Command: strings.TrimPrefix(line, indent)})
@@ -42,10 +45,26 @@ func Steps(page string) []Step {
 	return steps
 }
 
+func continues(command string) bool {
+	return strings.HasSuffix(command, "&&") || strings.HasSuffix(command, `\`)
+}
+
+var outputBlock = regexp.MustCompile("(?s)^ *```\n\n *```text\n(.*?)```")
+
+// Shown returns the output that a page shows for the last command of a block: the text block that follows directly.
+func Shown(page string, step Step) string {
+	end := step.Line + strings.Count(step.Command, "\n")
+	lines := strings.SplitN(page, "\n", end+1)
+	if block := outputBlock.FindStringSubmatch(lines[len(lines)-1]); block != nil {
+		return block[1]
+	}
+	return ""
+}
+
 // lastLine returns the line that ends the command which starts with first; empty if it is a single line.
 func lastLine(first string) string {
 	switch {
-	case strings.HasSuffix(first, "<<EOF"):
+	case strings.HasSuffix(first, "<<EOF"), strings.HasSuffix(first, "<<'EOF'"):
 		return "EOF"
 	case strings.HasSuffix(first, "; do"):
 		return "done"

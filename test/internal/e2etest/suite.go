@@ -215,7 +215,7 @@ func (s *Suite) stop(code *int) {
 func (s *Suite) Begin(t *testing.T) *Test {
 	t.Helper()
 	c := s.begin(t)
-	beside.AuditCluster(t, s.Lab, "demo", s.ForeignHosts...)
+	beside.AuditCluster(t, s.Lab, cmp.Or(s.Options.Cluster, "demo"), s.ForeignHosts...)
 	return c
 }
 
