@@ -3,6 +3,7 @@ package e2e
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
@@ -14,6 +15,7 @@ func TestAddressConflict(t *testing.T) {
 	e2etest.Long(t)
 	c := bed.Begin(t)
 	before := c.Ask(shop)
+	time.Sleep(11 * time.Second) // the announcements of the start would hide a missing defence
 	rival, observer := c.Host(lab.Client), c.Host(c.Others(before.Host)[0])
 	mac := func(h e2etest.Host) string {
 		return strings.TrimSpace(h.Run("ip -br link show lan0 | awk '{print $3}'"))

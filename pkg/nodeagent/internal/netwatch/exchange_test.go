@@ -105,7 +105,7 @@ func TestOnlyWorseHostsGiveUp(t *testing.T) {
 	} {
 		for seed := range uint64(100) {
 			for host, after := range simulate(seed, !tc.noGateway, !tc.noMesh, tc.lost) {
-				if (after != 0) != tc.want[host] || after > 9*time.Second {
+				if (after != 0) != tc.want[host] || after > 8*time.Second {
 					t.Fatalf("%s, seed %d: host %d gave up after %s", name, seed, host, after)
 				}
 			}

@@ -22,6 +22,8 @@ const (
 	reachConfirm = 3 * time.Second
 	// reachAgree is how long it must have been Isolated, while another node reaches it, for resources to fail.
 	reachAgree = 2 * time.Second
+	// agreedChecks replace reachAgree: in that many consecutive checks, a neighbour has answered only other nodes.
+	agreedChecks = 4
 	// reachReturn is how long somebody must be heard again for it to be Reached; longer for one that flaps (heartbeat.Hysteresis).
 	reachReturn = 2 * time.Second
 )
@@ -64,8 +66,9 @@ type reach struct {
 	report  reachMessage
 	looked  time.Duration
 	reports map[model.NodeID]peerReport
-	// ignoredBy is a missed neighbour that answers another node.
-	ignoredBy netip.Addr
+	// ignoredBy is a missed neighbour that answers another node. The last ignoredChecks have all found one.
+	ignoredBy     netip.Addr
+	ignoredChecks int
 	// gatewayHeard is the last check that missed no gateway.
 	gatewayHeard time.Duration
 
@@ -78,7 +81,12 @@ type reach struct {
 func (r *reach) look(now time.Duration, l probeResult) bool {
 	// Hearing somebody does not count if the host lacks a better answer that another host gets.
 	r.ignoredBy = r.answersOthers(l.missed, now)
-	l.heard = l.heard && !r.ignoredBy.IsValid()
+	if r.ignoredBy.IsValid() {
+		l.heard = false
+		r.ignoredChecks++
+	} else {
+		r.ignoredChecks = 0
+	}
 	if !l.noGateway || r.looked == 0 {
 		r.gatewayHeard = now
 	}
@@ -135,7 +143,10 @@ type otherReach struct {
 // elsewhere: some node that may have the group has to say that it hears somebody on the network. Nor what is well again: when a switch
 // comes back for all, the first node that says so must not have the others give up theirs.
 func isolatedFrom(network string, r *reach, now time.Duration, others []otherReach) error {
-	if r == nil || r.heard || r.state != v1alpha1.NetworkIsolated || now-r.since < reachAgree {
+	if r == nil || r.heard || r.state != v1alpha1.NetworkIsolated {
+		return nil
+	}
+	if agreed := r.ignoredChecks >= agreedChecks || now-r.since >= reachAgree; !agreed {
 		return nil
 	}
 	i := slices.IndexFunc(others, func(o otherReach) bool { return o.mayTake && o.state == v1alpha1.NetworkReached })
