@@ -46,9 +46,12 @@ func install(t *testing.T) *reader {
 	r.Cluster.Namespace = "default"
 	r.replace("192.0.2.9", "10.77.3.2", "192.0.2.", "10.77.2.")
 	if e2etest.Form() == form.Helm {
-		r.session = r.ReadFile("testdata/helm.sh") +
-			"export KUBECONFIG=/root/admin.conf PATH=$PATH:/opt/quorate/controlplane"
-		r.RunOnAll(`echo "$1" | sed 's|server: .*|server: https://10.77.3.1:6443|' >/root/admin.conf`,
+		r.RunOnAll(`echo "$1" >/etc/conventions.sh`, r.ReadFile("testdata/helm.sh"))
+		r.session = "[ ! -e /etc/conventions.sh ] || . /etc/conventions.sh; export KUBECONFIG=/root/admin.conf"
+		for _, host := range r.Hosts {
+			r.run("ssh " + host + ` install /dev/stdin /usr/bin/kubectl < <(cat "$(type -p kubectl)") # on ` + workstation)
+		}
+		r.RunOnAll(`echo "$1" | sed 's|server: .*|server: https://10.77.3.1:6443|; /namespace:/d' >/root/admin.conf`,
 			r.ReadFile(r.AdminKubeconfig()))
 		r.Host(lab.Client).Run("setsid -f quorate-arbiter serve >/var/log/arbiter.log 2>&1")
 		r.replace("192.0.2.9", "10.77.2.250", "# on arbiter", "# on "+lab.Client)
