@@ -21,7 +21,7 @@ func KeepLocked(file *os.File, how int) io.Closer {
 	k := &keptLock{file: file, stop: stop, stopped: make(chan struct{})}
 	go func() {
 		defer close(k.stopped)
-		for tick.Sleep(ctx, keepInterval) == nil {
+		for tick.Sleep(ctx, tick.Until(keepInterval)) == nil {
 			k.renew(how)
 		}
 	}()

@@ -114,7 +114,7 @@ func (k *Kernel) put(ips []netip.Addr, leased bool) (opened bool, err error) {
 		return c.Flush()
 	}
 	// Before the first address there are no tables, and to undo a transaction that finds it out takes the kernel some 15 ms.
-	first := !k.open && len(k.state) == len(ips)
+	first := !k.takePrepared() && !k.open && len(k.state) == len(ips)
 	if !first {
 		err = k.write(transaction)
 	}

@@ -42,6 +42,8 @@ type Kernel struct {
 	open bool
 	// granted is the end of the last lease that the kernel accepted.
 	granted time.Duration
+	// prepared is set while the tables wait for their first address.
+	prepared *time.Timer
 }
 
 // BootTime is CLOCK_BOOTTIME.

@@ -145,6 +145,7 @@ func (k *Kernel) isLast(ip netip.Addr) (bool, error) {
 // removeTables leaves nothing in the kernel.
 func (k *Kernel) removeTables() error {
 	k.open = false
+	k.takePrepared()
 	if err := k.write(k.rules.remove); err != nil {
 		return fmt.Errorf("removing the tables of the address guard: %w", err)
 	}

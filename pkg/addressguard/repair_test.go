@@ -113,3 +113,21 @@ func TestGuardOutlivesAgent(t *testing.T) {
 	must(t, newGuard(t).Remove(c.ip))
 	must(t, repairtest.Shell(`test -z "$(nft list ruleset)"`))
 }
+
+func TestPreparedGuardBlocks(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
+	for _, meanwhile := range []string{"true", "nft flush ruleset"} {
+		repairtest.BothWays(t, func(t *testing.T, pin bool) {
+			k, _ := repairing(t, pin)
+			k.Prepare()
+			must(t, repairtest.Shell("nft list table inet quorate && "+meanwhile))
+			c := served(t, k, families["IPv4"])
+			c.expect(true, "with a lease")
+			must(t, k.Silence())
+			c.expect(false, "without a lease")
+		})
+	}
+	k, _ := repairing(t, true)
+	k.Prepare()
+	must(t, repairtest.Shell("for i in $(seq 100); do nft list tables | grep quorate || exit 0; sleep 0.1; done; false"))
+}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -74,7 +75,7 @@ func (i *isolations) leave(c *checker) {
 
 // run asks until nobody is left, or ctx ends.
 func (i *isolations) run(ctx context.Context) {
-	ticker := time.NewTicker(isolationInterval)
+	ticker := tick.NewTicker(isolationInterval)
 	defer ticker.Stop()
 	for {
 		select {

@@ -96,6 +96,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 		Log: a.log.WithName("groups"), NodeName: node, Cluster: cluster, Problems: a.problems, Evacuation: &a.evacuation,
 		Clock: systemClock{}, Membership: a.member, Lease: a.lease, Guardian: guardian, Monitor: &a.monitor, Enroller: a.enroller,
 		Assignments: &a.gate, Observer: &groupsObserver{a: a}, SendHandOver: handOvers.Send, Linked: a.links.Linked,
+		Prepare: func(d monitor.GroupDesired) { go a.monitor.Prepare(d) }, OnOutage: func() { a.publisher.Yield() },
 		Objects: a.cachedObjects, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: resetHost,
 		Unfenced: a.fencer.Unfenced, OnEditApplied: a.publisher.ResourceChanged,
 	})

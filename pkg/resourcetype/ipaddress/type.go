@@ -163,6 +163,16 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	return nil
 }
 
+// Prepare shortens a call of Online that follows within half a second. It changes nothing that the network can see.
+func (t *Type) Prepare() {
+	t.closed.Scan()
+	if guard, ok := t.guard.(*addressguard.Kernel); ok {
+		guard.Prepare()
+	}
+	_, _ = t.recent.within(placesFor) // Online reports the errors
+	_, _ = ownVoice()
+}
+
 // prepareAnnouncer checks that no other machine has the address. It returns nil for an interface without a link layer.
 func (t *Type) prepareAnnouncer(ctx context.Context, inst *resourcetype.Instance, ifi *net.Interface, ip netip.Addr) (*Announcer, error) {
 	if !hasWire(ifi) {

@@ -50,6 +50,7 @@ func (a *agent) wire() {
 		Membership: a, Lease: lease, Guardian: guardianLock{n}, Monitor: monitorOf{a}, Enroller: enroller, Assignments: &a.gate,
 		Observer: groupsObserver{a}, Objects: a.api.Reader, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: n.resetHost,
 		FenceLock: &threadLock{agent: a}, SendHandOver: a.sendHandOver, Linked: meshOf{a}.Linked, Unfenced: a.fencer.Unfenced,
+		Prepare: func(monitor.GroupDesired) {},
 	})
 	groups.Reconciler = a.reconciler
 	a.after(surveyInterval, a.surveyDisks)

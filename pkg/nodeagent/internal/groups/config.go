@@ -20,6 +20,11 @@ import (
 
 // Config holds every input of a Reconciler.
 type Config struct {
+	// Prepare is told what a hand-over will start here, and OnOutage that its clients are now waiting for this node.
+	// Both may be nil, and must not block.
+	Prepare  func(monitor.GroupDesired)
+	OnOutage func()
+
 	Log               logr.Logger
 	NodeName, Cluster string
 	Problems          *state.Problems

@@ -23,6 +23,9 @@ const HandOverChannel = "handover"
 const (
 	// readyTimeout is how long an owner waits for its successor. It then declines the hand-over, and keeps the group.
 	readyTimeout = 10 * time.Second
+	// failedTimeout replaces it for a group that has failed. It must let a healthy successor get ready: policy repeats a
+	// declined drain at once, so the group would never move, and would use up its epochs.
+	failedTimeout = 2 * meshTimeout
 	// meshTimeout is how long a successor relies on the mesh alone. It then also shows in its status that it is ready.
 	meshTimeout = 500 * time.Millisecond
 	// Below functional level 4 an owner can neither decline nor rely on that status. It stops after unlinkedTimeout if the
@@ -31,6 +34,8 @@ const (
 	lostTimeout     = 30 * time.Second
 	// readyInterval is how often a successor repeats that it is ready. The former owner answers each repetition once it has stopped.
 	readyInterval = 200 * time.Millisecond
+	// prepareTime is how long a successor prepares before it is ready. The control plane finishes its own work meanwhile.
+	prepareTime = 50 * time.Millisecond
 )
 
 // handOver identifies one hand-over. The epoch alone would not, because a manager can use it again after a restore.
@@ -69,6 +74,8 @@ type openHandOver struct {
 	due time.Duration
 	// stopping is true on the former owner until it has sent the release.
 	stopping bool
+	// prepared and outage say that Config.Prepare and Config.OnOutage have been called.
+	prepared, outage bool
 }
 
 // inbox holds the last message about each group. A message is just a handOver: from the successor it means ready, and from the former
@@ -137,7 +144,33 @@ func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGr
 		}
 		return rec.asFormerOwner(open, a, s, ready)
 	}
+	if !heard && rec.loop.running[h.UID] == 0 && rec.prepares(w, g, a, open) {
+		return nil
+	}
 	return rec.asSuccessor(open, a, s, heard)
+}
+
+// prepares does the part of a start that needs no ownership, and reports whether the successor needs more time for it.
+func (rec *Reconciler) prepares(
+	w *apicache.Reader, g *v1alpha1.ResourceGroup, withdrawal *v1alpha1.Assignment, h *openHandOver,
+) bool {
+	if rec.cfg.Prepare == nil || rec.cfg.Clock.Now() >= h.began+prepareTime {
+		return false
+	}
+	h.due = h.began + prepareTime
+	if h.prepared {
+		return true
+	}
+	h.prepared = true
+	around, err := rec.contextOf(w, g)
+	if err != nil || around == nil {
+		return true // the start reports it
+	}
+	next := withdrawal.Unproven[1]
+	if d, err := desiredOf(g, assignmentTo(next, next.Epoch, withdrawal), around); err == nil {
+		rec.cfg.Prepare(d)
+	}
+	return true
 }
 
 // asFormerOwner delays the withdrawal until the successor is ready, and sends the release when the group has stopped.
@@ -159,10 +192,20 @@ func (rec *Reconciler) asFormerOwner(h *openHandOver, withdrawal *v1alpha1.Assig
 	// Without quorum the withdrawal is not applied, and the group may serve again before it is.
 	released := rec.hasReleased(h.handOver)
 	h.stopping = (h.stopping || s.Acting) && !released
+	if h.stopping || released {
+		rec.beginOutage(h)
+	}
 	if released {
 		rec.send(h.To.ID, h.handOver)
 	}
 	return withdrawal
+}
+
+func (rec *Reconciler) beginOutage(h *openHandOver) {
+	if !h.outage && rec.cfg.OnOutage != nil {
+		rec.cfg.OnOutage()
+	}
+	h.outage = true
 }
 
 func mayDecline(s *state.Snapshot) bool {
@@ -176,7 +219,7 @@ func (rec *Reconciler) patience(h *openHandOver, s *state.Snapshot) time.Duratio
 	seemsWell := !peer.Silent && peer.LastHeard >= h.began
 	switch {
 	case slices.ContainsFunc(rec.cfg.Monitor.Named(h.Namespace, h.Name), failed):
-		return 0
+		return failedTimeout
 	case mayDecline(s):
 		return readyTimeout
 	case seemsWell && !rec.cfg.Linked()[h.To.ID]:
@@ -231,6 +274,7 @@ func (rec *Reconciler) asSuccessor(h *openHandOver, withdrawal *v1alpha1.Assignm
 	formerLost := s.View != nil && !s.View.HasMember(h.From)
 	switch {
 	case released || int64(running) == next.Epoch:
+		rec.beginOutage(h)
 		return reserved
 	case !enforced(ruleAwaitRelease) || formerLost && !enforced(ruleOnlyRelease):
 		return reserved

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/unuseddisk"
@@ -44,7 +45,7 @@ func NewUnusedDisks(cfg UnusedConfig) *UnusedDisks { return &UnusedDisks{cfg: cf
 // Run looks for unused disks until ctx ends.
 func (u *UnusedDisks) Run(ctx context.Context) {
 	looker := &unuseddisk.Looker{}
-	ticker := time.NewTicker(unusedInterval)
+	ticker := tick.NewTicker(unusedInterval)
 	defer ticker.Stop()
 	for {
 		disks, err := looker.Look(ctx, time.Now())

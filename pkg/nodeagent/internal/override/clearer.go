@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -93,7 +94,7 @@ func (c *Clearer) ObjectChanged(obj kube.Object) {
 
 // Run carries out the requests that the API addresses to this node, until ctx ends.
 func (c *Clearer) Run(ctx context.Context) {
-	ticker := time.NewTicker(clearPoll)
+	ticker := tick.NewTicker(clearPoll)
 	defer ticker.Stop()
 	for {
 		if err := c.pass(ctx); err != nil && ctx.Err() == nil {

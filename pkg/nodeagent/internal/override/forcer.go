@@ -9,6 +9,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/forcing"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
@@ -92,7 +93,7 @@ func (f *Forcer) Run(ctx context.Context) {
 		f.mu.Unlock()
 		f.cfg.OnChange()
 	}
-	ticker := time.NewTicker(forcingPoll)
+	ticker := tick.NewTicker(forcingPoll)
 	defer ticker.Stop()
 	for {
 		if err := f.pass(ctx); err != nil && ctx.Err() == nil {

@@ -29,3 +29,14 @@ func TestLooks(t *testing.T) {
 		}
 	}
 }
+
+func TestManyHandOversDelayOneWriteOnce(t *testing.T) {
+	var l refreshLimiter
+	began := time.Now()
+	for _, elapsed := range []time.Duration{0, yieldTime / 2, yieldTime} {
+		l.yield.Store(true)
+		if wait := l.due(began.Add(elapsed)); wait != yieldTime-elapsed {
+			t.Errorf("after %s, the write waits for %s", elapsed, wait)
+		}
+	}
+}

@@ -15,9 +15,16 @@ import (
 // rest is the pause between a settled cluster and the next event, so that no event pays for the one before it.
 const rest = 400 * time.Millisecond
 
+// slowRequests is the time between requests if each one syncs a disk, or if the CPUs are saturated.
+const slowRequests = 5 * time.Millisecond
+
 // timeEvents repeats a power cut of the victim, and a planned move back to it. It reports each time as soon as it has it.
 func (c *cluster) timeEvents(ctx context.Context, runs int, record func(event, time.Duration)) (err error) {
-	client, err := c.startClient(ctx)
+	interval := slowRequests
+	if c.workload == addressOnly {
+		interval = time.Millisecond
+	}
+	client, err := c.startClient(ctx, interval)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func (o Options) measureLoad(ctx context.Context, configs []configuration, r *re
 		clients[c], anyLab = nil, c.lab
 	}
 	for c := range clients {
-		client, err := c.startClient(ctx)
+		client, err := c.startClient(ctx, slowRequests)
 		if clients[c] = client; err != nil {
 			r.fail(c.configuration.name+", under load", err)
 			delete(clients, c)

@@ -81,7 +81,7 @@ func (v variants) moveAndFreezeAPI(ctx context.Context, to string) error {
 	const (
 		hold = "add table inet hold; add chain inet hold out { type filter hook output priority 0; }; " +
 			"add rule inet hold out ip daddr { 10.77.1.11-10.77.1.13, 10.77.2.11-10.77.2.13 } meta l4proto tcp drop"
-		watchDelay = 50 * time.Millisecond
+		watchDelay = 100 * time.Millisecond
 	)
 	if _, err := v.lab.Exec(ctx, to, "nft", hold); err != nil {
 		return err

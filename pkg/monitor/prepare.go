@@ -1,0 +1,26 @@
+package monitor
+
+import (
+	"encoding/json"
+
+	"github.com/quorate/quorate/pkg/runstate"
+)
+
+// preparer is a type that can do part of a start without owning anything.
+type preparer interface{ Prepare() }
+
+// Prepare shortens an Apply that follows soon. It starts, reserves and records nothing.
+func (m *Monitor) Prepare(d GroupDesired) {
+	// Package json builds its encoders on first use, which takes milliseconds.
+	_, _ = json.Marshal(struct {
+		Desired  GroupDesired
+		Group    runstate.Group
+		Resource runstate.Resource
+	}{})
+	for _, r := range d.Resources {
+		t, _ := m.opts.Types.Get(r.Type)
+		if p, ok := t.(preparer); ok && r.Online {
+			p.Prepare()
+		}
+	}
+}
