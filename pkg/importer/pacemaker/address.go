@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/importer/naming"
 )
 
 // address makes an IPAddress, or a NetworkLoadBalancer of a clone that shares an address. Other addresses keep their agent.
@@ -48,11 +49,15 @@ func (im *importer) virtualIP(u *unit, p *primitive, a netip.Addr, mask string) 
 		im.addressByAgent(p, "it would need more than "+strconv.Itoa(maxNetworks)+" networks")
 		return
 	}
-	if nic := p.params.find("nic"); nic != nil {
+	ip := &v1alpha1.IPAddress{Network: network, Address: prefix.String()}
+	withoutHosts := im.network(network).role == v1alpha1.NetworkClient
+	if withoutHosts && !u.balanced && naming.IsInterface(p.params.value("nic")) {
+		ip.Interface = p.params.take("nic")
+	} else if nic := p.params.find("nic"); nic != nil {
 		im.tell(Note, nic, "", "%s uses the interface that has an address of network %s", p.id, network)
 	}
 	if !u.balanced {
-		im.keep(p, v1alpha1.TypeIPAddress, v1alpha1.ResourceParameters{IPAddress: &v1alpha1.IPAddress{Network: network, Address: prefix.String()}})
+		im.keep(p, v1alpha1.TypeIPAddress, v1alpha1.ResourceParameters{IPAddress: ip})
 		return
 	}
 	affinity := v1alpha1.AffinityNone

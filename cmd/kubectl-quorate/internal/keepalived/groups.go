@@ -145,8 +145,9 @@ func (im *importer) addressResources(g *group, name string, balancers map[netip.
 			if b := balancers[a.prefix.Addr()]; b != nil && im.makeBalancer(b, g, a, network, hasScripts) {
 				continue
 			}
+			ip := &v1alpha1.IPAddress{Network: network, Address: a.prefix.String(), Interface: im.interfaceOf(r, a)}
 			drafts = append(drafts, draft{name[:min(len(name), 20)] + "-" + a.prefix.Addr().String(), v1alpha1.ResourceSpec{
-				Type: v1alpha1.TypeIPAddress, ResourceParameters: v1alpha1.ResourceParameters{IPAddress: &v1alpha1.IPAddress{Network: network, Address: a.prefix.String()}},
+				Type: v1alpha1.TypeIPAddress, ResourceParameters: v1alpha1.ResourceParameters{IPAddress: ip},
 			}})
 		}
 	}

@@ -94,7 +94,7 @@ func TestChecksAgreeWithKeepalived(t *testing.T) {
 	for daemons := range 3 {
 		for block, checks := range daemonChecks {
 			for _, check := range checks {
-				text := lines(block + " s {;" + check + timeouts[block] + ";}") + trackingInstance("V", 80, lists[block], "s")
+				text := lines(block+" s {;"+check+timeouts[block]+";}") + trackingInstance("V", 80, lists[block], "s")
 				text = strings.NewReplacer("NAME", name, "PATH", path).Replace(text)
 				r, err := tryImport(true, text)
 				must(t, err)

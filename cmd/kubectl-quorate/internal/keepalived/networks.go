@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/quorate/quorate/internal/importer/naming"
 	"github.com/quorate/quorate/internal/importer/report"
 )
 
@@ -98,4 +99,21 @@ func (im *importer) placeVirtualIPs(when func(address) bool, place func(address)
 			}
 		}
 	}
+}
+
+// interfaceOf returns the interface that a virtual IP must name, because a host has no address on its network.
+func (im *importer) interfaceOf(r *router, a address) string {
+	onNetwork := func(own netip.Addr) bool { return im.networkOf(own) == im.networkOf(a.prefix.Addr()) }
+	lacksAddress := func(in *instance) bool { return !slices.ContainsFunc(in.host.own, onNetwork) }
+	if !slices.ContainsFunc(r.instances, lacksAddress) {
+		return ""
+	}
+	differs := func(other address) bool { return other.prefix == a.prefix && other.device != a.device }
+	disagrees := func(in *instance) bool { return slices.ContainsFunc(in.addresses, differs) }
+	if !naming.IsInterface(a.device) || slices.ContainsFunc(r.instances, disagrees) {
+		im.add(report.Todo, a.at, "give each host an address on its network, or set ipAddress.interface",
+			"the address has no interface with the same name on all hosts")
+		return ""
+	}
+	return a.device
 }

@@ -183,7 +183,7 @@ func (im *importer) readProcess(s *conf.Statement, t *tracker) {
 	match, whole := im.one(s, 1, "param_match"), im.flag(s, "full_command")
 	pattern, end := regexp.QuoteMeta(strings.Join(process.Args, " ")), "$"
 	switch {
-	case match == nil && len(process.Args) == 1, match != nil && argument(match, 0) == "partial" && len(process.Args) > 1:
+	case match == nil && len(process.Args) == 1, match != nil && argument(match, 0) == "partial":
 		end = "( |$)"
 	case match != nil && argument(match, 0) == "initial" && len(process.Args) > 1:
 		end = ""
