@@ -1,9 +1,9 @@
 package validation
 
 import (
-	"regexp"
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"

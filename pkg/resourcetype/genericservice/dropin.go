@@ -142,13 +142,7 @@ func (s *subject) takeCharge(ctx context.Context, found *systemd.Unit) error {
 		if err != nil {
 			return err
 		}
-		inForce := u.Restart == "no" && slices.Contains(u.DropIns, s.record.DropIn) && (named == "" || s.usesNetworkName(u))
-		for _, e := range s.environment() {
-			inForce = inForce && slices.Contains(u.Environment, e)
-		}
-		if s.isTrigger() {
-			inForce = slices.Contains(u.DropIns, s.record.DropIn)
-		}
+		inForce := s.hasSettings(u) && (named == "" || s.usesNetworkName(u))
 		if inForce && (!u.Stale || reloaded) {
 			return nil
 		}
@@ -160,6 +154,13 @@ func (s *subject) takeCharge(ctx context.Context, found *systemd.Unit) error {
 			return err
 		}
 	}
+}
+
+// hasSettings reports whether systemd has loaded the drop-in, and no other file overrides it.
+func (s *subject) hasSettings(u *systemd.Unit) bool {
+	lacks := func(variable string) bool { return !slices.Contains(u.Environment, variable) }
+	overridden := u.Restart != "no" || slices.ContainsFunc(s.environment(), lacks)
+	return slices.Contains(u.DropIns, s.record.DropIn) && (s.isTrigger() || !overridden)
 }
 
 // writeDropIn puts a drop-in in its place as a whole; systemd goes by it when it has read its units again.

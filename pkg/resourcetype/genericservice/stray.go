@@ -26,6 +26,9 @@ func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (stri
 	if err != nil || s.belongsToOther() {
 		return "", err
 	}
+	if s.isTrigger() && s.wasOurs() { // killed while systemd was busy; its drop-ins still block the service
+		return s.unit + " was left by a forced stop", nil
+	}
 	if !state.Runs() {
 		return s.findStrayService(ctx)
 	}

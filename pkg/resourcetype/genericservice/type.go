@@ -182,6 +182,22 @@ func (s *subject) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.claim(ctx, u); err != nil {
+		return err
+	}
+	if err := s.prepareService(ctx); err != nil {
+		return err
+	}
+	if err := s.takeCharge(ctx, u); err != nil {
+		return err
+	}
+	// What failed before must not count against this start. A unit that is not loaded has nothing to forget.
+	_ = s.units.ResetFailed(ctx, s.unit)
+	return s.start(ctx)
+}
+
+// claim records the unit, and ends any copy of it that already runs.
+func (s *subject) claim(ctx context.Context, u *systemd.Unit) error {
 	inUse := u.Runs() || u.Job != 0
 	if owner := s.otherOwner(u); inUse && owner != "" {
 		return fmt.Errorf("%s is already %s on this host, but this resource did not start it: it belongs to %s", s.unit, u.Active, owner)
@@ -213,15 +229,7 @@ func (s *subject) begin(ctx context.Context) error {
 			return fmt.Errorf("cleaning up after an earlier start: %w", err)
 		}
 	}
-	if err := s.prepareService(ctx); err != nil {
-		return err
-	}
-	if err := s.takeCharge(ctx, u); err != nil {
-		return err
-	}
-	// What failed before must not count against this start. A unit that is not loaded has nothing to forget.
-	_ = s.units.ResetFailed(ctx, s.unit)
-	return s.start(ctx)
+	return nil
 }
 
 // recordOf returns the record with which the unit can be killed.

@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"path"
@@ -175,25 +176,30 @@ func (im *importer) readScript(h *host, s *conf.Statement, t *tracker) {
 // maxProcessName is the length to which Linux cuts the name of a process.
 const maxProcessName = 15
 
+// processSelector converts the words of "process", with the settings param_match and full_command.
+func processSelector(words []string, match string, whole bool) v1alpha1.ProcessProbe {
+	pattern, bare := "^"+regexp.QuoteMeta(strings.Join(words, " ")), len(words) == 1
+	switch {
+	case bare && match == "" && !whole && len(words[0]) <= maxProcessName:
+		return v1alpha1.ProcessProbe{Pattern: pattern + "$"}
+	case bare && match != "exact", match == "partial":
+		pattern += "( |$)"
+	case match != "initial":
+		pattern += "$"
+	}
+	return v1alpha1.ProcessProbe{Pattern: pattern, FullCommand: true}
+}
+
 func (im *importer) readProcess(s *conf.Statement, t *tracker) {
 	process := im.one(s, anyNumber, "process")
 	if process == nil || argument(process, 0) == "" || !im.usable(process, process.Args) {
 		return
 	}
-	match, whole := im.one(s, 1, "param_match"), im.flag(s, "full_command")
-	pattern, end := regexp.QuoteMeta(strings.Join(process.Args, " ")), "$"
-	switch {
-	case match == nil && len(process.Args) == 1, match != nil && argument(match, 0) == "partial":
-		end = "( |$)"
-	case match != nil && argument(match, 0) == "initial" && len(process.Args) > 1:
-		end = ""
-	case match != nil && argument(match, 0) == "initial":
-		end = "( |$)"
+	match := ""
+	if setting := im.one(s, 1, "param_match"); setting != nil {
+		match = cmp.Or(argument(setting, 0), "exact")
 	}
-	selector := v1alpha1.ProcessProbe{Pattern: "^" + pattern + end, FullCommand: true}
-	if !whole && match == nil && len(process.Args) == 1 && len(process.Args[0]) <= maxProcessName {
-		selector = v1alpha1.ProcessProbe{Pattern: "^" + pattern + "$"}
-	}
+	selector := processSelector(process.Args, match, im.flag(s, "full_command"))
 	if len(selector.Pattern) > maxArgumentLength {
 		im.invalid(process, "shorter")
 		return
