@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -31,6 +32,9 @@ func Mishaps(ctx context.Context, options Options) (err error) {
 	powerCut := func(ctx context.Context) error { return b.hostDeath(ctx, "power cut of the owner", "node-a") }
 	steps := slices.Repeat([]func(context.Context) error{b.plannedMove, b.reboot, powerCut}, max(options.Repetitions, 1))
 	steps = append(steps, b.blackout, b.networkReturns, b.storageReturns, b.firewallReloads)
+	for range max(options.Repetitions, 1) {
+		steps = append(steps, b.gatewayLost)
+	}
 	for i, measure := range steps {
 		fmt.Fprintf(b.Progress, "measurement %d of %d\n", i+1, len(steps))
 		if err = b.home(ctx); err == nil {
@@ -76,6 +80,34 @@ func (b *bench) reboot(ctx context.Context) error {
 	}
 	b.add(rebootRow, "1.5 x planned move", report.Outages[0].Length)
 	return nil
+}
+
+// gatewayLost makes the clients' host a gateway, and cuts only the owner off from it.
+func (b *bench) gatewayLost(ctx context.Context) error {
+	for _, host := range stockHosts {
+		if _, err := b.lab.Exec(ctx, host, "ip", "route", "replace", "192.0.2.0/24", "via", "10.77.2.250"); err != nil {
+			return err
+		}
+	}
+	time.Sleep(2 * time.Second)
+	link := lab.Link{A: "node-a", B: lab.Client, Network: "lan"}
+	report, err := b.probed(ctx, func() error {
+		if err := b.lab.Cut(ctx, link); err != nil {
+			return err
+		}
+		return b.cluster.WaitGroup(ctx, recovery, "shop", "has moved", func(g *v1alpha1.ResourceGroup) bool {
+			return g.Status.State == v1alpha1.GroupOnline && g.Status.Owner != link.A
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if len(report.Outages) == 0 || !report.Outages[0].Ended {
+		return fmt.Errorf("lost gateway: expected an outage that ends, got %v", report.Outages)
+	}
+	b.add("the owner loses its gateway: outage", "10 s", report.Outages[0].Length)
+	// A new agent does not distrust the network for having flapped.
+	return errors.Join(b.lab.Heal(ctx, link), b.lab.Reboot(ctx, link.A))
 }
 
 func (b *bench) firewallReloads(ctx context.Context) error {
