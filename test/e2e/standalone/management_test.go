@@ -143,7 +143,7 @@ func loseAPIHost(p hostPair) {
 	p.PowerCut("node-a")
 	p.b.Eventually("quorate status | grep -E '/web +Online +node-b'")
 	p.b.Run(wantsPage+"; grep adopted /etc/nginx/conf.d/own.conf", "second")
-	p.Log(p.b.Run(`quorate status >/tmp/status || test $? = 1; cat /tmp/status
+	p.Log(p.b.Run(`code=0; quorate status >/tmp/status || code=$?; test $code = 2; cat /tmp/status
 		grep -q APIDown /tmp/status; grep -Eq '^node-a +Down' /tmp/status`))
 	p.b.Run("quorate tree web | grep web-disk; quorate events | grep node-a")
 	p.b.Run("quorate quorum; quorate logs web | grep nginx")

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/audit/report"
 	"github.com/quorate/quorate/pkg/overview"
@@ -209,8 +211,10 @@ func (o *statusOptions) write(out io.Writer, looks []*overview.Overview, paint o
 func healthExit(looks []*overview.Overview) error {
 	worst := 0
 	for _, look := range looks {
+		// Scripts tell an unreachable API by this exit code, also when a host's copy shows the health.
+		apiDown := slices.ContainsFunc(look.Findings, func(f overview.Finding) bool { return f.Reason == problem.APIDown })
 		switch {
-		case look.Health == overview.Unknown:
+		case look.Health == overview.Unknown, apiDown:
 			return cli.ExitError(cli.ExitFailed)
 		case look.Health != overview.Healthy:
 			worst = cli.ExitFound
