@@ -21,6 +21,7 @@ import (
 
 	"github.com/quorate/quorate/internal/containerinit"
 	"github.com/quorate/quorate/internal/hostshutdown"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/guardian"
@@ -33,7 +34,7 @@ import (
 	"github.com/quorate/quorate/pkg/watchdog"
 )
 
-const defaultRunDir = "/run/quorate"
+const defaultRunDir = hostview.RunDir
 
 // hostFlags are those that the agent and its guardian share.
 type hostFlags struct {

@@ -8,14 +8,18 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/quorate/quorate/cmd/quorate/internal/listing"
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone"
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/server"
 	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/pki"
 	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/pkg/localapi"
 )
 
 // kinds are Quorate's kinds by the words that users type. To kubectl, "node" means a node of Kubernetes.
@@ -56,16 +60,39 @@ func objectsCommand(cmd *cobra.Command) *cobra.Command {
 		}
 		servers := pki.Host{Dir: pki.HostDir}.Servers()
 		ownCluster := os.Getenv("KUBECONFIG") == "" && len(servers) > 0
-		if ownCluster && !hostview.Listens(cmd.Context(), servers) {
-			return errors.New("the cluster's API is unreachable: see `quorate status`\nnext: " + problem.RestoreAPI)
-		}
-		args, err := kubectlArguments(cmd.Context(), cmd.Name(), args, ownCluster)
+		apiDown := ownCluster && !hostview.Listens(cmd.Context(), servers)
+		args, err := kubectlArguments(cmd.Context(), cmd.Name(), args, ownCluster && !apiDown)
 		if err != nil {
 			return err
+		}
+		if apiDown {
+			return getOnHost(cmd, args[1:])
 		}
 		return execClient(filepath.Join(server.LibDir, "kubectl"), "kubectl", args)
 	}
 	return cmd
+}
+
+// getOnHost answers get from this host's copy, and refuses any other command.
+func getOnHost(cmd *cobra.Command, args []string) error {
+	ctx, cancel := context.WithTimeout(cmd.Context(), 3*time.Second)
+	defer cancel()
+	state := &hostview.State{}
+	agent := &localapi.Client{RunDir: hostview.RunDir}
+	if cmd.Name() != "get" || agent.Call(ctx, hostview.OpState, struct{}{}, state) != nil {
+		return errors.New("the cluster's API is unreachable: see `quorate status`\nnext: " + problem.RestoreAPI)
+	}
+	cmd.PrintErrln("warning:", state.Notice())
+	if state.Doubt != "" {
+		cmd.PrintErrln("warning: the statuses are the last known ones:", state.Doubt)
+	}
+	rules := &clientcmd.ClientConfigLoadingRules{ExplicitPath: pki.Host{Dir: pki.HostDir}.AdminKubeconfig()}
+	config := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{})
+	namespace, _, err := config.Namespace()
+	if err != nil {
+		return err
+	}
+	return listing.Print(cmd.OutOrStdout(), state, namespace, args)
 }
 
 func kubectlArguments(ctx context.Context, verb string, args []string, ownCluster bool) ([]string, error) {

@@ -11,12 +11,23 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
+// RunDir is the agent's default run directory, which has its socket.
+const RunDir = "/run/quorate"
+
 // Operations of the agent's socket.
 const (
 	// OpState returns a State.
 	OpState = "cluster/state"
 	// OpOutput takes an OutputRequest and returns an Output.
 	OpOutput = "resource/output"
+	// OpAsk takes an AskRequest and returns an AskReply.
+	OpAsk = "cluster/ask"
+	// OpProgress takes an AskReply and returns an autonomy.Progress.
+	OpProgress = "cluster/progress"
+	// OpConsent takes a Consent.
+	OpConsent = "resource/force-promotion"
+	// OpUnconnected returns the names of the live members with which a TCP connection is missing.
+	OpUnconnected = "mesh/unconnected"
 )
 
 // State is the cluster as one agent knows it.
@@ -26,6 +37,9 @@ type State struct {
 	// Doubt is why the statuses are only the last known ones. It is empty if they are current.
 	Doubt string `json:"doubt,omitempty"`
 }
+
+// Notice tells the user where an answer comes from.
+func (s *State) Notice() string { return "the API is down; using the copy of the cluster on " + s.Node }
 
 // OutputRequest asks for the end of a resource's output on this host.
 type OutputRequest struct {

@@ -20,5 +20,7 @@ func TestFrozenOperations(t *testing.T) {
 	frozen.Unchanged(t, "wire/hostview-operations.json", []string{OpState, OpOutput})
 	frozen.JSON[State](t, "wire/hostview-state.json", func(s *State) { s.Objects.Doubts = nil })
 	frozen.JSON[OutputRequest](t, "wire/hostview-output-request.json")
+	frozen.Unchanged(t, "wire/hostview-more-operations.json", []string{OpConsent, OpUnconnected})
+	frozen.JSON[Consent](t, "wire/hostview-consent.json")
 	frozen.JSON[Output](t, "wire/hostview-output.json")
 }

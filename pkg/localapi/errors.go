@@ -33,6 +33,8 @@ type Error struct {
 	Code Code `json:"code"`
 	// Message says what is wrong, where, and what to do.
 	Message string `json:"message"`
+	// Temporary says that the same request may succeed in a few seconds.
+	Temporary bool `json:"temporary,omitempty"`
 }
 
 // Error implements error.
@@ -52,7 +54,7 @@ func Refused(format string, args ...any) error {
 func asError(err error) *Error {
 	var coded *Error
 	if errors.As(err, &coded) {
-		return &Error{Code: coded.Code, Message: err.Error()}
+		return &Error{Code: coded.Code, Message: err.Error(), Temporary: coded.Temporary}
 	}
 	return &Error{Code: CodeInternal, Message: err.Error()}
 }

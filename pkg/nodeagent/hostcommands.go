@@ -22,9 +22,9 @@ import (
 // Operations of the agent's socket that steer the cluster while no API server is reached.
 const (
 	// OpAsk takes an AskRequest and returns an AskReply.
-	OpAsk = "cluster/ask"
+	OpAsk = hostview.OpAsk
 	// OpProgress takes an AskReply and returns an autonomy.Progress.
-	OpProgress = "cluster/progress"
+	OpProgress = hostview.OpProgress
 	// OpExplain takes an ExplainRequest and returns an explain.Explained.
 	OpExplain = "cluster/explain"
 )
@@ -33,29 +33,10 @@ const (
 const maxAskWait = 50 * time.Second
 
 // AskRequest is what an operator wants of a group or a node.
-type AskRequest struct {
-	// ID is made by the command: asked again with the same one, nothing more happens.
-	ID   string       `json:"id"`
-	Verb replica.Verb `json:"verb"`
-	// Namespace and Name are of a group, or Name is of a node.
-	Namespace string `json:"namespace,omitempty"`
-	Name      string `json:"name"`
-	// Target is where a group is to go: a node, or best.
-	Target string `json:"target,omitempty"`
-	// Failback is what a node that is resumed gets as failbackOnResume; empty leaves it.
-	Failback string `json:"failback,omitempty"`
-	// Within is how long the coordinator may take to answer; 0 means 10 s.
-	Within metav1.Duration `json:"within,omitempty"`
-}
+type AskRequest = hostview.AskRequest
 
-// AskReply is a request that was taken: it is on the disks of all members of the view, and the coordinator decides what follows.
-type AskReply struct {
-	Entry *replica.Entry `json:"entry,omitempty"`
-	// Unanswered says that no answer came in time, and why. What was asked for may still be done.
-	Unanswered string `json:"unanswered,omitempty"`
-	// Bystanders are the absent nodes that did not hold the group when it was to go offline, separated by spaces.
-	Bystanders string `json:"bystanders,omitempty"`
-}
+// AskReply is a request that all members of the view have stored.
+type AskReply = hostview.AskReply
 
 // ExplainRequest names the group to explain.
 type ExplainRequest struct {
@@ -73,6 +54,17 @@ func (a *agent) serveHostCommands(server *localapi.Server) {
 		return a.alerts.State(ctx)
 	})
 	localapi.Query(server, hostview.OpOutput, a.logServer(nil, a.objects).Output)
+	localapi.Query(server, hostview.OpUnconnected, func(context.Context, *Nothing) ([]string, error) {
+		return a.links.Unconnected()
+	})
+	localapi.Act(server, hostview.OpConsent, a.takeConsent)
+}
+
+func (a *agent) takeConsent(_ context.Context, caller localapi.Caller, q *hostview.Consent) (*Nothing, error) {
+	if err := a.promotions.Consent(q.Versions, caller.User+"@"+a.opts.Node, q.For.Duration); err != nil {
+		return nil, localapi.Refused("%v", err)
+	}
+	return &Nothing{}, nil
 }
 
 func (a *agent) askCluster(ctx context.Context, caller localapi.Caller, q *AskRequest) (*AskReply, error) {
@@ -129,13 +121,17 @@ func (a *agent) answerOf(ctx context.Context, ask autonomy.Ask, within, otherwis
 	case got.Refused != "":
 		return nil, localapi.Refused("%s", got.Refused)
 	case got.Hold == autonomy.HoldReached:
-		return nil, localapi.Refused("%s: use %s", got.Held, withKubectl(&ask))
+		return nil, refusedForNow(got.Held + ": use " + withKubectl(&ask))
 	case got.Hold != "" && got.Hold != autonomy.HoldSession:
-		return nil, localapi.Refused("%s", got.Held)
+		return nil, refusedForNow(got.Held)
 	case got.Hold == autonomy.HoldSession && got.Held == "":
 		got.Held = "the view's coordinator has not answered"
 	}
 	return &got, nil
+}
+
+func refusedForNow(message string) error {
+	return &localapi.Error{Code: localapi.CodeRefused, Message: message, Temporary: true}
 }
 
 // withKubectl is the command that does the same where the API server is reached.

@@ -11,3 +11,6 @@ import (
 func AskAgent[Reply, Request any](context.Context, string, Request) (*Reply, error) {
 	return nil, errors.ErrUnsupported
 }
+
+// FinalRefusal is true for every error of AskAgent.
+func FinalRefusal(error) bool { return true }

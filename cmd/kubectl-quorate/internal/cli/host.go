@@ -14,8 +14,8 @@ import (
 
 // ErrAPIDown is the result of a command that this host's copy of the cluster cannot serve.
 var ErrAPIDown = errors.New("the cluster's API is unreachable, and this command needs it; workloads do not, " +
-	"and you can still inspect the cluster, drain a node, or move, stop and start a whole group\nnext: " +
-	problem.RestoreAPI)
+	"and you can still inspect the cluster, drain a node, promote a replica, or move, stop and start a whole group" +
+	"\nnext: " + problem.RestoreAPI)
 
 // agentTimeout limits a question to the local agent.
 const agentTimeout = 3 * time.Second

@@ -48,7 +48,7 @@ func NewRoot(name string, env *Env) *cobra.Command {
 			"or run `quorate-agent status` on a host\n", host, delay)
 	}}
 	env.outage = &outage{onFound: func(state *hostview.State) {
-		root.PrintErrf("warning: the API is down; using the copy of the cluster on %s\n", state.Node)
+		root.PrintErrln("warning:", state.Notice())
 	}}
 	flags := root.PersistentFlags()
 	flags.StringVar(&env.Cluster, "cluster", "", "name of the Quorate Cluster, if there are several")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/replica"
@@ -22,29 +23,35 @@ const (
 	outageDelay = 8 * time.Second
 )
 
-// HostRequest makes a Plan's change through the local agent, which stores it on all members until the API is back.
-// Its JSON form is that of nodeagent.AskRequest; importing that would link the whole agent.
-type HostRequest struct {
-	ID        string       `json:"id"`
-	Verb      replica.Verb `json:"verb"`
-	Namespace string       `json:"namespace,omitempty"`
-	Name      string       `json:"name"`
-	Target    string       `json:"target,omitempty"`
-	Failback  string       `json:"failback,omitempty"`
+// HostChange carries out a Plan through the local agent.
+type HostChange interface {
+	Send(ctx context.Context) error
+	Await(ctx context.Context, out io.Writer, timeout time.Duration) error
+}
 
+// OnHost returns the plan as a change that needs no API. A consent to a loss of data ends after timeout.
+func (r *Plan) OnHost(state *hostview.State, timeout time.Duration) (HostChange, error) {
+	if r.promotion != nil {
+		return r.promoteOnHost(state, timeout)
+	}
+	if request, possible := r.hostRequest(); possible {
+		return request, nil
+	}
+	return nil, cli.ErrAPIDown
+}
+
+// hostRequest is a change that all members store until the API is back.
+type hostRequest struct {
+	hostview.AskRequest
 	plan  *Plan
-	reply *hostReply
+	reply *hostview.AskReply
 }
 
-type hostReply struct {
-	Entry      *replica.Entry `json:"entry,omitempty"`
-	Unanswered string         `json:"unanswered,omitempty"`
-	Bystanders string         `json:"bystanders,omitempty"`
-}
-
-// OnHost returns the plan as a request to the local agent, if the agents can make all of its changes.
-func (r *Plan) OnHost() (*HostRequest, bool) {
-	q := &HostRequest{ID: replica.RequestPrefix + strings.ToLower(rand.Text()), Verb: replica.Verb(r.Verb), plan: r}
+// hostRequest also reports whether the agents can make all of the plan's changes.
+func (r *Plan) hostRequest() (*hostRequest, bool) {
+	q := &hostRequest{plan: r}
+	q.ID = replica.RequestPrefix + strings.ToLower(rand.Text())
+	q.Verb = replica.Verb(r.Verb)
 	var possible bool
 	switch r.before.(type) {
 	case *v1alpha1.ResourceGroup:
@@ -71,10 +78,11 @@ func (r *Plan) OnHost() (*HostRequest, bool) {
 }
 
 // Send returns when all members have stored the request. The agents carry out a repeated request once.
-func (q *HostRequest) Send(ctx context.Context) (err error) {
+func (q *hostRequest) Send(ctx context.Context) (err error) {
 	for began := time.Now(); ; {
-		q.reply, err = cli.AskAgent[hostReply](ctx, "cluster/ask", q)
-		if err == nil || time.Since(began) > outageDelay || tick.Sleep(ctx, time.Second) != nil {
+		q.reply, err = cli.AskAgent[hostview.AskReply](ctx, hostview.OpAsk, q.AskRequest)
+		answered := err == nil || cli.FinalRefusal(err)
+		if answered || time.Since(began) > outageDelay || tick.Sleep(ctx, time.Second) != nil {
 			break
 		}
 	}
@@ -89,13 +97,13 @@ func (q *HostRequest) Send(ctx context.Context) (err error) {
 }
 
 // Await follows a request that was sent, until it has taken effect.
-func (q *HostRequest) Await(ctx context.Context, out io.Writer, timeout time.Duration) error {
+func (q *hostRequest) Await(ctx context.Context, out io.Writer, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	began := time.Now()
 	last := autonomy.Progress{Message: "the agent reports no progress"}
 	for !last.Done && !last.Failed && tick.Sleep(ctx, hostPoll) == nil {
-		now, err := cli.AskAgent[autonomy.Progress](ctx, "cluster/progress", q.reply)
+		now, err := cli.AskAgent[autonomy.Progress](ctx, hostview.OpProgress, q.reply)
 		if err == nil && *now != last {
 			last = *now
 			_, _ = fmt.Fprintf(out, "%6.1fs  %s\n", time.Since(began).Seconds(), last.Message)

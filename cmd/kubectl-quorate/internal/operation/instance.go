@@ -148,23 +148,31 @@ func (r *Plan) request(requests []request, progress func(context.Context, client
 	}
 	r.follow = func(ctx context.Context, api client.Client, a await.Waiter) error {
 		a.Poll = func(ctx context.Context) ([]await.Status, error) { return progress(ctx, api) }
-		missing, err := a.Wait(ctx)
-		if err == nil && len(missing) > 0 {
-			r.Message = strings.Join(missing, "; ")
-			err = a.Failure(context.WithoutCancel(ctx), r.failed, missing)
-			if ctx.Err() != nil {
-				err = fmt.Errorf("the command was interrupted:\n  %s", r.Message)
-			}
+		if err := r.awaitAndWithdraw(ctx, a, func() error { return withdraw(ctx, api, requests) }); err != nil {
+			return err
 		}
-		if left := withdraw(ctx, api, requests); left != nil {
-			return errors.Join(err, left)
-		}
-		if err != nil {
-			return fmt.Errorf(manual.Commands("%w\nThe request was withdrawn. A step that the agent had already begun may still finish: see kubectl quorate status"), err)
-		}
-		_, err = io.WriteString(a.Out, "Done. The request's annotation was removed.\n")
+		_, err := io.WriteString(a.Out, "Done. The request's annotation was removed.\n")
 		return err
 	}
+}
+
+// awaitAndWithdraw waits for a request, and then calls takeBack whatever the outcome.
+func (r *Plan) awaitAndWithdraw(ctx context.Context, a await.Waiter, takeBack func() error) error {
+	missing, err := a.Wait(ctx)
+	if err == nil && len(missing) > 0 {
+		r.Message = strings.Join(missing, "; ")
+		err = a.Failure(context.WithoutCancel(ctx), r.failed, missing)
+		if ctx.Err() != nil {
+			err = fmt.Errorf("the command was interrupted:\n  %s", r.Message)
+		}
+	}
+	if left := takeBack(); left != nil {
+		return errors.Join(err, left)
+	}
+	if err != nil {
+		return fmt.Errorf(manual.Commands("%w\nThe request was withdrawn. A step that the agent had already begun may still finish: see kubectl quorate status"), err)
+	}
+	return nil
 }
 
 // withdraw removes the annotations, unless somebody else has replaced them.

@@ -55,6 +55,8 @@ type Plan struct {
 	// deletion is set, after Predict, in a plan that deletes. deleted are its objects.
 	deletion *deletion.Plan
 	deleted  []client.Object
+	// promotion is set in a plan that forces one.
+	promotion *promotion
 	// args are the arguments of the equivalent command, if there is one.
 	args string
 	// cautions are the side effects that are no actions on groups.

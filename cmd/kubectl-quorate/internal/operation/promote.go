@@ -36,6 +36,7 @@ func Promote(o *snapshot.Objects, res *v1alpha1.Resource, node, user string, now
 	}
 	p := t.plan("promote", "force-promotion")
 	p.failed = fmt.Sprintf("%s was not promoted", node)
+	p.promotion = &promotion{target: t, versions: map[string]string{}}
 	var requests []request
 	for _, other := range t.promotable() {
 		if other.res != res && other.instance.Fit {
@@ -45,6 +46,7 @@ func Promote(o *snapshot.Objects, res *v1alpha1.Resource, node, user string, now
 			return nil, fmt.Errorf("%s cannot be promoted on %s: %s%s", other.name(), node, why, other.alternatives())
 		}
 		requests = append(requests, request{other.res, v1alpha1.ForcePromotionAnnotation, node + "/" + other.instance.RecordVersion + "/" + user})
+		p.promotion.versions[other.res.Identity()] = other.instance.RecordVersion
 		p.Loses = append(p.Loses, fmt.Sprintf("promoting %s on %s %s", other.name(), node, other.set.Loss(other.instance)))
 		if other.res != res {
 			p.cautions = append(p.cautions, fmt.Sprintf("%s is in the same group, and its promotion is forced too", other.name()))
@@ -53,7 +55,7 @@ func Promote(o *snapshot.Objects, res *v1alpha1.Resource, node, user string, now
 	for _, c := range t.otherChoices() {
 		p.Alternatives = append(p.Alternatives, c.String())
 	}
-	p.request(requests, (&promotion{target: t}).progress)
+	p.request(requests, p.promotion.progress)
 	moved := Move(t.group, node, now)
 	p.events[0].Objects.Groups = collect(moved.after).Groups
 	p.stuck, p.expected = moved.stuck, func(a whatif.Action) bool { return a.Group == snapshot.Key(t.group).String() }
@@ -98,8 +100,10 @@ func (t *target) alternatives() string {
 // promotion follows a forced promotion, and brings the group to the node.
 type promotion struct {
 	target *target
-	nudges int
-	nudged time.Time
+	// versions are those of the forced instances' records, by the identity of the resource.
+	versions map[string]string
+	nudges   int
+	nudged   time.Time
 }
 
 func (p *promotion) progress(ctx context.Context, api client.Client) ([]await.Status, error) {
@@ -107,6 +111,11 @@ func (p *promotion) progress(ctx context.Context, api client.Client) ([]await.St
 	if err != nil {
 		return nil, err
 	}
+	return p.advance(now, func(nudge *Plan) error { return nudge.Apply(ctx, api) })
+}
+
+// advance judges the current state, and passes any change that the group needs to apply.
+func (p *promotion) advance(now *target, apply func(*Plan) error) (_ []await.Status, err error) {
 	node, primary := now.instance.Node, now.set.Primary()
 	st := await.Status{Name: now.name(), Text: describeInstance(now.instance) + "; " + autonomy.Where(now.group)}
 	if why := await.NotReady(now.group.Status.Conditions); why != "" && now.instance.Fit && now.group.Status.Owner == "" {
@@ -119,7 +128,7 @@ func (p *promotion) progress(ctx context.Context, api client.Client) ([]await.St
 	case primary != nil && now.res.Status.State == v1alpha1.ResourceOnline && !p.replaces(primary):
 		st.Text, st.Final = primary.Node+" has become the primary in the meantime", true
 	case now.instance.Fit:
-		err = p.nudge(ctx, api, now.group, node)
+		err = p.nudge(now.group, node, apply)
 	case !replication.Absent(now.instance) && now.instance.RecordVersion != p.target.instance.RecordVersion:
 		st.Text = "the replication record has changed since the request, so the request no longer applies; " + st.Text
 		st.Final, st.Tentative = true, true
@@ -135,7 +144,7 @@ func (p *promotion) replaces(primary *v1alpha1.ResourceInstance) bool {
 
 // nudge asks for a move to the node, or for a retry if the group has failed there. A group that waits for any fit node needs neither,
 // but one that is pending elsewhere, was given up or has priority 0 does.
-func (p *promotion) nudge(ctx context.Context, api client.Client, g *v1alpha1.ResourceGroup, node string) error {
+func (p *promotion) nudge(g *v1alpha1.ResourceGroup, node string, apply func(*Plan) error) error {
 	a := snapshot.Assignment(g.Status.Assignment)
 	underWay := a.Node == "" && a.Target == node || a.Node == node && g.Status.State != v1alpha1.GroupFailed ||
 		strings.HasPrefix(g.Annotations[v1alpha1.MoveToAnnotation], node+"/")
@@ -144,7 +153,7 @@ func (p *promotion) nudge(ctx context.Context, api client.Client, g *v1alpha1.Re
 	}
 	p.nudges, p.nudged = p.nudges+1, time.Now()
 	if a.Node == node {
-		return SetGroupState(g, v1alpha1.DesiredOnline).Apply(ctx, api)
+		return apply(SetGroupState(g, v1alpha1.DesiredOnline))
 	}
-	return Move(g, node, time.Now()).Apply(ctx, api)
+	return apply(Move(g, node, time.Now()))
 }

@@ -172,7 +172,7 @@ func (r *restoration) advance(ctx context.Context, api client.Client, now *targe
 		if now.instance.Role == v1alpha1.RolePrimary {
 			return r.restart(ctx, api, now)
 		}
-		return r.nudge(ctx, api, group, node)
+		return r.nudge(group, node, func(nudge *Plan) error { return nudge.Apply(ctx, api) })
 	case v1alpha1.RestoreApplied:
 		st.Text += "; " + autonomy.Where(group)
 		st.Done = now.instance.Role == v1alpha1.RolePrimary && group.Status.Owner == node && group.Status.State == v1alpha1.GroupOnline

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 	"sigs.k8s.io/yaml"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -56,20 +58,16 @@ looks like a password or token.`,
 }
 
 func writeBundle(c *cobra.Command, env *cli.Env, path string) error {
-	api, err := env.Client()
-	if err != nil {
-		return err
-	}
 	now := env.Now()
 	name := "quorate-" + now.UTC().Format("20060102-150405")
 	if path == "" {
 		path = name + ".tar.gz"
 	}
-	clusters, err := (&load.Lister{API: api, Cluster: env.Cluster, AllResources: true}).List(c.Context())
+	b := &collector{Env: env}
+	clusters, err := b.connect(c.Context())
 	if err != nil {
 		return err
 	}
-	b := &collector{Env: env, api: api}
 	b.objects(c.Context())
 	in := &load.Source{Env: env}
 	if err := in.CheckFreshness(c.Context(), clusters...); err != nil {
@@ -106,8 +104,38 @@ Send it in private; do not attach it to a public issue.
 // collector gathers the files of a bundle. What cannot be had is noted, and does not keep the rest from being gathered.
 type collector struct {
 	*cli.Env
-	api   client.Client
-	files []bundle.File
+	// fetch fills a list from the API server, or from this host's copy.
+	fetch  func(context.Context, client.ObjectList, ...client.ListOption) error
+	scheme *runtime.Scheme
+	files  []bundle.File
+}
+
+// connect chooses the source of the objects, and returns its clusters.
+func (b *collector) connect(ctx context.Context) (_ []*snapshot.Objects, err error) {
+	if b.scheme, err = cli.NewScheme(); err != nil {
+		return nil, err
+	}
+	if state := b.Outage(); state != nil {
+		b.fetch = b.fetchOnHost
+		return []*snapshot.Objects{load.FromHost(state, "")}, nil
+	}
+	api, err := b.Client()
+	if err != nil {
+		return nil, err
+	}
+	b.fetch = api.List
+	return (&load.Lister{API: api, Cluster: b.Cluster, AllResources: true}).List(ctx)
+}
+
+func (b *collector) fetchOnHost(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
+	kind, err := apiutil.GVKForObject(list, b.scheme)
+	if err != nil {
+		return err
+	}
+	if kind.Group != v1alpha1.SchemeGroupVersion.Group {
+		return errors.New("the API is down, and this host has no copy")
+	}
+	return meta.SetList(list, b.Outage().OfKind(strings.TrimSuffix(kind.Kind, "List")))
 }
 
 func (b *collector) add(name, about string, content []byte, err error) {
@@ -137,7 +165,7 @@ func (b *collector) objects(ctx context.Context) {
 }
 
 func (b *collector) list(ctx context.Context, list client.ObjectList) ([]byte, error) {
-	if err := b.api.List(ctx, list); err != nil {
+	if err := b.fetch(ctx, list); err != nil {
 		return nil, err
 	}
 	items := []any{}
@@ -145,7 +173,7 @@ func (b *collector) list(ctx context.Context, list client.ObjectList) ([]byte, e
 		if e, isEvent := object.(*eventsv1.Event); isEvent && e.Regarding.GroupVersionKind().Group != v1alpha1.SchemeGroupVersion.Group {
 			return nil
 		}
-		kind, err := b.api.GroupVersionKindFor(object)
+		kind, err := apiutil.GVKForObject(object, b.scheme)
 		if err != nil {
 			return err
 		}
@@ -193,7 +221,7 @@ func (b *collector) reports(ctx context.Context, clusters []*snapshot.Objects, f
 	})
 	text("events.txt", "kubectl quorate events", func(w io.Writer) error {
 		var events eventsv1.EventList
-		if err := b.api.List(ctx, &events); err != nil {
+		if err := b.fetch(ctx, &events); err != nil && b.Outage() == nil {
 			return err
 		}
 		day := ""
@@ -227,7 +255,9 @@ func (b *collector) decisions(ctx context.Context, clusters []*snapshot.Objects)
 
 // logs adds the logs of our pods, and of the containers before them that have ended.
 func (b *collector) logs(ctx context.Context) {
-	if api, err := b.Client(); err == nil && (&logsOptions{Env: b.Env}).controlPlane(ctx, api) != nil {
+	api, err := b.Client()
+	standalone := b.Outage() != nil || err == nil && (&logsOptions{Env: b.Env}).controlPlane(ctx, api) != nil
+	if standalone {
 		b.add("logs", "logs of managers and agents", nil,
 			errors.New("add the output of `quorate logs --tail -1`, and of `journalctl -u quorate-agent` from the hosts"))
 		return

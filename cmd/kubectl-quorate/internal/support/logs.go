@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/output"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/internal/problem"
@@ -33,7 +34,7 @@ import (
 )
 
 // agentRunDir is where agents keep what runs, and its output, unless they are told otherwise.
-const agentRunDir = "/run/quorate"
+const agentRunDir = hostview.RunDir
 
 // logsOptions are the flags of `logs`.
 type logsOptions struct {

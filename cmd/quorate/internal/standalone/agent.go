@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/objects"
 	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/localapi"
@@ -24,7 +25,7 @@ import (
 const (
 	agentDefaults = "/etc/default/quorate-agent"
 	agentStateDir = typespec.AgentStateDir
-	agentRunDir   = "/run/quorate"
+	agentRunDir   = hostview.RunDir
 	agentUnit     = "quorate-agent.service"
 	saveTimer     = "quorate-save.timer"
 )

@@ -103,7 +103,7 @@ func (w *worker) startCall(ctx context.Context) time.Duration {
 		w.tell(func() { w.machine.Progress(message) })
 	}
 	if call.Method == roles.CallPromote && call.Goal.Forced {
-		w.log().Info("Promoting at an operator's request; acknowledged writes may be lost", "user", w.desired.Config.Force.User)
+		w.log().Info("Promoting at an operator's request; acknowledged writes may be lost", "user", w.machine.Consent().User)
 	}
 	if err := w.remember(w.desired); err != nil {
 		w.log().Error(err, "Failed to save the run state of an instance; a restarted agent will need the API server to look after it")

@@ -42,6 +42,7 @@ type worker struct {
 	stopsQueued int
 	// serving is what Serve is called with; nil while the instance is unknown.
 	serving *target
+	consent consent
 
 	// Only the worker's goroutine uses the rest.
 	machine *roles.Machine
@@ -201,6 +202,7 @@ func (w *worker) apply() (waits bool) {
 	if s.closing || w.deleted {
 		config.Run, config.Frozen = false, false
 	}
+	config.HostForce = w.consent.at(s.cfg.Now())
 	namesake := w.remembered == nil && w.namesakeRuns()
 	s.mu.Unlock()
 	m.Configure(config)

@@ -42,10 +42,18 @@ func (m *Machine) ignoresRequest() bool {
 	return m.leftover != nil && m.leftover.Node == m.self && enforced(ruleLeftover)
 }
 
+// Consent returns the operator's request that is in effect, if any.
+func (m *Machine) Consent() Force {
+	if m.config.HostForce.Node != "" || m.ignoresRequest() {
+		return m.config.HostForce
+	}
+	return m.config.Force
+}
+
 // asked reports whether an operator wants this node promoted from the state that version names.
 func (m *Machine) asked(version string) bool {
-	f := m.config.Force
-	return f.Node == m.self && !m.ignoresRequest() && (f.Version == version || !enforced(ruleOnce))
+	f := m.Consent()
+	return f.Node == m.self && (f.Version == version || !enforced(ruleOnce))
 }
 
 // forced reports whether an operator has asked to promote this node from the record that it has (O43).

@@ -46,6 +46,8 @@ type Config struct {
 	Frozen bool `json:"frozen,omitempty"`
 	// Force is an operator's request to promote a node.
 	Force Force `json:"force,omitzero"`
+	// HostForce is such a request from this host's command line. It takes precedence.
+	HostForce Force `json:"-"`
 	// Existed is true if the Resource's status shows that the data has been created.
 	Existed bool `json:"existed,omitempty"`
 }

@@ -250,7 +250,7 @@ func (m *Machine) forcedRecord() *Record {
 			r = r.dropping(node, m.wall)
 		}
 	}
-	r.Releasing, r.Forced = nil, &Forced{Node: m.self, User: m.config.Force.User, Time: m.wall, Joined: self, Restored: m.request.restores}
+	r.Releasing, r.Forced = nil, &Forced{Node: m.self, User: m.Consent().User, Time: m.wall, Joined: self, Restored: m.request.restores}
 	return r.adding(m.self)
 }
 
