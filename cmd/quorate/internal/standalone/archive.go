@@ -3,11 +3,15 @@ package standalone
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/objects"
@@ -82,23 +86,40 @@ func decodeFullBackup(raw []byte) (*fullBackup, error) {
 	if address := resourceOf(file, objects.AddressResource); address == nil || address.Spec.IPAddress == nil {
 		return nil, errors.New("it is not from a standalone cluster: use `kubectl quorate restore`")
 	}
+	for i, o := range content.Objects {
+		if o.GetName() == "" || !slices.Contains(savedKinds, o.GroupVersionKind()) {
+			return nil, fmt.Errorf("objects[%d] has no name or an unexpected kind: %q %q", i, o.GetKind(), o.GetName())
+		}
+	}
 	return &fullBackup{File: file, others: content.Objects}, nil
 }
 
+// unpack reads either kind of backup, whether or not its owner has compressed or decompressed it.
 func unpack(raw []byte) (content archive, err error) {
-	if compressed := bytes.HasPrefix(raw, []byte{0x1f, 0x8b}); !compressed {
-		return archive{Cluster: string(raw)}, nil
-	}
-	r, err := gzip.NewReader(bytes.NewReader(raw))
-	if err == nil {
-		raw, err = io.ReadAll(io.LimitReader(r, backup.MaxSize+1))
-	}
-	if err != nil {
+	if raw, err = decompress(raw); err != nil {
 		return content, fmt.Errorf("it is damaged or incomplete, so use another copy: %w", err)
 	}
 	if len(raw) > backup.MaxSize {
 		return content, errTooLarge
 	}
+	if raw, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), raw); err != nil {
+		return content, err
+	}
+	var header struct{ Objects json.RawMessage }
+	if isArchive := json.Unmarshal(raw, &header) == nil && header.Objects != nil; !isArchive {
+		return archive{Cluster: string(raw)}, nil
+	}
 	err = fileformat.Unmarshal(raw, archiveFormat, &content)
 	return content, err
+}
+
+func decompress(raw []byte) ([]byte, error) {
+	if compressed := bytes.HasPrefix(raw, []byte{0x1f, 0x8b}); !compressed {
+		return raw, nil
+	}
+	r, err := gzip.NewReader(bytes.NewReader(raw))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(r, backup.MaxSize+1))
 }

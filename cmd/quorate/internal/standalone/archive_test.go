@@ -2,6 +2,8 @@ package standalone
 
 import (
 	"bytes"
+	"compress/gzip"
+	"errors"
 	"testing"
 	"time"
 
@@ -71,5 +73,28 @@ func TestDamagedArchiveIsRefused(t *testing.T) {
 		if _, err := decodeFullBackup(changed); err == nil && i >= gzipHeader {
 			t.Errorf("a change of byte %d is accepted", i)
 		}
+	}
+}
+
+func TestRepackedBackups(t *testing.T) {
+	raw, sampleErr := sampleArchive()
+	unzipped, unzipErr := decompress(raw)
+	content, unpackErr := unpack(raw)
+	var zipped bytes.Buffer
+	w := gzip.NewWriter(&zipped)
+	_, err := w.Write([]byte(content.Cluster))
+	if err := errors.Join(sampleErr, unzipErr, unpackErr, err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if full, err := decodeFullBackup(unzipped); err != nil || len(full.others) != 1 {
+		t.Errorf("a decompressed full backup: %v, %v", full, err)
+	}
+	for _, word := range []string{"Secret", "login"} {
+		if _, err := decodeFullBackup(bytes.ReplaceAll(unzipped, []byte(word), nil)); err == nil {
+			t.Errorf("an object without %q is accepted", word)
+		}
+	}
+	if _, err := decodeFullBackup(zipped.Bytes()); err != nil {
+		t.Errorf("a compressed file of quorate backup: %v", err)
 	}
 }
