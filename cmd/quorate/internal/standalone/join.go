@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/objects"
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/server"
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/join"
+	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -55,8 +58,26 @@ func Join(ctx context.Context, out io.Writer, address, token, nodeFlag string) e
 	if err := await(ctx, "the node to join", func(ctx context.Context) error { return api.nodeUp(ctx, node) }); err != nil {
 		return err
 	}
+	if err := awaitConnections(ctx); err != nil {
+		return err
+	}
 	say(out, "%s has joined cluster %s. `quorate status` shows what to do next.", node, cluster)
 	return m.finish()
+}
+
+// awaitConnections tests TCP. A stateful firewall lets the heartbeats pass, because both sides send them.
+func awaitConnections(ctx context.Context) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, 20*time.Second, errors.New("repeat the command to finish the join"))
+	defer cancel()
+	agent := &localapi.Client{RunDir: agentRunDir}
+	return await(ctx, "the other agents", func(ctx context.Context) error {
+		var peers []string
+		if err := agent.Call(ctx, hostview.OpUnconnected, struct{}{}, &peers); err != nil || len(peers) == 0 {
+			return err
+		}
+		return fmt.Errorf("heartbeats arrive, but TCP to or from %s is blocked: open TCP port %d on every host",
+			strings.Join(peers, ", "), heartbeatPort)
+	})
 }
 
 // addNode creates this host's Node, and returns the name of the Cluster.
