@@ -95,12 +95,19 @@ func backupCommand() *cobra.Command {
 }
 
 func saveCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "save",
 		Short: "Refresh this host's copy of the Secrets, ConfigMaps and roles, as a timer does every minute",
 		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return standalone.Save(cmd.Context()) },
 	}
+	follow := cmd.Flags().Bool("follow-rotation", false, "also take this host's steps in a rotation of the CA")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *follow {
+			return standalone.FollowRotation(cmd.Context())
+		}
+		return standalone.Save(cmd.Context())
+	}
+	return cmd
 }
 
 func serveCommand() *cobra.Command {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/quorate/quorate/cmd/quorate/internal/standalone"
 	"github.com/quorate/quorate/internal/join"
 	"github.com/quorate/quorate/internal/pki"
 )
@@ -54,8 +56,14 @@ func tokenCommand() *cobra.Command {
 		Long:  "Print the command with which one more host joins. Keep it secret: root on every member is an administrator.",
 	}
 	ttl := cmd.Flags().Duration(validForFlag, join.DefaultTTL, "how long the token can be used, at most 24h")
+	dead := cmd.Flags().String("replace", "", "first evict this dead node, so that the new host can take its name")
 	return usesHostKey(cmd, func(host pki.Host, profile pki.Profile) error {
-		// A certificate of its own makes the command independent of the state of admin.conf.
+		if err := join.CheckTTL(*ttl); err != nil {
+			return err
+		}
+		if err := standalone.PrepareJoin(cmd.Context(), cmd.ErrOrStderr(), *dead); err != nil {
+			return err
+		}
 		kubeconfig, err := host.Issue(profile, pki.Admin(profile.Node), time.Now())
 		if err != nil {
 			return err
@@ -105,9 +113,23 @@ func kubeconfigCommand() *cobra.Command {
 }
 
 func certificatesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "certificates", Short: "Show or renew this host's certificates"}
-	cmd.AddCommand(renewCommand())
+	cmd := &cobra.Command{Use: "certificates", Short: "Show or renew this host's certificates, or rotate the CA"}
+	cmd.AddCommand(renewCommand(), rotateCommand())
 	return usesHostKey(cmd, func(host pki.Host, _ pki.Profile) error { return printCertificates(cmd.OutOrStdout(), host) })
+}
+
+func rotateCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "rotate-ca",
+		Short: "Replace the cluster's CA and the keys of all hosts",
+		Long: "Replace the cluster's CA and the keys of all hosts. The API restarts twice; workloads keep running.\n" +
+			"All exported kubeconfigs, Prometheus certificates and tokens stop working. Every host must be up.\n" +
+			"If the command is interrupted, run it again on any host. Before the last step, --cancel takes it back.",
+	}
+	cancel := cmd.Flags().Bool("cancel", false, "take an unfinished rotation back")
+	return changesHost(confirmed(cmd), func(ctx context.Context, out io.Writer) error {
+		return standalone.RotateCA(ctx, out, *cancel)
+	})
 }
 
 func renewCommand() *cobra.Command {

@@ -120,7 +120,8 @@ func leaveCommand() *cobra.Command {
 	return changesHost(confirmed(&cobra.Command{
 		Use:   "leave",
 		Short: "Remove this host from its cluster",
-		Long:  "Move this host's groups and vote to the other hosts, evict it, and reset it. It needs a new token to join again.",
+		Long: "Move this host's groups and vote to the other hosts, evict it, and reset it. It needs a new token to join again.\n" +
+			"Kubeconfigs and Prometheus certificates that were made here stop working.",
 	}), standalone.Leave)
 }
 

@@ -59,10 +59,18 @@ type Invitation struct {
 	bootstrapToken, caFingerprint string
 }
 
+// CheckTTL refuses a validity that a token cannot have.
+func CheckTTL(ttl time.Duration) error {
+	if ttl < time.Second || ttl > MaxTTL {
+		return fmt.Errorf("a token must be valid for between 1s and %s, not %s", MaxTTL, ttl)
+	}
+	return nil
+}
+
 // Invite creates a token with which one host can join through address.
 func Invite(ctx context.Context, admin *rest.Config, address string, ttl time.Duration) (Invitation, error) {
-	if ttl < time.Second || ttl > MaxTTL {
-		return Invitation{}, fmt.Errorf("a token must be valid for between 1s and %s, not %s", MaxTTL, ttl)
+	if err := CheckTTL(ttl); err != nil {
+		return Invitation{}, err
 	}
 	ca, err := cert.ParseCertsPEM(admin.CAData)
 	if err != nil {

@@ -2,6 +2,7 @@ package pki
 
 import (
 	"context"
+	"crypto"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -56,17 +57,27 @@ func (c ControlPlane) CreateCA() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	encoded, err := newCACertificate(key)
+	if err != nil {
+		return nil, err
+	}
+	return encoded, writeIfChanged(path, encoded)
+}
+
+func newCACertificate(key crypto.Signer) ([]byte, error) {
 	template := caTemplate("quorate-ca")
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, fmt.Errorf("creating the cluster's CA: %w", err)
 	}
-	encoded := EncodeCertificate(der)
-	return encoded, writeIfChanged(path, encoded)
+	return EncodeCertificate(der), nil
 }
 
 func (c ControlPlane) readCA() (issuer, error) {
-	certificates, err := cert.CertsFromFile(filepath.Join(c.Dir, caCertFile))
+	certificates, err := cert.CertsFromFile(filepath.Join(c.Dir, caKeyFile))
+	if neverRotated := err != nil; neverRotated {
+		certificates, err = cert.CertsFromFile(filepath.Join(c.Dir, caCertFile))
+	}
 	if err != nil {
 		return issuer{}, fmt.Errorf("reading the cluster's CA: %w", err)
 	}

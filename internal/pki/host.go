@@ -64,7 +64,8 @@ func (h Host) PromoteCandidate() error {
 
 // Remove deletes the host's credentials. The key goes first, so that a running agent cannot restore the kubeconfigs.
 func (h Host) Remove() error {
-	for _, path := range []string{h.keyPath(), h.AgentKubeconfig(), h.AdminKubeconfig(), h.Candidate().Dir} {
+	rotations := filepath.Join(h.Dir, rotationsDir)
+	for _, path := range []string{h.keyPath(), h.AgentKubeconfig(), h.AdminKubeconfig(), h.Candidate().Dir, rotations} {
 		if err := errors.Join(os.RemoveAll(path), os.RemoveAll(path+damagedSuffix)); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/client-go/util/cert"
 )
 
 // entryName names the cluster, the user and the context in our kubeconfigs.
@@ -79,4 +80,16 @@ func (k kubeconfig) certificate() *x509.Certificate {
 		return nil
 	}
 	return pair.Leaf
+}
+
+// ReadRoots returns the CAs that a kubeconfig of a standalone cluster trusts.
+func ReadRoots(path string) (*x509.CertPool, error) {
+	k, err := readKubeconfig(path)
+	if err != nil {
+		return nil, err
+	}
+	if current := k.Contexts[k.CurrentContext]; current == nil || current.Cluster != entryName {
+		return nil, fmt.Errorf("%s selects another cluster than %s", path, entryName)
+	}
+	return cert.NewPoolFromBytes(k.ca())
 }

@@ -43,11 +43,17 @@ type Member struct {
 	AdmittedAt  time.Time `json:"admittedAt"`
 	// ClusterUID identifies the Cluster object in which the host's Node was last seen. It is empty until the join completes.
 	ClusterUID string `json:"clusterUID,omitempty"`
+	// Next is trusted besides Certificate during a Rotation.
+	Next []byte `json:"next,omitempty"`
 }
 
 // Trusts reports whether a node is listed with this key.
 func (m *Members) Trusts(node string, key crypto.PublicKey) bool {
-	certificate, err := x509.ParseCertificate(m.Hosts[node].Certificate)
+	return certifies(m.Hosts[node].Certificate, key) || certifies(m.Hosts[node].Next, key)
+}
+
+func certifies(der []byte, key crypto.PublicKey) bool {
+	certificate, err := x509.ParseCertificate(der)
 	if err != nil {
 		return false
 	}
@@ -60,18 +66,32 @@ func (m *Members) Admit(node string, key crypto.PublicKey, now time.Time) error 
 	if m.Trusts(node, key) {
 		return nil
 	}
+	der, err := hostCertificate(node, key)
+	if err != nil {
+		return err
+	}
+	m.Hosts[node] = Member{Certificate: der, AdmittedAt: now}
+	return nil
+}
+
+func hostCertificate(node string, key crypto.PublicKey) ([]byte, error) {
 	// The signature of a trust anchor is never verified. A throwaway key makes sure that it chains to nothing.
 	signer, _, err := newKey()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	template := caTemplate(HostPrefix + node)
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key, signer)
 	if err != nil {
-		return fmt.Errorf("creating the CA certificate of node %s: %w", node, err)
+		return nil, fmt.Errorf("creating the CA certificate of node %s: %w", node, err)
 	}
-	m.Hosts[node] = Member{Certificate: der, AdmittedAt: now}
-	return nil
+	return der, nil
+}
+
+// Lists reports whether the files of a ControlPlane.Dir make the API server trust a node.
+func Lists(files map[string][]byte, node string) bool {
+	hosts, _ := cert.ParseCertsPEM(files[clientCAFile])
+	return slices.ContainsFunc(hosts, func(c *x509.Certificate) bool { return c.Subject.CommonName == HostPrefix+node })
 }
 
 // UpdateMembers changes the list in a control plane's directory under a lock, and publishes it to the API server.
@@ -104,6 +124,9 @@ func UpdateMembers(ctx context.Context, dir string, change func(*Members) error)
 	var bundle []byte
 	for _, node := range slices.Sorted(maps.Keys(members.Hosts)) {
 		bundle = append(bundle, EncodeCertificate(members.Hosts[node].Certificate)...)
+		if next := members.Hosts[node].Next; next != nil {
+			bundle = append(bundle, EncodeCertificate(next)...)
+		}
 	}
 	return writeIfChanged(filepath.Join(dir, clientCAFile), bundle)
 }
@@ -115,6 +138,9 @@ func (m *Members) validate() error {
 	}
 	for node, member := range m.Hosts {
 		if _, err := x509.ParseCertificate(member.Certificate); err != nil {
+			return fmt.Errorf("node %q: %w", node, err)
+		}
+		if _, err := x509.ParseCertificate(member.Next); err != nil && member.Next != nil {
 			return fmt.Errorf("node %q: %w", node, err)
 		}
 	}
@@ -130,7 +156,14 @@ func recoverMembers(dir string, cause error) (Members, error) {
 	}
 	members := Members{Hosts: map[string]Member{}}
 	for _, c := range certificates {
-		members.Hosts[strings.TrimPrefix(c.Subject.CommonName, HostPrefix)] = Member{Certificate: c.Raw, AdmittedAt: time.Now()}
+		node := strings.TrimPrefix(c.Subject.CommonName, HostPrefix)
+		member, listed := members.Hosts[node]
+		if listed {
+			member.Next = c.Raw
+		} else {
+			member = Member{Certificate: c.Raw, AdmittedAt: time.Now()}
+		}
+		members.Hosts[node] = member
 	}
 	return members, nil
 }

@@ -18,6 +18,8 @@ type certificateSource struct {
 	// initial is the certificate at the time of Load. renewed is nil until the file has had another.
 	initial *x509.Certificate
 	renewed atomic.Pointer[tls.Certificate]
+	// roots are the CAs that followRoots has read last.
+	roots atomic.Pointer[x509.CertPool]
 }
 
 // reload keeps the certificate in use while the file is unreadable or half written.

@@ -36,6 +36,7 @@ func newServer(config *rest.Config, u *url.URL, ping time.Duration, certificate 
 		return nil, fmt.Errorf("loading the credentials for API server %s: %w", u.Host, err)
 	}
 	certificate.attach(tlsConfig)
+	certificate.followRoots(tlsConfig)
 	dial := func(timeout time.Duration) connrotation.DialFunc {
 		if c.Dial != nil {
 			return c.Dial

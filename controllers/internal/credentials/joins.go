@@ -98,7 +98,8 @@ func nameRefusal(members *pki.Members, node *v1alpha1.Node, request *x509.Certif
 	if _, taken := members.Hosts[node.Name]; !taken {
 		return ""
 	}
-	return fmt.Sprintf("%s is already a member; choose another name with --node, or evict it first with `quorate kubectl delete nodes.quorate.io %[1]s`", node.Name)
+	return fmt.Sprintf("%s is already a member; choose another name with --node, "+
+		"or replace it with the token of `quorate token --replace %[1]s`", node.Name)
 }
 
 func (h *hosts) deleteTokensBefore(ctx context.Context, revokedAt time.Time) error {

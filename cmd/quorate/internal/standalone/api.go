@@ -41,6 +41,16 @@ func connectWithTimeout(timeout time.Duration) (*admin, error) {
 	return &admin{api, servers}, err
 }
 
+// withAPI connects for one call, which therefore has the host's latest credentials.
+func withAPI(use func(*admin) error) error {
+	api, err := connect()
+	if err != nil {
+		return err
+	}
+	defer api.servers.CloseAll()
+	return use(api)
+}
+
 // answers is also true for an API server that refuses this host.
 func (a *admin) answers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)

@@ -73,7 +73,8 @@ func collectArchive(ctx context.Context, out io.Writer) (archive, error) {
 // belongsToCA is true for the keys and certificates of the API. A restored cluster gets a new CA, so that neither a
 // former host nor a stolen backup gives access to it.
 func belongsToCA(o unstructured.Unstructured) bool {
-	isKeys := o.GetKind() == "Secret" && client.ObjectKeyFromObject(&o) == objects.Key(objects.KeysSecret)
+	secrets := []client.ObjectKey{objects.Key(objects.KeysSecret), objects.Key(objects.RotationSecret)}
+	isKeys := o.GetKind() == "Secret" && slices.Contains(secrets, client.ObjectKeyFromObject(&o))
 	ofKubernetes := o.GetNamespace() == metav1.NamespaceSystem || o.GetName() == "kube-root-ca.crt"
 	return isKeys || o.GetKind() == "ConfigMap" && ofKubernetes
 }

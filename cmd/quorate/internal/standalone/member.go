@@ -100,7 +100,8 @@ func Serve(ctx context.Context, onDisk bool) error {
 		return errors.New("only the agent runs this command: use `quorate control-plane start`")
 	}
 	go followChanges(ctx)
-	return (&server.Server{Node: node, OnDisk: onDisk, Output: os.Stderr, Seen: seenPosition}).Serve(ctx)
+	s := &server.Server{Node: node, OnDisk: onDisk, Output: os.Stderr, Seen: seenPosition, SavedKeys: savedKeys}
+	return s.Serve(ctx)
 }
 
 func nodeName(flag string) (string, error) {

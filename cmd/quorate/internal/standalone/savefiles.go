@@ -42,6 +42,11 @@ func (f saveFiles) newest() (saved, error) {
 	return periodic, err
 }
 
+func savedKeys() map[string][]byte {
+	copies, _ := hostSaves.newest() // without a save, the data keeps its own keys
+	return copies.Keys
+}
+
 // update refreshes the latest copy, and the periodic one if both is set. It reads under the lock, or a slow caller's
 // result would look like data that went back.
 func (f saveFiles) update(ctx context.Context, read func(context.Context) (saved, error), both bool) error {

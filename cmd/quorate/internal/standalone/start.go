@@ -50,7 +50,7 @@ func Start(ctx context.Context, out io.Writer) error {
 	defer unlock()
 	err = withData(ctx, m.Node, func(ctx context.Context, onDisk bool) error {
 		say(out, "Starting the API on this host. Use `quorate status` in another terminal to find out why the cluster does not.")
-		return standIn(ctx, &server.Server{Node: m.Node, OnDisk: onDisk, Seen: seenPosition})
+		return standIn(ctx, &server.Server{Node: m.Node, OnDisk: onDisk, Seen: seenPosition, SavedKeys: savedKeys})
 	})
 	if err != nil && !errors.Is(err, errDiskTaken) {
 		return err

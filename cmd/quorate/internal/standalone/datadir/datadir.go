@@ -4,9 +4,11 @@ package datadir
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
@@ -94,11 +96,13 @@ func (d Dir) Keys() (map[string][]byte, error) {
 	return files, err
 }
 
-// SetKeys writes the files that Keys has returned.
+// SetKeys writes the files that Keys has returned. ca.crt comes last, so an interrupted change of the CA is repeated.
 func (d Dir) SetKeys(files map[string][]byte) error {
 	err := durable.MakeDir(d.PKI())
-	for name, content := range files {
-		err = errors.Join(err, durable.Replace(filepath.Join(d.PKI(), filepath.Base(name)), content, 0o600))
+	for _, name := range slices.Backward(slices.Sorted(maps.Keys(files))) {
+		if err == nil {
+			err = durable.Replace(filepath.Join(d.PKI(), filepath.Base(name)), files[name], 0o600)
+		}
 	}
 	return err
 }

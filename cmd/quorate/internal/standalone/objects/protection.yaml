@@ -71,3 +71,27 @@ metadata:
 spec:
   policyName: quorate-control-plane
   validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: quorate-eviction
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [quorate.io]
+      apiVersions: ["*"]
+      operations: [DELETE]
+      resources: [nodes]
+  validations:
+  - expression: "oldObject.metadata.name == '$PINNED'"
+    message: "the eviction goes ahead, and revokes the kubeconfigs and Prometheus certificates that were made on this node"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: quorate-eviction
+spec:
+  policyName: quorate-eviction
+  validationActions: [Warn]

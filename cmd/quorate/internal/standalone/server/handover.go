@@ -62,7 +62,7 @@ func LockData(ctx context.Context, timeout time.Duration) (unlock func(), err er
 	return lockWithin(ctx, dataLock, timeout)
 }
 
-// Serve is the group's process. It runs until ctx ends, and restarts in place when the package is upgraded.
+// Serve is the group's process. It runs until ctx ends, and restarts in place after an upgrade or a CA rotation.
 func (s *Server) Serve(ctx context.Context) error {
 	locks := []string{groupLock, dataLock}
 	if s.OnDisk {
@@ -77,10 +77,11 @@ func (s *Server) Serve(ctx context.Context) error {
 	}
 	running, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
+	s.restart = stop
 	go stopWhen(running, 2*time.Second, replaced, func() { stop(errUpgraded) })
 	err := s.run(running, func() {})
 	switch {
-	case errors.Is(err, errUpgraded):
+	case errors.Is(err, errUpgraded), errors.Is(err, errRotated):
 		return syscall.Exec(objects.Program, os.Args, os.Environ())
 	case errors.Is(err, context.Cause(ctx)):
 		return nil

@@ -77,8 +77,12 @@ func (r *reconciler) step(ctx context.Context) error {
 	if err := errors.Join(objects.PublishKeys(ctx, api, keys), plan.Apply(ctx, api)); err != nil {
 		return err
 	}
+	rotating, err := r.rotate(ctx, api)
+	if err != nil {
+		return err
+	}
 	interval := time.Minute
-	if moving := plan.Pinned != "" && disk.Usable(); moving {
+	if moving := plan.Pinned != "" && disk.Usable(); moving || rotating {
 		interval = 2 * time.Second
 	}
 	r.applied, r.keys, r.due = plan, keys, time.Now().Add(interval)

@@ -41,7 +41,11 @@ type Server struct {
 	Populate func(context.Context) error
 	// Seen returns the newest state of the data that this host knows, also with an error. It is unused with Populate.
 	Seen func(context.Context) (position.Position, error)
+	// SavedKeys, if set, returns this host's copy of the data's keys, or nil.
+	SavedKeys func() map[string][]byte
 
+	// restart is nil outside the group's process.
+	restart  func(cause error)
 	log      *slog.Logger
 	dir      datadir.Dir
 	settings datadir.Settings
@@ -70,7 +74,10 @@ func (s *Server) run(ctx context.Context, onApplied func()) error {
 	if err := os.RemoveAll(string(etcd)); err != nil {
 		return err
 	}
-	defer s.start(s.etcd(), fatal)()
+	etcdExited := func(err error) bool {
+		return fatal(fmt.Errorf("%w; if its data is damaged, run `quorate control-plane rebuild` on this host", err))
+	}
+	defer s.start(s.etcd(), etcdExited)()
 	if err := s.checkCurrent(ctx, etcd, <-seen); err != nil {
 		return err
 	}
@@ -133,6 +140,9 @@ func (s *Server) prepare(ctx context.Context) (err error) {
 	s.pki = pki.ControlPlane{
 		Dir: s.dir.PKI(), RunDir: pki.RunDir, Host: pki.Host{Dir: pki.HostDir},
 		Node: s.Node, Server: LocalURL, Names: []string{s.settings.Address.Addr().String()},
+	}
+	if err := s.replaceRevokedKeys(ctx); err != nil {
+		return err
 	}
 	return s.ensureCertificates(ctx)
 }
