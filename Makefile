@@ -139,6 +139,10 @@ stock-host-servers: setup nfpm
 stock-host-monitoring: setup
 	@hack/stock-host.sh monitoring
 
+.PHONY: previous-kubernetes
+previous-kubernetes: controlplane
+	@hack/previous-kubernetes.sh
+
 .PHONY: stock-host-recipes
 stock-host-recipes: setup
 	@hack/stock-host.sh recipes

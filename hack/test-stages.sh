@@ -209,7 +209,7 @@ stage_data_safety_directed() { go_test ./test/e2e/replicated/postgres/servers -r
 # contract:TEST[:CLASS] runs the rules whose first letter is in the character class.
 stage_contract() { RUN="^$1\$/${RUN:-^${2:-}}" go_test ./test/e2e/contract; }
 
-stage_standalone() { go_test ./test/e2e/standalone -skip '^Test(Host|PowerCuts|Management)'; }
+stage_standalone() { go_test ./test/e2e/standalone -skip '^Test(Host|PowerCuts|Management|Upkeep|Kubernetes)'; }
 
 # QUORATE_HOST_ROOT makes the nodes of every lab boot that root file system.
 stage_debian13_shares() {

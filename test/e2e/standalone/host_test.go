@@ -150,6 +150,8 @@ spec: {groupName: work, type: GenericApplication, genericApplication: {command: 
 	p.a.Eventually("quorate-agent backup | grep -q 9999")
 	p.a.Run("quorate control-plane save; shred -n1 -s1M " + dataRoot + "/data/etcd/member/wal/*.wal; kill -9 $(pgrep -x etcd)")
 	p.a.Eventually("grep -q 'etcd failed' /run/quorate/logs/*server.log")
+	t.Log(p.a.Eventually("quorate-agent status >/tmp/status; grep -q 'damaged, run .*rebuild' /tmp/status; cat /tmp/status"))
+	p.b.Eventually("quorate status | grep 'quorate control-plane rebuild'")
 	p.refuses(p.b, rebuild, "node-a has the API's data and is up")
 	rebuildOn("node-a")
 	p.a.Run("test -e " + dataRoot + "/kept/*/0-data/etcd/member/snap/db")

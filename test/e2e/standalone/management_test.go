@@ -33,6 +33,7 @@ func TestManagement(t *testing.T) {
 		{"PostgreSQL", true, createDatabase},
 		{"import", true, importKeepalived},
 		{"loss of the API's host", false, loseAPIHost},
+		{"forced promotion", true, promoteWithoutAPI},
 		{"loss of all hosts", true, restoreBackup},
 	} {
 		if !step.long || e2etest.Full() {
@@ -147,6 +148,9 @@ func loseAPIHost(p hostPair) {
 		grep -q APIDown /tmp/status; grep -Eq '^node-a +Down' /tmp/status`))
 	p.b.Run("quorate tree web | grep web-disk; quorate events | grep node-a")
 	p.b.Run("quorate quorum; quorate logs web | grep nginx")
+	p.Log(p.b.Run("quorate get; quorate get nodes | grep 'node-a.*Down'; quorate get web-service -o yaml | grep edited"))
+	p.b.Run(`cd /tmp; quorate bundle -f - | tar -xz --strip-components 1
+		grep APIDown status.txt; grep web-disk objects/resources.yaml; test -s decisions/quorate.json.gz`)
 	p.b.Run("systemd-run --unit console -p StandardOutput=file:/tmp/url quorate ui")
 	const page = `curl -fsSL -m 5 -c /tmp/jar "$(grep -o 'http://127.0.0.1.*' /tmp/url)" >/tmp/page; `
 	p.b.Eventually(page + "grep 'the state that node-b knows' /tmp/page")
@@ -159,6 +163,31 @@ func loseAPIHost(p hostPair) {
 	p.PowerOn("node-a")
 	p.b.Eventually("quorate status")
 	p.b.Eventually(page + "grep Healthy /tmp/page; ! grep 'node-b knows' /tmp/page")
+}
+
+// promoteWithoutAPI lets node-b's replica miss a write, and then loses the primary together with the API.
+func promoteWithoutAPI(p hostPair) {
+	const promote = "quorate promote orders --node node-b"
+	password := p.b.Run("quorate get secret orders-password -o jsonpath={.data.password} | base64 -d")
+	const sql = `PGPASSWORD=$1 timeout 60 psql -h 10.77.2.102 -p 5433 -U orders -c "$2" orders`
+	p.b.Eventually("quorate move orders node-a --yes")
+	p.b.Eventually("quorate status")
+	p.b.Run(`nft 'add table inet lag; add chain inet lag out { type filter hook output priority 0; }
+		add rule inet lag out ip daddr != { 127.0.0.1, 10.77.2.102 } tcp dport 5433 reject with tcp reset'`)
+	p.a.Run(sql, password, "CREATE TABLE missed ()")
+	p.PowerCut("node-a")
+	p.b.Run("nft delete table inet lag")
+	p.b.Eventually("quorate status | grep -E '^node-a +Down'")
+	p.Log(p.b.Eventually(promote + " --dry-run"))
+	p.b.Refuses(promote, "add --accept-data-loss")
+	p.b.Refuses("quorate promote orders --node node-a --accept-data-loss", "cannot be promoted on node-a")
+	p.b.Run("! ip -o address | grep 10.77.2.102")
+	p.Log(p.b.Run(promote + " --accept-data-loss"))
+	p.b.Run(sql, password, "SELECT FROM t; CREATE TABLE missed ()")
+	p.b.Refuses(promote+" --accept-data-loss", "already the primary")
+	p.PowerOn("node-a")
+	p.b.Eventually("quorate status | grep Diverged")
+	p.Log(p.b.Eventually("quorate events | grep root@node-b"))
 }
 
 func restoreBackup(p hostPair) {
