@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,14 +39,19 @@ func PrepareJoin(ctx context.Context, out io.Writer, dead string) error {
 }
 
 func (a *admin) evictDead(ctx context.Context, out io.Writer, name string) error {
+	// The view decides, because a rebuilt API shows a dead node as Joining.
+	members, err := quorateMembers(ctx)
+	if err != nil {
+		return err
+	}
 	node := &v1alpha1.Node{}
 	switch err := a.Get(ctx, client.ObjectKey{Name: name}, node); {
 	case apierrors.IsNotFound(err):
 		return fmt.Errorf("there is no node %q: see `quorate get nodes`; if it is evicted already, omit --replace", name)
 	case err != nil:
 		return err
-	case node.Status.State != v1alpha1.NodeDown && node.DeletionTimestamp == nil:
-		return fmt.Errorf("%s is %s, not Down: power it off, or run `quorate leave` there", name, node.Status.State)
+	case slices.Contains(members, name):
+		return fmt.Errorf("%s is up, not Down: power it off, or run `quorate leave` there", name)
 	}
 	if err := a.Delete(ctx, node, client.Preconditions{UID: &node.UID}); err != nil {
 		return err

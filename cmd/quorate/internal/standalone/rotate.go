@@ -127,7 +127,8 @@ func (a *admin) advanceRotation(ctx context.Context, r *objects.Rotation) error 
 // pendingHosts returns the nodes that are not among done. It fails if one of them is down.
 func (a *admin) pendingHosts(ctx context.Context, done []string) ([]string, error) {
 	nodes := &v1alpha1.NodeList{}
-	if err := a.List(ctx, nodes); err != nil {
+	members, quorumErr := quorateMembers(ctx)
+	if err := errors.Join(quorumErr, a.List(ctx, nodes)); err != nil {
 		return nil, err
 	}
 	var pending []string
@@ -135,7 +136,7 @@ func (a *admin) pendingHosts(ctx context.Context, done []string) ([]string, erro
 		if slices.Contains(done, n.Name) {
 			continue
 		}
-		if n.Status.State == v1alpha1.NodeDown {
+		if !slices.Contains(members, n.Name) {
 			return nil, fmt.Errorf("%w, and %s is down: start it, or evict it with "+
 				"`quorate kubectl delete nodes.quorate.io %[2]s`, and repeat the command", errHostDown, n.Name)
 		}
