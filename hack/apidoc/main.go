@@ -66,13 +66,13 @@ func reference(dir string) (string, error) {
 
 func writeKind(page *document, crd *apiextensionsv1.CustomResourceDefinition) error {
 	schema := crd.Spec.Versions[0].Schema.OpenAPIV3Schema
-	fmt.Fprintf(page, "\n## %s\n\n%s\n\nScope: %s. Short name: `%s`.\n\nRules:\n", crd.Spec.Names.Kind, oneLine(schema.Description),
+	fmt.Fprintf(&page.Buffer, "\n## %s\n\n%s\n\nScope: %s. Short name: `%s`.\n\nRules:\n", crd.Spec.Names.Kind, oneLine(schema.Description),
 		crd.Spec.Scope, strings.Join(crd.Spec.Names.ShortNames, ", "))
 	var rules []string
 	for _, rule := range slices.Concat(schema.XValidations, schema.Properties["spec"].XValidations, schema.Properties["status"].XValidations) {
 		rules = append(rules, typeRule.ReplaceAllString(rule.Message, "a type's field must be set for that type"))
 	}
-	fmt.Fprintf(page, "* %s\n", strings.Join(slices.Compact(rules), "\n* "))
+	fmt.Fprintf(&page.Buffer, "* %s\n", strings.Join(slices.Compact(rules), "\n* "))
 	kind := crd.Spec.Names.Kind
 	spec := schema.Properties["spec"]
 	status := schema.Properties["status"]
@@ -90,14 +90,14 @@ func writeKind(page *document, crd *apiextensionsv1.CustomResourceDefinition) er
 
 func writeTable(page *document, name string, s *apiextensionsv1.JSONSchemaProps) {
 	page.table = name
-	fmt.Fprintf(page, "\n| %s | type | default | meaning |\n|---|---|---|---|\n", name)
+	fmt.Fprintf(&page.Buffer, "\n| %s | type | default | meaning |\n|---|---|---|---|\n", name)
 	writeFields(page, "", s)
 }
 
 func writeFields(page *document, prefix string, s *apiextensionsv1.JSONSchemaProps) {
 	own, shared := page.splitFields(prefix, s)
 	for _, first := range slices.Sorted(maps.Keys(shared)) {
-		fmt.Fprintf(page, "| %s | | | As in `%s`. |\n", strings.Join(shared[first], ", "), first)
+		fmt.Fprintf(&page.Buffer, "| %s | | | As in `%s`. |\n", strings.Join(shared[first], ", "), first)
 	}
 	for _, name := range own {
 		p := s.Properties[name]
@@ -105,7 +105,7 @@ func writeFields(page *document, prefix string, s *apiextensionsv1.JSONSchemaPro
 		if p.Default != nil && string(p.Default.Raw) != "{}" {
 			def = "`" + strings.Trim(string(p.Default.Raw), `"`) + "`"
 		}
-		fmt.Fprintf(page, "| %s | %s | %s | %s", label(prefix, name, s), typeOf(&p), def, withoutSubject(name, meaning(&p)))
+		fmt.Fprintf(&page.Buffer, "| %s | %s | %s | %s", label(prefix, name, s), typeOf(&p), def, withoutSubject(name, meaning(&p)))
 		path, object := prefix+name, &p
 		if p.Items != nil {
 			path, object = path+"[]", p.Items.Schema
@@ -113,7 +113,7 @@ func writeFields(page *document, prefix string, s *apiextensionsv1.JSONSchemaPro
 		if name == "conditions" { // Kubernetes' own, the same everywhere
 			page.WriteString(" |\n")
 		} else if first := page.sameFields(path, object); first != "" {
-			fmt.Fprintf(page, " Fields: see `%s`. |\n", first)
+			fmt.Fprintf(&page.Buffer, " Fields: see `%s`. |\n", first)
 		} else {
 			page.WriteString(" |\n")
 			writeFields(page, path+".", object)

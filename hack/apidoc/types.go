@@ -41,9 +41,9 @@ func takeTypes(spec *apiextensionsv1.JSONSchemaProps) ([]resourceType, error) {
 }
 
 func writeType(page *document, t *resourceType) {
-	fmt.Fprintf(page, "\n### %s\n\n%s\n", t.name, meaning(&t.parameters))
+	fmt.Fprintf(&page.Buffer, "\n### %s\n\n%s\n", t.name, meaning(&t.parameters))
 	if guide := guides[t.field]; guide != "" {
-		fmt.Fprintf(page, "See its [guide](../%s).\n", guide)
+		fmt.Fprintf(&page.Buffer, "See its [guide](../%s).\n", guide)
 	}
 	writeTable(page, "Resource.spec."+t.field, &t.parameters)
 }

@@ -179,7 +179,8 @@ func mailsAfterFailover(r *reader) {
 	defer r.run("for name in ops chat manager syslog watch; do quorate alerts remove $name; done")
 	r.run("quorate alerts test")
 	failOver(r)
-	r.await("cat "+inbox.ServerRoot+"/var/mail/root # on "+lab.Client,
+	// Quoted-printable text wraps long lines with "=".
+	r.await(`sed -z 's/=\n//g' `+inbox.ServerRoot+"/var/mail/root # on "+lab.Client,
 		"Warning: GroupsFailedOver qnode/node-b", "default/web failed over from node-b to node-a")
 }
 
