@@ -98,7 +98,6 @@ var example = regexp.MustCompile("(?s)```yaml\n(apiVersion: quorate.io.*?)```")
 func checkWizards(r *reader) {
 	paths, err := filepath.Glob(docs + "resources/*.md")
 	r.Must(err)
-	r.replace(" web ", " second ", "192.0.2.101", "10.77.2.102", "--unit nginx", "--unit rsync", " --config /etc/nginx", "")
 	checked := 0
 	for _, path := range paths {
 		text := strings.NewReplacer(r.values...).Replace(r.ReadFile(path))
