@@ -33,10 +33,10 @@ const (
 const maxAskWait = 50 * time.Second
 
 // AskRequest is what an operator wants of a group or a node.
-type AskRequest = hostview.AskRequest
+type AskRequest hostview.AskRequest
 
 // AskReply is a request that all members of the view have stored.
-type AskReply = hostview.AskReply
+type AskReply hostview.AskReply
 
 // ExplainRequest names the group to explain.
 type ExplainRequest struct {
