@@ -150,6 +150,10 @@ func kubectlAudit(c *e2etest.Test, args ...string) (v *audit.Verdict, code int) 
 // A key of an earlier epoch is found in the moment before the disk's owner removes it, and one that returns is found again.
 func TestAuditFindsStaleKey(t *testing.T) {
 	c := bed.BeginUnaudited(t, "it plants a stale key")
+	if c.Group(shop.Group).Status.Assignment.Epoch == 1 { // no epoch is earlier
+		c.Move(shop.Group, "node-b")
+		c.Move(shop.Group, shop.Home)
+	}
 	g := c.Group(shop.Group)
 	status, err := c.Status(c.Ctx)
 	c.Must(err)

@@ -75,7 +75,12 @@ func TestGroupFollowsGateway(t *testing.T) {
 			for _, link := range tc.cuts {
 				c.Must(c.Heal(c.Ctx, link))
 			}
-			c.AwaitReach(v1alpha1.NetworkReached, hosts...)
+			// The Node of a host that had lost the API still shows the time before the fault.
+			c.AwaitNode(owner, "reaches the network again", func(n *v1alpha1.Node) bool {
+				return slices.ContainsFunc(n.Status.Agent.Interfaces, func(i v1alpha1.AgentInterface) bool {
+					return i.Reach == v1alpha1.NetworkReached && i.ReachSince.After(began)
+				})
+			})
 		})
 	}
 }
