@@ -3,6 +3,7 @@ package recipes
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -109,6 +110,8 @@ func (s *services) adopt(c *e2etest.Test) {
 		disk := fmt.Sprintf("/array/disk-%d.img", i+1)
 		inLab := strings.NewReplacer("192.0.2.", "10.77.2.", "/dev/disk/by-id/YOUR-LUN", disk)
 		steps := commandsOf(c, "recipes/"+r.page)
+		// The lab has no DRBD.
+		steps = slices.DeleteFunc(steps, func(s tutorial.Step) bool { return s.Section == "On mirrored disks" })
 		if len(steps) > 3 {
 			c.Errorf("%s needs %d commands", r.page, len(steps))
 		}
