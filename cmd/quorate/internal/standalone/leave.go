@@ -153,7 +153,7 @@ func retireEntries(dir string, now time.Time) error {
 // releaseServices removes the conditions that keep clustered units from starting without an agent.
 func releaseServices(ctx context.Context) error {
 	for _, dir := range []string{"/etc", "/run"} {
-		guards, _ := filepath.Glob(dir + "/systemd/system/*.service.d/zz-quorate-guard.conf")
+		guards, _ := filepath.Glob(dir + "/systemd/system/*.d/zz-quorate-guard.conf")
 		for _, guard := range guards {
 			if err := os.Remove(guard); err != nil {
 				return err
