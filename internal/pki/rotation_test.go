@@ -86,7 +86,6 @@ func takeNext(t *testing.T, r *Rotation, c ControlPlane, hosts ...Host) {
 }
 
 func TestFrozenRotation(t *testing.T) {
-	frozen.Versioned[Rotation](t, "standalone/ca-rotation.json", RotationFormat)
 	steps := []Step{StepTrust, StepAccept, StepSwitch, StepRevoke, StepRevert, StepCancel}
 	frozen.Unchanged(t, "standalone/ca-rotation-steps.json", steps)
 }

@@ -22,9 +22,9 @@ import (
 // Operations of the agent's socket that steer the cluster while no API server is reached.
 const (
 	// OpAsk takes an AskRequest and returns an AskReply.
-	OpAsk = hostview.OpAsk
+	OpAsk = "cluster/ask"
 	// OpProgress takes an AskReply and returns an autonomy.Progress.
-	OpProgress = hostview.OpProgress
+	OpProgress = "cluster/progress"
 	// OpExplain takes an ExplainRequest and returns an explain.Explained.
 	OpExplain = "cluster/explain"
 )
@@ -33,10 +33,32 @@ const (
 const maxAskWait = 50 * time.Second
 
 // AskRequest is what an operator wants of a group or a node.
-type AskRequest hostview.AskRequest
+type AskRequest struct {
+	// ID is made by the command: asked again with the same one, nothing more happens.
+	ID   string       `json:"id"`
+	Verb replica.Verb `json:"verb"`
+	// Namespace and Name are of a group, or Name is of a node.
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name"`
+	// Target is where a group is to go: a node, or best.
+	Target string `json:"target,omitempty"`
+	// Failback is what a node that is resumed gets as failbackOnResume; empty leaves it.
+	Failback string `json:"failback,omitempty"`
+	// Within is how long the coordinator may take to answer; 0 means 10 s.
+	Within metav1.Duration `json:"within,omitempty"`
+}
 
-// AskReply is a request that all members of the view have stored.
-type AskReply hostview.AskReply
+// AskReply is a request that was taken: it is on the disks of all members of the view, and the coordinator decides what follows.
+type AskReply struct {
+	Entry *replica.Entry `json:"entry,omitempty"`
+	// Unanswered says that no answer came in time, and why. What was asked for may still be done.
+	Unanswered string `json:"unanswered,omitempty"`
+	// Bystanders are the absent nodes that did not hold the group when it was to go offline, separated by spaces.
+	Bystanders string `json:"bystanders,omitempty"`
+}
+
+// The CLI cannot import this package. These conversions fail to compile if its copies of the types differ.
+var _, _ = hostview.AskRequest(AskRequest{}), hostview.AskReply(AskReply{})
 
 // ExplainRequest names the group to explain.
 type ExplainRequest struct {

@@ -102,7 +102,7 @@ func (r *reader) typeStep(text string, step tutorial.Step) {
 	}
 	inLab := strings.NewReplacer(r.values...)
 	command := inLab.Replace(step.Command)
-	shown := inLab.Replace(tutorial.Shown(text, step))
+	shown := inLab.Replace(outputOf(text, step))
 	if start, printed := strings.CutSuffix(command, "..."); printed {
 		command = regexp.MustCompile(regexp.QuoteMeta(start) + ".*").FindString(r.printed)
 		if command == "" {

@@ -49,18 +49,6 @@ func continues(command string) bool {
 	return strings.HasSuffix(command, "&&") || strings.HasSuffix(command, `\`)
 }
 
-var outputBlock = regexp.MustCompile("(?s)^ *```\n\n *```text\n(.*?)```")
-
-// Shown returns the output that a page shows for the last command of a block: the text block that follows directly.
-func Shown(page string, step Step) string {
-	end := step.Line + strings.Count(step.Command, "\n")
-	lines := strings.SplitN(page, "\n", end+1)
-	if block := outputBlock.FindStringSubmatch(lines[len(lines)-1]); block != nil {
-		return block[1]
-	}
-	return ""
-}
-
 // lastLine returns the line that ends the command which starts with first; empty if it is a single line.
 func lastLine(first string) string {
 	switch {

@@ -47,17 +47,6 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-func TestShown(t *testing.T) {
-	page := "```sh\na\nb \\\n  c\n```\n\n```text\nout\n```\n```sh\nd\n```\n\nA file:\n\n```text\nother\n```\n"
-	got := map[string]string{}
-	for _, step := range Steps(page) {
-		got[step.Command] = Shown(page, step)
-	}
-	if diff := cmp.Diff(map[string]string{"a": "", "b \\\n  c": "out\n", "d": ""}, got); diff != "" {
-		t.Error(diff)
-	}
-}
-
 // checkout returns the top directory, in which the pages' commands are typed.
 func checkout(t *testing.T) string {
 	t.Helper()
