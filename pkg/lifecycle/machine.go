@@ -82,6 +82,8 @@ type resource struct {
 	note string
 	// doomed says that it is to be terminated as soon as what uses it is down, or at once when urgent.
 	doomed, urgent bool
+	// mayRunByHand says that it has been down in maintenance. An operator may have started it since, so it is not killed.
+	mayRunByHand bool
 	// lost says that the reservation was lost: nothing of the group may go on until it is acquired again (rule O12).
 	lost bool
 	// retryAt is when a Terminate that failed, or a start that the lease denied, is tried again.

@@ -83,6 +83,9 @@ func (m *Machine) advance(r *resource) bool {
 	if r.op != nil {
 		return m.reconsider(r)
 	}
+	if m.frozen() && r.doomed && r.OnlineSince != 0 {
+		r.mayRunByHand = true
+	}
 	switch r.Phase {
 	case PhaseAdopting:
 		if m.suspended(r) {
@@ -137,9 +140,12 @@ func (m *Machine) reconsider(r *resource) bool {
 
 // mayStopEarly reports whether a start that is no longer wanted may end with a graceful stop. That holds after an edit
 // or for a move. After a failure or the loss of quorum, the resource is killed.
-func (m *Machine) mayStopEarly(r *resource) bool {
+func (m *Machine) mayStopEarly(r *resource) bool { return !r.doomed && m.hasTimeToStop(r) }
+
+// hasTimeToStop reports whether the resource is a process that still has its providers, its disks and quorum.
+func (m *Machine) hasTimeToStop(r *resource) bool {
 	lostDisk := slices.ContainsFunc(m.resources, func(other *resource) bool { return other.lost })
-	failure := lostDisk || r.doomed || m.providerFailed(r)
+	failure := lostDisk || m.providerFailed(r)
 	return r.spec.Kind == KindProcess && m.burn == nil && !m.held && !failure
 }
 
@@ -229,6 +235,13 @@ func (m *Machine) terminate(r *resource) bool {
 		return false
 	}
 	m.unwatch(r)
+	graceful := r.mayRunByHand && !r.urgent && len(r.zombies) == 0 && m.hasTimeToStop(r)
+	r.mayRunByHand = false
+	if graceful {
+		r.Phase, r.Stopping = PhaseOfflining, true
+		m.launch(OpOffline, r)
+		return true
+	}
 	r.Phase, r.again = PhaseTerminating, false
 	m.launch(OpTerminate, r)
 	return true

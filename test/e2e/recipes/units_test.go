@@ -51,6 +51,7 @@ func TestUnits(t *testing.T) {
 	c.Step("move", moveTriggers)
 	c.Step("strays", stopStrayServices)
 	c.Step("edit during the start", editStartingService)
+	c.Step("restart by hand", restartByHand)
 	c.Step("guardian", fenceTriggers)
 	c.Step("imports", importForOtherClusters)
 }
@@ -93,6 +94,19 @@ func editStartingService(c *e2etest.Test) {
 		`{"spec": {"genericService": {"startParameters": "edited"}}}`)
 	b.Eventually("systemctl show -p Environment slow | grep edited")
 	b.Run("grep slow /var/lib/jobs/stopped; quorate delete res/slow-service --yes")
+}
+
+// restartByHand ends maintenance while a copy that the operator has started is running.
+func restartByHand(c *e2etest.Test) {
+	c.RunOnAll(`printf '[Service]\nExecStart=sleep infinity\nExecStop=sh -c "kill -0 $MAINPID && touch /run/clean"\n' \
+		>/etc/systemd/system/manual.service; systemctl daemon-reload`)
+	b := c.Host("node-b")
+	b.Run("quorate create service manual --group jobs --unit manual; quorate maintenance on rg/jobs")
+	b.Run("sleep 2; systemctl stop manual")
+	b.Eventually("quorate status | grep 'manual-service is Failed'")
+	b.Run("rm /run/clean; systemctl start manual; systemctl is-active manual; quorate maintenance off rg/jobs")
+	b.Eventually("ls /run/clean && systemctl is-active manual")
+	b.Run("quorate delete res/manual-service --yes")
 }
 
 func fenceTriggers(c *e2etest.Test) {
