@@ -38,6 +38,10 @@ func (s *scope) networkRestriction(r *v1alpha1.Resource, e *v1alpha1.AllowedReso
 			}
 		}
 	}
+	return s.addressRestriction(r, e)
+}
+
+func (s *scope) addressRestriction(r *v1alpha1.Resource, e *v1alpha1.AllowedResourceTypes) (field, why string) {
 	if len(e.AddressRanges) == 0 {
 		return "", ""
 	}

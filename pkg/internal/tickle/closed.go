@@ -2,6 +2,7 @@ package tickle
 
 import (
 	"encoding/binary"
+	"errors"
 	"net/netip"
 	"slices"
 	"sync"
@@ -17,6 +18,8 @@ const (
 		1<<unix.BPF_TCP_TIME_WAIT
 	// scanReuse is how long one scan serves all addresses that start.
 	scanReuse = 500 * time.Millisecond
+	// destroyBatch is how many sockets one system call destroys.
+	destroyBatch = 128
 	// closedTimeout is how long tickle ACKs wait for the destruction.
 	closedTimeout = 100 * time.Millisecond
 )
@@ -99,11 +102,32 @@ func silence(attributes []byte) time.Duration {
 	return 0
 }
 
-func (s socket) destroy() error {
-	request := nl.NewNetlinkRequest(nl.SOCK_DESTROY, unix.NLM_F_ACK)
-	request.AddRawData(s.id[:])
-	_, err := request.Execute(unix.NETLINK_INET_DIAG, 0)
-	return err
+func (s socket) destroy() error { return destroyAll([]socket{s}) }
+
+// destroyAll tries all sockets, and returns the first failure. The kernel handles the requests during the write.
+func destroyAll(sockets []socket) error {
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_INET_DIAG)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = unix.Close(fd) }()
+	var requests []byte
+	for _, s := range sockets {
+		request := nl.NewNetlinkRequest(nl.SOCK_DESTROY, 0)
+		request.AddRawData(s.id[:])
+		requests = append(requests, request.Serialize()...)
+	}
+	if _, err := unix.Write(fd, requests); err != nil {
+		return err
+	}
+	var failure [unix.SizeofNlMsghdr + unix.SizeofNlMsgerr]byte
+	switch _, err := unix.Read(fd, failure[:]); {
+	case errors.Is(err, unix.EAGAIN): // only failures are answered
+		return nil
+	case err != nil:
+		return err
+	}
+	return unix.Errno(-binary.NativeEndian.Uint32(failure[unix.SizeofNlMsghdr:]))
 }
 
 // Leftovers are the closed sockets from an address's earlier stay on this host.
@@ -134,8 +158,9 @@ func (l Leftovers) Destroy() (wait func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for _, s := range l.sockets(destroysOrphans) {
-			_ = s.destroy() // the socket may have expired
+		for batch := range slices.Chunk(l.sockets(destroysOrphans), destroyBatch) {
+			_ = destroyAll(batch)        // a socket may have expired
+			time.Sleep(time.Millisecond) // the agent's priority would keep the new owner's server from the CPU
 		}
 	}()
 	return func() {

@@ -10,7 +10,7 @@ const (
 	refreshPause    = 4
 	maxRefreshPause = 250 * time.Millisecond
 	// yieldTime covers the hand-over of a virtual IP.
-	yieldTime = 15 * time.Millisecond
+	yieldTime = 25 * time.Millisecond
 )
 
 // refreshLimiter limits how often status.agent is recomputed. The cost grows with the number of groups: when a thousand

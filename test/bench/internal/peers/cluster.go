@@ -82,7 +82,7 @@ func (c *cluster) startServer(ctx context.Context, host string) error {
 	return err
 }
 
-// startClient starts the lab's probe, which opens a new connection every 5 ms, and waits for its first answer.
+// startClient starts the lab's probe, which opens a new connection at each interval, and waits for its first answer.
 func (c *cluster) startClient(ctx context.Context, interval time.Duration) (*lab.Probe, error) {
 	client, err := c.lab.Probe(ctx, lab.ProbeOptions{URL: "http://" + virtualIP + "/", Interval: interval})
 	if err != nil {
