@@ -31,10 +31,11 @@ func Mishaps(ctx context.Context, options Options) (err error) {
 	}
 	powerCut := func(ctx context.Context) error { return b.hostDeath(ctx, "power cut of the owner", "node-a") }
 	steps := slices.Repeat([]func(context.Context) error{b.plannedMove, b.reboot, powerCut}, max(options.Repetitions, 1))
-	steps = append(steps, b.blackout, b.networkReturns, b.storageReturns, b.firewallReloads)
 	for range max(options.Repetitions, 1) {
 		steps = append(steps, b.gatewayLost)
 	}
+	// Storage comes last: a host whose disks have just returned is not yet a target for a move.
+	steps = append(steps, b.blackout, b.networkReturns, b.firewallReloads, b.storageReturns)
 	for i, measure := range steps {
 		fmt.Fprintf(b.Progress, "measurement %d of %d\n", i+1, len(steps))
 		if err = b.home(ctx); err == nil {
