@@ -1,7 +1,6 @@
 package tutorial
 
 import (
-	"regexp"
 	"strings"
 )
 
