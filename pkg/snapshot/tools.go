@@ -46,7 +46,9 @@ func troubledNodes(nodes []*v1alpha1.Node) []*v1alpha1.Node {
 func addHostProblems(group *model.Group, resources []*v1alpha1.Resource, f *facts) {
 	for _, n := range f.troubled {
 		for _, r := range resources {
-			if hasStrayCopy(n.Status.Agent, r) {
+			// The copy of such a resource is the original that is about to be adopted, and the group has to join it.
+			staged := r.Spec.DesiredState == v1alpha1.DesiredOffline && !r.Status.Provisioned
+			if hasStrayCopy(n.Status.Agent, r) && !staged {
 				note(&group.StrayCopies, n.Name, r.Name)
 				if r.Status.Provisioned { // the copy may be the host's own, and a start there would fail or take it over
 					note(&group.Unprepared, n.Name, "Resource "+r.Name+": the node runs a stray copy")

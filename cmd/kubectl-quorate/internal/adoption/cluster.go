@@ -33,6 +33,9 @@ type Session struct {
 
 const (
 	pollInterval = 500 * time.Millisecond
+	// restFactor spaces slow reads out, up to maxPollInterval. They compete with the agent on this host.
+	restFactor      = 10
+	maxPollInterval = 20 * time.Second
 	// moveInterval gives the cluster time to place the group by its preference before a move is requested.
 	moveInterval = 5 * time.Second
 	// compareTimeout covers three rounds of the agents' failover checks.
@@ -67,6 +70,7 @@ func (a *Adoption) read(ctx context.Context) (*view, error) {
 // await polls until nothing is pending, or until the check fails.
 func (a *Adoption) await(ctx context.Context, limit time.Duration, check func(*view) (string, error)) error {
 	for began := time.Now(); ; {
+		asked := time.Now()
 		v, err := a.read(ctx)
 		if err != nil {
 			return err
@@ -78,7 +82,8 @@ func (a *Adoption) await(ctx context.Context, limit time.Duration, check func(*v
 		if time.Since(began) > limit {
 			return fmt.Errorf("after %s, %s", limit, pending)
 		}
-		if err := tick.Sleep(ctx, pollInterval); err != nil {
+		pause := min(max(pollInterval, restFactor*time.Since(asked)), maxPollInterval)
+		if err := tick.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}
