@@ -41,7 +41,7 @@ func (l *look) choose(network, name string, cidrs []string, want netip.Prefix) (
 	if name != "" {
 		link, err := kernel().LinkByName(name)
 		if err != nil {
-			return place{}, &resourcetype.NetworkLostError{Network: network, Message: noInterface(name, err)}
+			return place{}, resourcetype.Unmet(model.PreconditionNetwork, errors.New(noInterface(name, err)))
 		}
 		return l.placeOn(link, want), nil
 	}

@@ -89,6 +89,19 @@ func TestUpkeepRotation(t *testing.T) {
 	wantRevoked()
 }
 
+// The survivor's copies must be usable as soon as the rotation has ended.
+func TestUpkeepRebuildAfterRotation(t *testing.T) {
+	p := newPairWithArbiter(t)
+	unchanged := p.startWorkload("node-b")
+	p.a.Run(rotateCA)
+	p.PowerCut("node-a")
+	p.b.Eventually("quorate status | grep 'node-a .*Down'")
+	t.Log(p.b.Run("quorate control-plane rebuild --yes --timeout 3m"))
+	p.b.Run("quorate kubectl get qnode")
+	unchanged()
+	p.PowerOn("node-a")
+}
+
 func TestUpkeepHosts(t *testing.T) {
 	p := newPairWithArbiter(t)
 	unchanged := p.startWorkload("node-b")

@@ -44,7 +44,7 @@ func Rebuild(ctx context.Context, out io.Writer) error {
 	}
 	switch {
 	case !api.answers(ctx):
-		say(out, "Rebuilding the API on this host.")
+		say(out, "Rebuilding the API on this host. That takes one or two minutes.")
 		err = rebuildAndRun(ctx, m, api, copies)
 	case m.Unfinished == rebuilding:
 		err = api.restore(ctx, copies)
@@ -54,6 +54,7 @@ func Rebuild(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	say(out, "The objects are restored. Waiting for the agent to run the API.")
 	if err := await(ctx, "the control plane", api.groupReady); err != nil {
 		return err
 	}
