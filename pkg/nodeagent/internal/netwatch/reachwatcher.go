@@ -308,18 +308,26 @@ func (w *ReachWatcher) others(network string, r *reach, group resourcetype.Ident
 		}
 		o := otherReach{node: n.Name, mayTake: state.IsLiveMember(s, model.NodeID(n.Status.ID)) && takes(n)}
 		o.mayTake = o.mayTake && (possible == nil || slices.Contains(possible, n.Name))
-		if report, recent := r.reportOf(model.NodeID(n.Status.ID), w.cfg.Now()); recent {
-			o.state = report.Reach
-		} else if n.Status.Agent != nil && (r.alone || w.cfg.API.Reachable()) {
-			for _, i := range n.Status.Agent.Interfaces {
-				if i.Network == network {
-					o.state = i.Reach
-				}
-			}
-		}
+		o.state = w.reachOf(n, network, r)
 		list = append(list, o)
 	}
 	return list, nil
+}
+
+// reachOf returns what a node has replied over the mesh, or else what its status shows if that can be trusted.
+func (w *ReachWatcher) reachOf(n *v1alpha1.Node, network string, own *reach) v1alpha1.NetworkReach {
+	if report, recent := own.reportOf(model.NodeID(n.Status.ID), w.cfg.Now()); recent {
+		return report.Reach
+	}
+	if trusted := own.alone || w.cfg.API.Reachable(); !trusted || n.Status.Agent == nil {
+		return ""
+	}
+	for _, i := range n.Status.Agent.Interfaces {
+		if i.Network == network {
+			return i.Reach
+		}
+	}
+	return ""
 }
 
 // takes says that nothing in the Node's own object keeps groups from it.
