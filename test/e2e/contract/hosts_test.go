@@ -84,7 +84,7 @@ func (b *bed) install(c *e2etest.Test, onNodes, onClient string) {
 }
 
 const (
-	nodeNetworks = `ip -o -4 addr show lan0 | sed -nE 's|.* 10\.77\.2\.([0-9]+)/24 .*|\1|p' >octet
+	nodeNetworks = `ip -o -4 addr show lan0 | sed -nE 's|.* 10\.77\.2\.([0-9]+)/24 .*|\1|p' | head -n 1 >octet
 ip addr add 10.77.4.$(cat octet)/24 dev lan0
 ip addr add 10.77.5.$(cat octet)/24 dev lan0
 [ "$(hostname)" = node-a ] || ip addr add 10.77.6.$(cat octet)/24 dev lan0`
