@@ -212,6 +212,9 @@ type Instance struct {
 	UsedDirectories []string `json:",omitempty"`
 	// TakenOver says that another node had the resource online with this Spec, and has just handed it over.
 	TakenOver bool `json:"-"`
+	// Migrated is set for the Offline that ends a live migration on its source, and for the Online that ends it on its target.
+	// See Migrator.
+	Migrated bool `json:",omitempty"`
 	// ProviderFailed is there for Offline alone: something has failed without which the resource serves nobody, and is not started again before this
 	// one has stopped. Whoever waits for clients to leave does not wait then.
 	ProviderFailed bool `json:",omitempty"`
