@@ -116,6 +116,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ContainerApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ContainerMount"):
 		return &apiv1alpha1.ContainerMountApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ContainerNodeAddress"):
+		return &apiv1alpha1.ContainerNodeAddressApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ContainerSharedDisk"):
 		return &apiv1alpha1.ContainerSharedDiskApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Custom"):
@@ -216,6 +218,10 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.MailReceiverApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Membership"):
 		return &apiv1alpha1.MembershipApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Migration"):
+		return &apiv1alpha1.MigrationApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("MigrationStatus"):
+		return &apiv1alpha1.MigrationStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("MoveRecord"):
 		return &apiv1alpha1.MoveRecordApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("NameService"):
@@ -348,6 +354,12 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ValidationFindingApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ViewID"):
 		return &apiv1alpha1.ViewIDApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("VirtualMachine"):
+		return &apiv1alpha1.VirtualMachineApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("VirtualMachineDisk"):
+		return &apiv1alpha1.VirtualMachineDiskApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("VirtualMachineInterface"):
+		return &apiv1alpha1.VirtualMachineInterfaceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WebhookReceiver"):
 		return &apiv1alpha1.WebhookReceiverApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Witness"):

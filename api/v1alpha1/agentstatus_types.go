@@ -382,6 +382,10 @@ type AgentGroup struct {
 	// failoverWanted requests a failover because a resource exceeded its restart threshold.
 	// +optional
 	FailoverWanted *FailoverRequest `json:"failoverWanted,omitempty"`
+	// migrationFailure says why the last live migration from this node failed.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	MigrationFailure string `json:"migrationFailure,omitempty"`
 }
 
 // FailoverRequest is an agent's request to move a group to another node.

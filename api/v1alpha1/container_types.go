@@ -38,15 +38,17 @@ type Capability string
 const CapabilityNetRaw Capability = "NET_RAW"
 
 // Container is a container that Quorate runs itself, with the host's containerd and outside Kubernetes.
-// +kubebuilder:validation:XValidation:rule="(has(self.network) && self.network in ['Bridged', 'Private']) == has(self.address)",message="address must be set for the networks Bridged and Private, and for no other",fieldPath=".address"
+// +kubebuilder:validation:XValidation:rule="(has(self.network) && self.network in ['Bridged', 'Private']) == (has(self.address) || has(self.nodeAddresses))",message="address must be set for the networks Bridged and Private, and for no other",fieldPath=".address"
+// +kubebuilder:validation:XValidation:rule="!has(self.nodeAddresses) || (!has(self.address) && has(self.network) && self.network == 'Bridged')",message="nodeAddresses needs network Bridged, and replaces address",fieldPath=".nodeAddresses"
+// +kubebuilder:validation:XValidation:rule="has(self.image) != (has(self.mounts) && self.mounts.exists(m, m.path == '/'))",message="set either image or a mount with path /",fieldPath=".image"
 // +kubebuilder:validation:XValidation:rule="!has(self.bridge) || (has(self.network) && self.network == 'Bridged')",message="bridge must be set for network Bridged only",fieldPath=".bridge"
 type Container struct {
 	// image to run, such as docker.io/library/postgres:17. Prefer a digest (@sha256:...), which always identifies the same
-	// image.
-	// +required
+	// image. Leave it out if a mount with path / holds the container's root file system.
+	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
-	Image string `json:"image"`
+	Image string `json:"image,omitempty"`
 	// pullPolicy controls when the image is pulled. IfNotPresent pulls it in advance on every possible owner.
 	// +optional
 	// +kubebuilder:default=IfNotPresent
@@ -69,6 +71,16 @@ type Container struct {
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MaxLength=1024
 	Command []string `json:"command,omitempty"`
+	// workingDir is the command's working directory. Defaults to the image's, or /.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^/`
+	WorkingDir string `json:"workingDir,omitempty"`
+	// init runs the container as a whole server, whose first process is an init system such as systemd. The container
+	// can manage the cgroups below its own and run set-user-ID programs, and gets no further capabilities. Without an
+	// image, command defaults to /sbin/init. The stop signal defaults to SIGRTMIN+3, which shuts systemd down.
+	// +optional
+	Init bool `json:"init,omitempty"`
 	// user is the user, and optionally the group, that the container runs as (USER or USER:GROUP), by number or by a name
 	// defined in the image. Defaults to the image's user, or root. File permissions on a disk use the numeric id, including
 	// after the disk moves to another host.
@@ -99,6 +111,14 @@ type Container struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && cidr(self).ip().isGlobalUnicast()",message="address must be a unicast IPv4 or IPv6 address with its prefix length, such as 192.168.7.50/24"
 	Address string `json:"address,omitempty"`
+	// nodeAddresses replaces address for a Bridged container in a LoadBalanced group, which needs a different address
+	// on each node. The resource's possibleOwners must list the same nodes.
+	// +optional
+	// +listType=map
+	// +listMapKey=node
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=32
+	NodeAddresses []ContainerNodeAddress `json:"nodeAddresses,omitempty"`
 	// bridge is the host bridge that a Bridged container connects to. Defaults to the bridge that has an address in the
 	// container's subnet.
 	// +optional
@@ -141,6 +161,20 @@ type Container struct {
 	IsAlive *Probe `json:"isAlive,omitempty"`
 }
 
+// ContainerNodeAddress is the address of a Bridged container on one node.
+type ContainerNodeAddress struct {
+	// node is the name of the Node.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=63
+	Node string `json:"node"`
+	// address is the container's address on that node, with prefix length.
+	// +required
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && cidr(self).ip().isGlobalUnicast()",message="address must be a unicast IPv4 or IPv6 address with its prefix length, such as 192.168.7.50/24"
+	Address string `json:"address"`
+}
+
 // ContainerMount is a directory that is mounted in a container.
 // +kubebuilder:validation:XValidation:rule="has(self.disk) != has(self.hostPath)",message="exactly one of disk and hostPath must be set"
 type ContainerMount struct {
@@ -164,11 +198,12 @@ type ContainerMount struct {
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:XValidation:rule="!self.startsWith('/') && !self.matches('(^|/)[.][.]?(/|$)')",message="subPath must be a relative path without . or .. in it"
 	SubPath string `json:"subPath,omitempty"`
-	// path is the absolute mount path in the container.
+	// path is the absolute mount path in the container. With /, the directory is the container's root file system and
+	// replaces the image; it must then be an existing subPath of a disk.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
-	// +kubebuilder:validation:Pattern=`^(/[^/]+)+$`
+	// +kubebuilder:validation:Pattern=`^(/|(/[^/]+)+)$`
 	// +kubebuilder:validation:XValidation:rule="!self.matches('/[.][.]?(/|$)')",message="path must be an absolute path without . or .. in it"
 	Path string `json:"path"`
 	// readOnly mounts the directory read-only.

@@ -26,13 +26,15 @@ type LoopbackDisk struct {
 	// +kubebuilder:validation:MaxLength=16
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]+$`
 	FSType string `json:"fsType,omitempty"`
-	// mountPath is where the file system is mounted. It must be under a mountRoot that the Cluster allows.
-	// +required
+	// mountPath is where the file system is mounted. It must be under a mountRoot that the Cluster allows. Omit it to use
+	// the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats nor attaches
+	// the file, and fsType, options, fsck and mountHolders do not apply.
+	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:Pattern=`^(/[^/]+)+$`
 	// +kubebuilder:validation:XValidation:rule="!self.matches('/[.][.]?(/|$)')",message="mountPath must be an absolute path without . or .. in it"
-	MountPath string `json:"mountPath"`
+	MountPath string `json:"mountPath,omitempty"`
 	// options are the mount options.
 	// +optional
 	// +listType=atomic

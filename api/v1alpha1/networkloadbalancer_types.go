@@ -33,8 +33,8 @@ type NetworkLoadBalancer struct {
 	// +optional
 	// +kubebuilder:default=Unicast
 	Mode BalancerMode `json:"mode,omitempty"`
-	// containers names the Container resources of the group, with network Private, that serve clients instead of their hosts.
-	// Each container is a member on each node.
+	// containers names the Container resources of the group, with network Private or Bridged, that serve clients instead of
+	// their hosts. Each container is a member on each node.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1

@@ -6,6 +6,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // blank device. It overwrites a device that holds data only at an operator's request.
 // +kubebuilder:validation:XValidation:rule="!has(self.mountPath) || has(self.fsType)",message="fsType is needed with mountPath",fieldPath=".fsType"
 // +kubebuilder:validation:XValidation:rule="!has(self.minSyncMiBPerSecond) || self.minSyncMiBPerSecond <= (has(self.maxSyncMiBPerSecond) ? self.maxSyncMiBPerSecond : 100)",message="minSyncMiBPerSecond must not exceed maxSyncMiBPerSecond, which is 100 by default",fieldPath=".minSyncMiBPerSecond"
+// +kubebuilder:validation:XValidation:rule="!has(self.reserveLastMiB) || !self.reserveLastMiB || !has(self.fsType)",message="reserveLastMiB is for a raw device: remove it, or fsType",fieldPath=".reserveLastMiB"
+// +kubebuilder:validation:XValidation:rule="(has(self.reserveLastMiB) && self.reserveLastMiB) == (has(oldSelf.reserveLastMiB) && oldSelf.reserveLastMiB)",message="reserveLastMiB is immutable: delete the Resource and recreate it",fieldPath=".reserveLastMiB"
 type ReplicatedDisk struct {
 	// device is the backing device. The path must be the same on both hosts and stable across reboots, such as a logical volume or
 	// /dev/disk/by-partlabel/NAME. Both devices must have the same size. DRBD keeps its metadata at the end. It is immutable.
@@ -90,4 +92,9 @@ type ReplicatedDisk struct {
 	// Kill.
 	// +optional
 	MountHolders MountHolderPolicy `json:"mountHolders,omitempty"`
+	// reserveLastMiB keeps the last MiB of a raw device for a counter by which Quorate recognises a copy that was
+	// restored from a snapshot. A VirtualMachine does not see that MiB, and no other program may use it. It is
+	// immutable, and requires functional level 4.
+	// +optional
+	ReserveLastMiB bool `json:"reserveLastMiB,omitempty"`
 }

@@ -72,6 +72,9 @@ type ResourceStatus struct {
 	// checkpoint is the state of the files that spec.checkpoints names. It never includes their contents.
 	// +optional
 	Checkpoint *CheckpointStatus `json:"checkpoint,omitempty"`
+	// migration is the live migration that is under way, or that has just failed.
+	// +optional
+	Migration *MigrationStatus `json:"migration,omitempty"`
 	// members is the resource's state on each node of a LoadBalanced group. Each agent writes only its own node's entry. The
 	// manager removes the entries of nodes that the group has left.
 	// +optional

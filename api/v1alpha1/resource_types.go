@@ -3,7 +3,7 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // ResourceType is a kind of resource.
-// +kubebuilder:validation:Enum=PhysicalDisk;LoopbackDisk;IPAddress;NetworkName;FileShare;GenericApplication;GenericService;OCF;Container;NetworkLoadBalancer;Custom;PostgreSQL;ReplicatedDisk
+// +kubebuilder:validation:Enum=PhysicalDisk;LoopbackDisk;IPAddress;NetworkName;FileShare;GenericApplication;GenericService;OCF;Container;NetworkLoadBalancer;Custom;PostgreSQL;ReplicatedDisk;VirtualMachine
 type ResourceType string
 
 // Types of resources.
@@ -21,6 +21,7 @@ const (
 	TypeCustom              ResourceType = "Custom"
 	TypePostgreSQL          ResourceType = "PostgreSQL"
 	TypeReplicatedDisk      ResourceType = "ReplicatedDisk"
+	TypeVirtualMachine      ResourceType = "VirtualMachine"
 )
 
 // RestartPolicy says what happens when a resource fails.
@@ -51,10 +52,11 @@ const (
 // +kubebuilder:validation:XValidation:rule="(self.type == 'Custom') == has(self.custom)",message="custom must be set for type Custom, and for no other",fieldPath=".custom"
 // +kubebuilder:validation:XValidation:rule="(self.type == 'PostgreSQL') == has(self.postgreSQL)",message="postgreSQL must be set for type PostgreSQL, and for no other",fieldPath=".postgreSQL"
 // +kubebuilder:validation:XValidation:rule="(self.type == 'ReplicatedDisk') == has(self.replicatedDisk)",message="replicatedDisk must be set for type ReplicatedDisk, and for no other",fieldPath=".replicatedDisk"
+// +kubebuilder:validation:XValidation:rule="(self.type == 'VirtualMachine') == has(self.virtualMachine)",message="virtualMachine must be set for type VirtualMachine, and for no other",fieldPath=".virtualMachine"
 // +kubebuilder:validation:XValidation:rule="!has(self.retryPeriodOnFailure) || duration(self.retryPeriodOnFailure) == duration('0s') || !has(self.restart) || !has(self.restart.period) || duration(self.retryPeriodOnFailure) >= duration(self.restart.period)",message="retryPeriodOnFailure must be 0s (never) or at least restart.period",fieldPath=".retryPeriodOnFailure"
 // +kubebuilder:validation:XValidation:rule="!has(self.separateMonitor) || !self.separateMonitor || !(self.type in ['PhysicalDisk', 'LoopbackDisk'])",message="a disk's reservation is held by the agent itself: separateMonitor must not be set for it",fieldPath=".separateMonitor"
 // +kubebuilder:validation:XValidation:rule="!has(self.storagePauseTimeout) || self.type in ['PhysicalDisk', 'LoopbackDisk']",message="storagePauseTimeout applies only to PhysicalDisk and LoopbackDisk: set it on the disk",fieldPath=".storagePauseTimeout"
-// +kubebuilder:validation:XValidation:rule="!has(self.health) || self.type in ['GenericService', 'GenericApplication', 'Container', 'OCF', 'Custom', 'PostgreSQL', 'FileShare']",message="health applies only to types that run a server: set it on the resource that serves clients",fieldPath=".health"
+// +kubebuilder:validation:XValidation:rule="!has(self.health) || self.type in ['GenericService', 'GenericApplication', 'Container', 'OCF', 'Custom', 'PostgreSQL', 'FileShare', 'VirtualMachine']",message="health applies only to types that run a server: set it on the resource that serves clients",fieldPath=".health"
 // +kubebuilder:validation:XValidation:rule="!has(self.failoverChecks) || self.type in ['GenericService', 'GenericApplication', 'OCF', 'Custom'] || !has(self.failoverChecks.files) && (!has(self.failoverChecks.ignore) || self.failoverChecks.ignore.all(i, i.startsWith('port ')))",message="only GenericService, GenericApplication, OCF and Custom compare files: for other types, name only ports",fieldPath=".failoverChecks"
 type ResourceSpec struct {
 	// description is free-form text. Quorate does not interpret it.
@@ -106,7 +108,7 @@ type ResourceSpec struct {
 	ClusterAware *ClusterAware `json:"clusterAware,omitempty"`
 	// health adds TCP, HTTP or command probes to the type's own health checks. The resource is Online only after isAlive, or else
 	// looksAlive, has passed. It applies to every type that runs a server: GenericService, GenericApplication, Container, OCF,
-	// Custom, PostgreSQL and FileShare. It requires functional level 3. A change takes effect without a restart.
+	// Custom, PostgreSQL, FileShare and VirtualMachine. It requires functional level 3. A change takes effect without a restart.
 	// +optional
 	Health *Health `json:"health,omitempty"`
 	// Timing are the resource's own intervals and timeouts; what is not set is inherited.
@@ -182,6 +184,9 @@ type ResourceParameters struct {
 	// replicatedDisk is a disk that DRBD mirrors between two hosts.
 	// +optional
 	ReplicatedDisk *ReplicatedDisk `json:"replicatedDisk,omitempty"`
+	// virtualMachine is a guest of the host's libvirt and QEMU. It requires functional level 4.
+	// +optional
+	VirtualMachine *VirtualMachine `json:"virtualMachine,omitempty"`
 }
 
 // Dependency is one thing that must be online first: a resource, or any of several. Exactly one member is set.

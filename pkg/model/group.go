@@ -117,6 +117,9 @@ type Group struct {
 	RetryPeriod time.Duration
 	// BacksOff says that the failed resource has no retry period, so the owner retries it in place. Without a failure, any resource counts.
 	BacksOff bool `json:",omitempty"`
+	// MovesLive says that a running resource can move with its memory. MustMoveLive says that a move may not restart it.
+	MovesLive    bool `json:",omitempty"`
+	MustMoveLive bool `json:",omitempty"`
 	// State is the aggregate of the resources as reported for the assignment's epoch.
 	State GroupState
 	// Assignment is the current one; the zero value means that the group was never assigned.
@@ -244,6 +247,8 @@ type OwnerReport struct {
 	FailedNetwork string
 	// Unmet is the precondition that the node lacks; empty when the resource itself failed.
 	Unmet Precondition `json:",omitempty"`
+	// MigrationFailure says why the last live migration from the node failed.
+	MigrationFailure string `json:",omitempty"`
 }
 
 // FailureKind tells a node's death from a resource's failure.

@@ -49,6 +49,10 @@ const (
 	ReasonEpochRaised Reason = "EpochRaised"
 	// ReasonOlderView: the view published is older than the one of the group's assignment (O5).
 	ReasonOlderView Reason = "OlderView"
+	// ReasonWaitingForMigration: the owner is copying a guest's memory, or waits for its turn to do so.
+	ReasonWaitingForMigration Reason = "WaitingForMigration"
+	// ReasonMigrationFailed: a live migration failed, and the guest keeps running on its source.
+	ReasonMigrationFailed Reason = "MigrationFailed"
 	// ReasonWaitingForReports: the API server was restored and not every member has said what it runs (O6).
 	ReasonWaitingForReports Reason = "WaitingForReports"
 	// ReasonRecovered: the group had been given up, and is well again.

@@ -276,6 +276,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: generation
       type:
         scalar: numeric
+    - name: migrationFailure
+      type:
+        scalar: string
     - name: name
       type:
         scalar: string
@@ -1408,6 +1411,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - name
+    - name: init
+      type:
+        scalar: boolean
     - name: isAlive
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.Probe
@@ -1429,6 +1435,14 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ContainerNetwork
       default: Host
+    - name: nodeAddresses
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.ContainerNodeAddress
+          elementRelationship: associative
+          keys:
+          - node
     - name: pullPolicy
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ContainerPullPolicy
@@ -1446,6 +1460,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: boolean
     - name: user
+      type:
+        scalar: string
+    - name: workingDir
       type:
         scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ContainerMount
@@ -1468,6 +1485,15 @@ var schemaYAML = typed.YAMLObject(`types:
         scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ContainerNetwork
   scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.ContainerNodeAddress
+  map:
+    fields:
+    - name: address
+      type:
+        scalar: string
+    - name: node
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ContainerPullPolicy
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ContainerSharedDisk
@@ -2369,6 +2395,40 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: witnessHeld
       type:
         scalar: boolean
+- name: com.github.quorate.quorate.api.v1alpha1.Migration
+  map:
+    fields:
+    - name: policy
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.MigrationPolicy
+    - name: timeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+- name: com.github.quorate.quorate.api.v1alpha1.MigrationPhase
+  scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.MigrationPolicy
+  scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.MigrationStatus
+  map:
+    fields:
+    - name: message
+      type:
+        scalar: string
+    - name: phase
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.MigrationPhase
+    - name: remainingBytes
+      type:
+        scalar: numeric
+    - name: startTime
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
+    - name: target
+      type:
+        scalar: string
+    - name: totalBytes
+      type:
+        scalar: numeric
 - name: com.github.quorate.quorate.api.v1alpha1.MountHolderPolicy
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.MoveOutcome
@@ -3212,6 +3272,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: port
       type:
         scalar: numeric
+    - name: reserveLastMiB
+      type:
+        scalar: boolean
     - name: resize
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ResizePolicy
@@ -3636,6 +3699,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: type
       type:
         namedType: com.github.quorate.quorate.api.v1alpha1.ResourceType
+    - name: virtualMachine
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.VirtualMachine
 - name: com.github.quorate.quorate.api.v1alpha1.ResourceState
   scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.ResourceStatus
@@ -3686,6 +3752,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: message
       type:
         scalar: string
+    - name: migration
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.MigrationStatus
     - name: node
       type:
         scalar: string
@@ -4071,6 +4140,55 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: record
       type:
         scalar: numeric
+- name: com.github.quorate.quorate.api.v1alpha1.VirtualMachine
+  map:
+    fields:
+    - name: disks
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.VirtualMachineDisk
+          elementRelationship: associative
+          keys:
+          - target
+    - name: domain
+      type:
+        scalar: string
+    - name: interfaces
+      type:
+        list:
+          elementType:
+            namedType: com.github.quorate.quorate.api.v1alpha1.VirtualMachineInterface
+          elementRelationship: associative
+          keys:
+          - mac
+    - name: migration
+      type:
+        namedType: com.github.quorate.quorate.api.v1alpha1.Migration
+    - name: shutdownTimeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+- name: com.github.quorate.quorate.api.v1alpha1.VirtualMachineDisk
+  map:
+    fields:
+    - name: resource
+      type:
+        scalar: string
+    - name: target
+      type:
+        scalar: string
+- name: com.github.quorate.quorate.api.v1alpha1.VirtualMachineInterface
+  map:
+    fields:
+    - name: bridge
+      type:
+        scalar: string
+    - name: mac
+      type:
+        scalar: string
+    - name: network
+      type:
+        scalar: string
 - name: com.github.quorate.quorate.api.v1alpha1.WebhookReceiver
   map:
     fields:

@@ -38,6 +38,8 @@ type AgentGroupApplyConfiguration struct {
 	Online *v1.Duration `json:"online,omitempty"`
 	// failoverWanted requests a failover because a resource exceeded its restart threshold.
 	FailoverWanted *FailoverRequestApplyConfiguration `json:"failoverWanted,omitempty"`
+	// migrationFailure says why the last live migration from this node failed.
+	MigrationFailure *string `json:"migrationFailure,omitempty"`
 }
 
 // AgentGroupApplyConfiguration constructs a declarative configuration of the AgentGroup type for use with
@@ -152,5 +154,13 @@ func (b *AgentGroupApplyConfiguration) WithOnline(value v1.Duration) *AgentGroup
 // If called multiple times, the FailoverWanted field is set to the value of the last call.
 func (b *AgentGroupApplyConfiguration) WithFailoverWanted(value *FailoverRequestApplyConfiguration) *AgentGroupApplyConfiguration {
 	b.FailoverWanted = value
+	return b
+}
+
+// WithMigrationFailure sets the MigrationFailure field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the MigrationFailure field is set to the value of the last call.
+func (b *AgentGroupApplyConfiguration) WithMigrationFailure(value string) *AgentGroupApplyConfiguration {
+	b.MigrationFailure = &value
 	return b
 }

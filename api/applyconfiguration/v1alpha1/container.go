@@ -12,7 +12,7 @@ import (
 // Container is a container that Quorate runs itself, with the host's containerd and outside Kubernetes.
 type ContainerApplyConfiguration struct {
 	// image to run, such as docker.io/library/postgres:17. Prefer a digest (@sha256:...), which always identifies the same
-	// image.
+	// image. Leave it out if a mount with path / holds the container's root file system.
 	Image *string `json:"image,omitempty"`
 	// pullPolicy controls when the image is pulled. IfNotPresent pulls it in advance on every possible owner.
 	PullPolicy *apiv1alpha1.ContainerPullPolicy `json:"pullPolicy,omitempty"`
@@ -23,6 +23,12 @@ type ContainerApplyConfiguration struct {
 	DropCapabilities []apiv1alpha1.Capability `json:"dropCapabilities,omitempty"`
 	// command replaces the image's entry point and arguments.
 	Command []string `json:"command,omitempty"`
+	// workingDir is the command's working directory. Defaults to the image's, or /.
+	WorkingDir *string `json:"workingDir,omitempty"`
+	// init runs the container as a whole server, whose first process is an init system such as systemd. The container
+	// can manage the cgroups below its own and run set-user-ID programs, and gets no further capabilities. Without an
+	// image, command defaults to /sbin/init. The stop signal defaults to SIGRTMIN+3, which shuts systemd down.
+	Init *bool `json:"init,omitempty"`
 	// user is the user, and optionally the group, that the container runs as (USER or USER:GROUP), by number or by a name
 	// defined in the image. Defaults to the image's user, or root. File permissions on a disk use the numeric id, including
 	// after the disk moves to another host.
@@ -36,6 +42,9 @@ type ContainerApplyConfiguration struct {
 	// address is the address, with prefix length, of a Bridged or Private container. The first address of a Private container's
 	// subnet is reserved for the host.
 	Address *string `json:"address,omitempty"`
+	// nodeAddresses replaces address for a Bridged container in a LoadBalanced group, which needs a different address
+	// on each node. The resource's possibleOwners must list the same nodes.
+	NodeAddresses []ContainerNodeAddressApplyConfiguration `json:"nodeAddresses,omitempty"`
 	// bridge is the host bridge that a Bridged container connects to. Defaults to the bridge that has an address in the
 	// container's subnet.
 	Bridge *string `json:"bridge,omitempty"`
@@ -115,6 +124,22 @@ func (b *ContainerApplyConfiguration) WithCommand(values ...string) *ContainerAp
 	return b
 }
 
+// WithWorkingDir sets the WorkingDir field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the WorkingDir field is set to the value of the last call.
+func (b *ContainerApplyConfiguration) WithWorkingDir(value string) *ContainerApplyConfiguration {
+	b.WorkingDir = &value
+	return b
+}
+
+// WithInit sets the Init field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Init field is set to the value of the last call.
+func (b *ContainerApplyConfiguration) WithInit(value bool) *ContainerApplyConfiguration {
+	b.Init = &value
+	return b
+}
+
 // WithUser sets the User field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the User field is set to the value of the last call.
@@ -162,6 +187,19 @@ func (b *ContainerApplyConfiguration) WithNetwork(value apiv1alpha1.ContainerNet
 // If called multiple times, the Address field is set to the value of the last call.
 func (b *ContainerApplyConfiguration) WithAddress(value string) *ContainerApplyConfiguration {
 	b.Address = &value
+	return b
+}
+
+// WithNodeAddresses adds the given value to the NodeAddresses field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the NodeAddresses field.
+func (b *ContainerApplyConfiguration) WithNodeAddresses(values ...*ContainerNodeAddressApplyConfiguration) *ContainerApplyConfiguration {
+	for i := range values {
+		if values[i] == nil {
+			panic("nil value passed to WithNodeAddresses")
+		}
+		b.NodeAddresses = append(b.NodeAddresses, *values[i])
+	}
 	return b
 }
 

@@ -15,7 +15,8 @@ type ContainerMountApplyConfiguration struct {
 	// subPath is a directory under the disk's mountPath or under hostPath; defaults to the root of either. It is created at its
 	// first use; if it is missing later, the container does not start. Symbolic links in it are not followed.
 	SubPath *string `json:"subPath,omitempty"`
-	// path is the absolute mount path in the container.
+	// path is the absolute mount path in the container. With /, the directory is the container's root file system and
+	// replaces the image; it must then be an existing subPath of a disk.
 	Path *string `json:"path,omitempty"`
 	// readOnly mounts the directory read-only.
 	ReadOnly *bool `json:"readOnly,omitempty"`

@@ -21,7 +21,9 @@ type LoopbackDiskApplyConfiguration struct {
 	Size *resource.Quantity `json:"size,omitempty"`
 	// fsType is the file system; a blank file is formatted with it if size is set. Default ext4.
 	FSType *string `json:"fsType,omitempty"`
-	// mountPath is where the file system is mounted. It must be under a mountRoot that the Cluster allows.
+	// mountPath is where the file system is mounted. It must be under a mountRoot that the Cluster allows. Omit it to use
+	// the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats nor attaches
+	// the file, and fsType, options, fsck and mountHolders do not apply.
 	MountPath *string `json:"mountPath,omitempty"`
 	// options are the mount options.
 	Options []string `json:"options,omitempty"`

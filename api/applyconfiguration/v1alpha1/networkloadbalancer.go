@@ -20,8 +20,8 @@ type NetworkLoadBalancerApplyConfiguration struct {
 	ClusterIP *string `json:"clusterIP,omitempty"`
 	// mode selects how packets reach all members; default Unicast, which works with every router.
 	Mode *apiv1alpha1.BalancerMode `json:"mode,omitempty"`
-	// containers names the Container resources of the group, with network Private, that serve clients instead of their hosts.
-	// Each container is a member on each node.
+	// containers names the Container resources of the group, with network Private or Bridged, that serve clients instead of
+	// their hosts. Each container is a member on each node.
 	Containers []string `json:"containers,omitempty"`
 	// alsoHost makes the hosts serve clients in addition to their containers.
 	AlsoHost *bool `json:"alsoHost,omitempty"`

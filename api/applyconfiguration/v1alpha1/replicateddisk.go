@@ -51,6 +51,10 @@ type ReplicatedDiskApplyConfiguration struct {
 	// for process 1 and Quorate's own. Report only lists them; the host cannot give up the primary role until they exit. Default
 	// Kill.
 	MountHolders *apiv1alpha1.MountHolderPolicy `json:"mountHolders,omitempty"`
+	// reserveLastMiB keeps the last MiB of a raw device for a counter by which Quorate recognises a copy that was
+	// restored from a snapshot. A VirtualMachine does not see that MiB, and no other program may use it. It is
+	// immutable, and requires functional level 4.
+	ReserveLastMiB *bool `json:"reserveLastMiB,omitempty"`
 }
 
 // ReplicatedDiskApplyConfiguration constructs a declarative configuration of the ReplicatedDisk type for use with
@@ -170,5 +174,13 @@ func (b *ReplicatedDiskApplyConfiguration) WithResize(value apiv1alpha1.ResizePo
 // If called multiple times, the MountHolders field is set to the value of the last call.
 func (b *ReplicatedDiskApplyConfiguration) WithMountHolders(value apiv1alpha1.MountHolderPolicy) *ReplicatedDiskApplyConfiguration {
 	b.MountHolders = &value
+	return b
+}
+
+// WithReserveLastMiB sets the ReserveLastMiB field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ReserveLastMiB field is set to the value of the last call.
+func (b *ReplicatedDiskApplyConfiguration) WithReserveLastMiB(value bool) *ReplicatedDiskApplyConfiguration {
+	b.ReserveLastMiB = &value
 	return b
 }

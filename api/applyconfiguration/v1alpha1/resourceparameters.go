@@ -33,6 +33,8 @@ type ResourceParametersApplyConfiguration struct {
 	PostgreSQL *PostgreSQLApplyConfiguration `json:"postgreSQL,omitempty"`
 	// replicatedDisk is a disk that DRBD mirrors between two hosts.
 	ReplicatedDisk *ReplicatedDiskApplyConfiguration `json:"replicatedDisk,omitempty"`
+	// virtualMachine is a guest of the host's libvirt and QEMU. It requires functional level 4.
+	VirtualMachine *VirtualMachineApplyConfiguration `json:"virtualMachine,omitempty"`
 }
 
 // ResourceParametersApplyConfiguration constructs a declarative configuration of the ResourceParameters type for use with
@@ -142,5 +144,13 @@ func (b *ResourceParametersApplyConfiguration) WithPostgreSQL(value *PostgreSQLA
 // If called multiple times, the ReplicatedDisk field is set to the value of the last call.
 func (b *ResourceParametersApplyConfiguration) WithReplicatedDisk(value *ReplicatedDiskApplyConfiguration) *ResourceParametersApplyConfiguration {
 	b.ReplicatedDisk = value
+	return b
+}
+
+// WithVirtualMachine sets the VirtualMachine field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the VirtualMachine field is set to the value of the last call.
+func (b *ResourceParametersApplyConfiguration) WithVirtualMachine(value *VirtualMachineApplyConfiguration) *ResourceParametersApplyConfiguration {
+	b.VirtualMachine = value
 	return b
 }

@@ -36,7 +36,7 @@ type ResourceSpecApplyConfiguration struct {
 	ClusterAware *ClusterAwareApplyConfiguration `json:"clusterAware,omitempty"`
 	// health adds TCP, HTTP or command probes to the type's own health checks. The resource is Online only after isAlive, or else
 	// looksAlive, has passed. It applies to every type that runs a server: GenericService, GenericApplication, Container, OCF,
-	// Custom, PostgreSQL and FileShare. It requires functional level 3. A change takes effect without a restart.
+	// Custom, PostgreSQL, FileShare and VirtualMachine. It requires functional level 3. A change takes effect without a restart.
 	Health *HealthApplyConfiguration `json:"health,omitempty"`
 	// Timing are the resource's own intervals and timeouts; what is not set is inherited.
 	TimingApplyConfiguration `json:""`
@@ -321,5 +321,13 @@ func (b *ResourceSpecApplyConfiguration) WithPostgreSQL(value *PostgreSQLApplyCo
 // If called multiple times, the ReplicatedDisk field is set to the value of the last call.
 func (b *ResourceSpecApplyConfiguration) WithReplicatedDisk(value *ReplicatedDiskApplyConfiguration) *ResourceSpecApplyConfiguration {
 	b.ResourceParametersApplyConfiguration.ReplicatedDisk = value
+	return b
+}
+
+// WithVirtualMachine sets the VirtualMachine field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the VirtualMachine field is set to the value of the last call.
+func (b *ResourceSpecApplyConfiguration) WithVirtualMachine(value *VirtualMachineApplyConfiguration) *ResourceSpecApplyConfiguration {
+	b.ResourceParametersApplyConfiguration.VirtualMachine = value
 	return b
 }

@@ -44,6 +44,8 @@ type ResourceStatusApplyConfiguration struct {
 	ForeignReservation *ForeignClearingApplyConfiguration `json:"foreignReservation,omitempty"`
 	// checkpoint is the state of the files that spec.checkpoints names. It never includes their contents.
 	Checkpoint *CheckpointStatusApplyConfiguration `json:"checkpoint,omitempty"`
+	// migration is the live migration that is under way, or that has just failed.
+	Migration *MigrationStatusApplyConfiguration `json:"migration,omitempty"`
 	// members is the resource's state on each node of a LoadBalanced group. Each agent writes only its own node's entry. The
 	// manager removes the entries of nodes that the group has left.
 	Members []ResourceMemberApplyConfiguration `json:"members,omitempty"`
@@ -165,6 +167,14 @@ func (b *ResourceStatusApplyConfiguration) WithForeignReservation(value *Foreign
 // If called multiple times, the Checkpoint field is set to the value of the last call.
 func (b *ResourceStatusApplyConfiguration) WithCheckpoint(value *CheckpointStatusApplyConfiguration) *ResourceStatusApplyConfiguration {
 	b.Checkpoint = value
+	return b
+}
+
+// WithMigration sets the Migration field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Migration field is set to the value of the last call.
+func (b *ResourceStatusApplyConfiguration) WithMigration(value *MigrationStatusApplyConfiguration) *ResourceStatusApplyConfiguration {
+	b.Migration = value
 	return b
 }
 

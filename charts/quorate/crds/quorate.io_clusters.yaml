@@ -879,6 +879,7 @@ spec:
                       - Custom
                       - PostgreSQL
                       - ReplicatedDisk
+                      - VirtualMachine
                       type: string
                   required:
                   - type

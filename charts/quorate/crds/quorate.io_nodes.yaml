@@ -862,6 +862,11 @@ spec:
                           format: int64
                           minimum: 0
                           type: integer
+                        migrationFailure:
+                          description: migrationFailure says why the last live migration
+                            from this node failed.
+                          maxLength: 512
+                          type: string
                         name:
                           description: name of the ResourceGroup.
                           maxLength: 63

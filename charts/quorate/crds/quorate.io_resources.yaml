@@ -256,7 +256,7 @@ spec:
                   image:
                     description: |-
                       image to run, such as docker.io/library/postgres:17. Prefer a digest (@sha256:...), which always identifies the same
-                      image.
+                      image. Leave it out if a mount with path / holds the container's root file system.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -281,6 +281,12 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                  init:
+                    description: |-
+                      init runs the container as a whole server, whose first process is an init system such as systemd. The container
+                      can manage the cgroups below its own and run set-user-ID programs, and gets no further capabilities. Without an
+                      image, command defaults to /sbin/init. The stop signal defaults to SIGRTMIN+3, which shuts systemd down.
+                    type: boolean
                   isAlive:
                     description: isAlive is the thorough health check. It runs every
                       isAliveInterval, and must pass before the resource is Online.
@@ -601,10 +607,12 @@ spec:
                               .. in it
                             rule: '!self.matches(''/[.][.]?(/|$)'')'
                         path:
-                          description: path is the absolute mount path in the container.
+                          description: |-
+                            path is the absolute mount path in the container. With /, the directory is the container's root file system and
+                            replaces the image; it must then be an existing subPath of a disk.
                           maxLength: 256
                           minLength: 1
-                          pattern: ^(/[^/]+)+$
+                          pattern: ^(/|(/[^/]+)+)$
                           type: string
                           x-kubernetes-validations:
                           - message: path must be an absolute path without . or ..
@@ -642,6 +650,38 @@ spec:
                     - Bridged
                     - Private
                     type: string
+                  nodeAddresses:
+                    description: |-
+                      nodeAddresses replaces address for a Bridged container in a LoadBalanced group, which needs a different address
+                      on each node. The resource's possibleOwners must list the same nodes.
+                    items:
+                      description: ContainerNodeAddress is the address of a Bridged
+                        container on one node.
+                      properties:
+                        address:
+                          description: address is the container's address on that
+                            node, with prefix length.
+                          maxLength: 64
+                          type: string
+                          x-kubernetes-validations:
+                          - message: address must be a unicast IPv4 or IPv6 address
+                              with its prefix length, such as 192.168.7.50/24
+                            rule: isCIDR(self) && cidr(self).ip().isGlobalUnicast()
+                        node:
+                          description: node is the name of the Node.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                      required:
+                      - address
+                      - node
+                      type: object
+                    maxItems: 32
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - node
+                    x-kubernetes-list-type: map
                   pullPolicy:
                     default: IfNotPresent
                     description: pullPolicy controls when the image is pulled. IfNotPresent
@@ -714,15 +754,27 @@ spec:
                     minLength: 1
                     pattern: ^([0-9]{1,9}|[A-Za-z_][A-Za-z0-9_.-]*)(:([0-9]{1,9}|[A-Za-z_][A-Za-z0-9_.-]*))?$
                     type: string
-                required:
-                - image
+                  workingDir:
+                    description: workingDir is the command's working directory. Defaults
+                      to the image's, or /.
+                    maxLength: 256
+                    pattern: ^/
+                    type: string
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .address
                   message: address must be set for the networks Bridged and Private,
                     and for no other
                   rule: (has(self.network) && self.network in ['Bridged', 'Private'])
-                    == has(self.address)
+                    == (has(self.address) || has(self.nodeAddresses))
+                - fieldPath: .nodeAddresses
+                  message: nodeAddresses needs network Bridged, and replaces address
+                  rule: '!has(self.nodeAddresses) || (!has(self.address) && has(self.network)
+                    && self.network == ''Bridged'')'
+                - fieldPath: .image
+                  message: set either image or a mount with path /
+                  rule: has(self.image) != (has(self.mounts) && self.mounts.exists(m,
+                    m.path == '/'))
                 - fieldPath: .bridge
                   message: bridge must be set for network Bridged only
                   rule: '!has(self.bridge) || (has(self.network) && self.network ==
@@ -1854,7 +1906,7 @@ spec:
                 description: |-
                   health adds TCP, HTTP or command probes to the type's own health checks. The resource is Online only after isAlive, or else
                   looksAlive, has passed. It applies to every type that runs a server: GenericService, GenericApplication, Container, OCF,
-                  Custom, PostgreSQL and FileShare. It requires functional level 3. A change takes effect without a restart.
+                  Custom, PostgreSQL, FileShare and VirtualMachine. It requires functional level 3. A change takes effect without a restart.
                 properties:
                   failureThreshold:
                     description: |-
@@ -2261,8 +2313,10 @@ spec:
                     - Report
                     type: string
                   mountPath:
-                    description: mountPath is where the file system is mounted. It
-                      must be under a mountRoot that the Cluster allows.
+                    description: |-
+                      mountPath is where the file system is mounted. It must be under a mountRoot that the Cluster allows. Omit it to use
+                      the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats nor attaches
+                      the file, and fsType, options, fsck and mountHolders do not apply.
                     maxLength: 256
                     minLength: 1
                     pattern: ^(/[^/]+)+$
@@ -2304,7 +2358,6 @@ spec:
                         quantity(string(self)).compareTo(quantity('1Mi')) >= 0
                 required:
                 - file
-                - mountPath
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .size
@@ -2331,8 +2384,8 @@ spec:
                       rule: isCIDR(self) && cidr(self).ip().isGlobalUnicast()
                   containers:
                     description: |-
-                      containers names the Container resources of the group, with network Private, that serve clients instead of their hosts.
-                      Each container is a member on each node.
+                      containers names the Container resources of the group, with network Private or Bridged, that serve clients instead of
+                      their hosts. Each container is a member on each node.
                     items:
                       maxLength: 63
                       minLength: 1
@@ -3247,6 +3300,12 @@ spec:
                     - message: 'port is immutable: delete the Resource and recreate
                         it'
                       rule: self == oldSelf
+                  reserveLastMiB:
+                    description: |-
+                      reserveLastMiB keeps the last MiB of a raw device for a counter by which Quorate recognises a copy that was
+                      restored from a snapshot. A VirtualMachine does not see that MiB, and no other program may use it. It is
+                      immutable, and requires functional level 4.
+                    type: boolean
                   resize:
                     description: |-
                       resize controls whether the replicated device and its file system are grown once both backing devices have been enlarged.
@@ -3290,6 +3349,14 @@ spec:
                   rule: '!has(self.minSyncMiBPerSecond) || self.minSyncMiBPerSecond
                     <= (has(self.maxSyncMiBPerSecond) ? self.maxSyncMiBPerSecond :
                     100)'
+                - fieldPath: .reserveLastMiB
+                  message: 'reserveLastMiB is for a raw device: remove it, or fsType'
+                  rule: '!has(self.reserveLastMiB) || !self.reserveLastMiB || !has(self.fsType)'
+                - fieldPath: .reserveLastMiB
+                  message: 'reserveLastMiB is immutable: delete the Resource and recreate
+                    it'
+                  rule: (has(self.reserveLastMiB) && self.reserveLastMiB) == (has(oldSelf.reserveLastMiB)
+                    && oldSelf.reserveLastMiB)
               restart:
                 default: {}
                 description: restart configures what happens when the resource fails.
@@ -3378,10 +3445,128 @@ spec:
                 - Custom
                 - PostgreSQL
                 - ReplicatedDisk
+                - VirtualMachine
                 type: string
                 x-kubernetes-validations:
                 - message: 'type is immutable: delete the Resource and recreate it'
                   rule: self == oldSelf
+              virtualMachine:
+                description: virtualMachine is a guest of the host's libvirt and QEMU.
+                  It requires functional level 4.
+                properties:
+                  disks:
+                    description: disks connects each writable disk of the domain to
+                      a disk Resource of the group.
+                    items:
+                      description: VirtualMachineDisk connects a disk of the guest
+                        to a disk Resource.
+                      properties:
+                        resource:
+                          description: resource is the name of a disk Resource of
+                            the group that has no file system. The machine must depend
+                            on it.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        target:
+                          description: target is the disk's name in the domain XML,
+                            such as vda.
+                          maxLength: 8
+                          pattern: ^[a-z]+$
+                          type: string
+                      required:
+                      - resource
+                      - target
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - target
+                    x-kubernetes-list-type: map
+                  domain:
+                    description: |-
+                      domain is libvirt's domain XML, of at most 64 KiB. It must fix the name, the UUID, the MAC addresses and a
+                      machine type with a version. Quorate fills in the sources of the disks and interfaces. A change restarts the guest.
+                    maxLength: 65536
+                    minLength: 1
+                    type: string
+                  interfaces:
+                    description: interfaces connects each interface of the domain
+                      to a Linux bridge of the host.
+                    items:
+                      description: VirtualMachineInterface connects an interface of
+                        the guest to a bridge. Set either network or bridge.
+                      properties:
+                        bridge:
+                          description: bridge is a bridge with the same name on all
+                            hosts, for a network on which the hosts have no address.
+                          maxLength: 15
+                          minLength: 1
+                          pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]*$
+                          type: string
+                        mac:
+                          description: mac is the interface's MAC address in the domain
+                            XML, in lower case.
+                          maxLength: 17
+                          pattern: ^[0-9a-f]{2}(:[0-9a-f]{2}){5}$
+                          type: string
+                        network:
+                          description: network is a network of the Cluster. Each host
+                            uses the bridge that has its address on that network.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - mac
+                      type: object
+                      x-kubernetes-validations:
+                      - message: exactly one of the fields in [network bridge] must
+                          be set
+                        rule: (has(self.network)?1:0)+(has(self.bridge)?1:0) == 1
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - mac
+                    x-kubernetes-list-type: map
+                  migration:
+                    description: migration configures planned moves. A change takes
+                      effect without a restart.
+                    properties:
+                      policy:
+                        description: |-
+                          policy is Live to move the running guest, and to leave it where it is if that fails; LiveOrRestart to restart it
+                          on the target in that case; or Restart to always shut it down and boot it on the target. Default Live.
+                        enum:
+                        - Live
+                        - LiveOrRestart
+                        - Restart
+                        type: string
+                      timeout:
+                        description: timeout limits the copy of the guest's memory.
+                          Default 5m.
+                        maxLength: 32
+                        pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                        type: string
+                        x-kubernetes-validations:
+                        - message: timeout must be from 1s to 24h
+                          rule: duration(self) >= duration('1s') && duration(self)
+                            <= duration('24h')
+                    type: object
+                  shutdownTimeout:
+                    description: |-
+                      shutdownTimeout is how long the guest may take to shut down after the ACPI power button is pressed. It is then
+                      powered off. Default 2m. A change takes effect without a restart.
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: shutdownTimeout must be at most 1h
+                      rule: duration(self) <= duration('1h')
+                required:
+                - domain
+                type: object
             required:
             - groupName
             - type
@@ -3432,6 +3617,10 @@ spec:
               message: replicatedDisk must be set for type ReplicatedDisk, and for
                 no other
               rule: (self.type == 'ReplicatedDisk') == has(self.replicatedDisk)
+            - fieldPath: .virtualMachine
+              message: virtualMachine must be set for type VirtualMachine, and for
+                no other
+              rule: (self.type == 'VirtualMachine') == has(self.virtualMachine)
             - fieldPath: .retryPeriodOnFailure
               message: retryPeriodOnFailure must be 0s (never) or at least restart.period
               rule: '!has(self.retryPeriodOnFailure) || duration(self.retryPeriodOnFailure)
@@ -3451,7 +3640,8 @@ spec:
               message: 'health applies only to types that run a server: set it on
                 the resource that serves clients'
               rule: '!has(self.health) || self.type in [''GenericService'', ''GenericApplication'',
-                ''Container'', ''OCF'', ''Custom'', ''PostgreSQL'', ''FileShare'']'
+                ''Container'', ''OCF'', ''Custom'', ''PostgreSQL'', ''FileShare'',
+                ''VirtualMachine'']'
             - fieldPath: .failoverChecks
               message: 'only GenericService, GenericApplication, OCF and Custom compare
                 files: for other types, name only ports'
@@ -3929,6 +4119,45 @@ spec:
                 description: message is a human-readable explanation.
                 maxLength: 1024
                 type: string
+              migration:
+                description: migration is the live migration that is under way, or
+                  that has just failed.
+                properties:
+                  message:
+                    description: message says why the migration failed.
+                    maxLength: 512
+                    type: string
+                  phase:
+                    description: phase is Copying while the guest runs on the source,
+                      Switching while it is paused, or Failed.
+                    enum:
+                    - Copying
+                    - Switching
+                    - Failed
+                    type: string
+                  remainingBytes:
+                    description: remainingBytes is what is still to be copied. It
+                      rises when the guest changes memory that was copied.
+                    format: int64
+                    minimum: 0
+                    type: integer
+                  startTime:
+                    description: startTime is when the migration began.
+                    format: date-time
+                    type: string
+                  target:
+                    description: target is the name of the node that receives the
+                      guest.
+                    maxLength: 63
+                    type: string
+                  totalBytes:
+                    description: totalBytes is the size of the guest's memory.
+                    format: int64
+                    minimum: 0
+                    type: integer
+                required:
+                - phase
+                type: object
               node:
                 description: node is the name of the owner that reported this status;
                   empty in a LoadBalanced group.

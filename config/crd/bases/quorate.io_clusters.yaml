@@ -878,6 +878,7 @@ spec:
                       - Custom
                       - PostgreSQL
                       - ReplicatedDisk
+                      - VirtualMachine
                       type: string
                   required:
                   - type
