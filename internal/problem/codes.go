@@ -16,6 +16,14 @@ const (
 	ResourceWarning = "ResourceWarning"
 )
 
+// Codes of the problems of virtual machines.
+const (
+	GuestPaused        = "GuestPaused"
+	LibvirtUnavailable = "LibvirtUnavailable"
+	MissingBridge      = "MissingBridge"
+	UnfitCPU           = "UnfitCPU"
+)
+
 // Causes that agents report.
 const (
 	// APIUnanswered says that a Secret could not be read because of the API server.

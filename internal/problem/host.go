@@ -68,6 +68,24 @@ var Host = newTable(append([]Definition{{
 	Risk:    "the group cannot fail over to this host",
 	Advice:  "create the interface, or correct spec.ipAddress.interface",
 }, {
+	Code: MissingBridge, Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "The host has no Linux bridge for an interface of a virtual machine.",
+	Advice:  "create the bridge, or correct spec.virtualMachine.interfaces",
+}, {
+	Code: UnfitCPU, Placement: CannotRun, Check: SoftwareCheck, Risk: riskNoTakeover,
+	Meaning: "The host cannot provide the CPU model of a virtual machine.",
+	Advice:  "name a model in the domain XML that all hosts support; virsh domcapabilities lists them",
+}, {
+	Code: LibvirtUnavailable, Placement: CannotRun, Check: SoftwareCheck,
+	Meaning: "libvirt is not installed, or does not answer. Guests that are running continue.",
+	Risk:    "no virtual machine can start on this host, shut down cleanly or move away",
+	Advice:  "install libvirt-daemon-system, or restart libvirtd",
+}, {
+	Code: GuestPaused, Severity: Error, Placement: NoEffect, KeepsReady: true,
+	Meaning: "A virtual machine is paused, by an administrator or by an I/O error.",
+	Risk:    "the guest serves no clients",
+	Advice:  "remove the cause that the message names",
+}, {
 	Code: "NetworkNotRepaired", Placement: NoEffect,
 	Meaning: "[Another program](../how-to/clients.md#firewalls-and-network-managers) changed Quorate's network configuration, and the agent " +
 		"could not restore it.",

@@ -14,7 +14,7 @@ import (
 // Types are all resource types.
 var Types = []*Type{
 	&genericApplication, &genericService, &container, &custom, &ocf, &ipAddress, &networkName, &networkLoadBalancer,
-	&physicalDisk, &loopbackDisk, &replicatedDisk, &fileShare, &postgreSQL,
+	&physicalDisk, &loopbackDisk, &replicatedDisk, &fileShare, &postgreSQL, &virtualMachine,
 }
 
 // Type is what all resources of a type have in common.
@@ -39,6 +39,8 @@ type Type struct {
 	describe func(*v1alpha1.ResourceSpec, *Description)
 	// disk is set for disks. It is separate from describe, and must not allocate, because placement calls it for every resource.
 	disk func(*v1alpha1.ResourceSpec) Disk
+	// migration is set for types that can move live. It returns nil if the spec has the defaults.
+	migration func(*v1alpha1.ResourceSpec) *v1alpha1.Migration
 	// needs reports whether a problem from the type's host check is about something that the spec requires.
 	needs func(*v1alpha1.ResourceSpec, *v1alpha1.AgentProblem) bool
 }

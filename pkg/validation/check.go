@@ -59,6 +59,7 @@ var rules = []func(*scope) []Finding{
 	shares,              // a share without an address, a path that cannot be shared, one share name twice
 	balancers,           // port rules that overlap, members with the same priority
 	containers,          // a container's disks that are not there, or not before it
+	machines,            // a domain that cannot move, or shares a disk, name or address with another
 	programs,            // limits under which nothing can run
 	postgreSQLSpecs,     // settings that would break synchronous replication
 	driverParameters,    // parameters that a driver cannot be given

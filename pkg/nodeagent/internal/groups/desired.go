@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
@@ -195,7 +196,7 @@ func diskPathsOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) map[string]stri
 		return map[string]string{resourcetype.DirsyncKey: snapshot.MountPath(r)}
 	}
 	if r.Spec.Container == nil {
-		return nil
+		return typespec.GuestDisks(r, all)
 	}
 	var disks map[string]string
 	for _, m := range r.Spec.Container.Mounts {

@@ -64,7 +64,7 @@ func dated(images, before []v1alpha1.AgentImage, now time.Time) {
 }
 
 // needsImageHere says that the resource is none of a group that other nodes only may own, as far as images go: nobody fetches one to where
-// it never runs. owners are those of the group.
+// it never runs. The same goes for what a virtual machine needs. owners are those of the group.
 func needsImageHere(spec *v1alpha1.ResourceSpec, owners []string, self *state.Settings) bool {
-	return spec.Container == nil || state.MayOwn(owners, self)
+	return spec.Container == nil && spec.VirtualMachine == nil || state.MayOwn(owners, self)
 }

@@ -246,7 +246,7 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 			named[r.Spec.Container.Image] = true
 		}
 		if needsImageHere(&r.Spec, owners[snapshot.GroupKeyOf(r)], s.cfg.Settings()) {
-			s.checkResource(s.cfg.Secrets.WithPullSecrets(ctx, r), r, found)
+			s.checkResource(s.surround(ctx, r, resources), r, found)
 		}
 		if !state.MayOwn(owners[snapshot.GroupKeyOf(r)], s.cfg.Settings()) {
 			// The host may use the directory for something else.
@@ -277,6 +277,15 @@ func (s *Scanner) check(ctx context.Context, w *apicache.Reader) {
 	if !same {
 		s.cfg.OnChange()
 	}
+}
+
+// surround returns the context for the check of a resource.
+func (s *Scanner) surround(ctx context.Context, r *v1alpha1.Resource, all []*v1alpha1.Resource) context.Context {
+	around := resourcetype.Surroundings{Disks: typespec.GuestDisks(r, all)}
+	if settings := s.cfg.Settings(); settings != nil && r.Spec.VirtualMachine != nil {
+		around.Networks = state.NetworkInfo(settings)
+	}
+	return resourcetype.WithSurroundings(s.cfg.Secrets.WithPullSecrets(ctx, r), around)
 }
 
 // imagesBefore is what was told last of the images, at the first look by the agent before.
