@@ -42,7 +42,11 @@ func (q *queue) take() []*addition {
 // Add implements Guard. What this process knows of the address is not relied on: another process may have removed it. All that have come while
 // others were added go into the kernel together.
 func (k *Kernel) Add(ip netip.Addr) error {
-	a := k.waiting.join(ip.Unmap().WithZone(""))
+	return k.enqueue(ip.Unmap().WithZone(""))
+}
+
+func (k *Kernel) enqueue(ip netip.Addr) error {
+	a := k.waiting.join(ip)
 	k.turn.Lock()
 	k.addAll(k.waiting.take())
 	k.turn.Unlock()
@@ -83,7 +87,7 @@ func (k *Kernel) add(ips ...netip.Addr) error {
 				delete(k.state, ip)
 			}
 		}
-		return fmt.Errorf("adding %v to the address guard: %w", ips, err)
+		return fmt.Errorf("adding %v to the address guard: %w", describe(ips...), err)
 	}
 	if !leased {
 		return nil
@@ -132,11 +136,7 @@ func (k *Kernel) put(ips []netip.Addr, leased bool) (opened bool, err error) {
 
 // putPart adds addresses to a transaction: to those under guard, and not to the silent ones.
 func (k *Kernel) putPart(c *nftables.Conn, ips []netip.Addr) error {
-	of := map[bool][]netip.Addr{} // by whether they are IPv4
-	for _, ip := range ips {
-		of[ip.Is4()] = append(of[ip.Is4()], ip)
-	}
-	for _, same := range of {
+	for _, same := range k.rules.byKind(ips) {
 		all := elements(same...)
 		for _, f := range k.rules.of(same[0]) {
 			// Deleting what is not there would fail, so it is added first.

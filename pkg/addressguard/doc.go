@@ -4,5 +4,7 @@
 // and it costs the same for one address and for a thousand. A lease that has run out is never revived: what was silent stays so, beside
 // addresses that begin a new lease, until it is removed and added again.
 //
+// The same lease covers the bridge ports of virtual machines: see PortGuard.
+//
 // Timeouts run on the kernel's own clock, which stands still while the whole machine is suspended, as the processes do.
 package addressguard

@@ -29,6 +29,8 @@ const (
 type Kernel struct {
 	now   func() time.Duration
 	rules *ruleset
+	// ports guards bridge ports. It is nil in that guard itself.
+	ports *Kernel
 	// tables is nil unless the guard is from NewRepairing.
 	tables *netrepair.Tables
 	// turn is held by whoever adds or removes, before mu: a renewal, which cannot wait, has only one of them before it.
@@ -56,10 +58,25 @@ func BootTime() time.Duration {
 	return time.Duration(ts.Nano())
 }
 
+func newKernel(rules *ruleset, tables *netrepair.Tables) *Kernel {
+	return &Kernel{now: BootTime, rules: rules, tables: tables, state: map[netip.Addr]State{}}
+}
+
+// withPorts calls f for the addresses and for the ports. A failure of one does not keep f from the other.
+func (k *Kernel) withPorts(f func(*Kernel) error) (err error) {
+	for _, part := range [...]*Kernel{k, k.ports} {
+		part.mu.Lock()
+		err = errors.Join(err, f(part))
+		part.mu.Unlock()
+	}
+	return err
+}
+
 // New returns the guard of this network namespace. What an earlier process has put under guard stays so, without a gap; its
 // leases go on. With nothing under guard it leaves nothing in the kernel, having tried whether the kernel can do it.
 func New(ctx context.Context) (*Kernel, error) {
-	k := &Kernel{now: BootTime, rules: newRuleset(Table), state: map[netip.Addr]State{}}
+	k := newKernel(newRuleset(Table), nil)
+	k.ports = newKernel(newPortRuleset(Table), nil)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err := ctx.Err(); err != nil {
@@ -71,6 +88,13 @@ func New(ctx context.Context) (*Kernel, error) {
 		return nil, fmt.Errorf("installing the address guard in nftables: %w", err)
 	}
 	if _, err := k.adopt(); err != nil {
+		return nil, err
+	}
+	unused, err := k.ports.unused()
+	if err == nil && !unused {
+		_, err = k.ports.adopt()
+	}
+	if err != nil {
 		return nil, err
 	}
 	return k, nil
@@ -105,7 +129,10 @@ func (k *Kernel) State(ip netip.Addr) State {
 
 // Remove implements Guard.
 func (k *Kernel) Remove(ip netip.Addr) error {
-	ip = ip.Unmap().WithZone("")
+	return k.remove(ip.Unmap().WithZone(""))
+}
+
+func (k *Kernel) remove(ip netip.Addr) error {
 	k.turn.Lock()
 	defer k.turn.Unlock()
 	k.mu.Lock()
@@ -128,15 +155,15 @@ func (k *Kernel) Remove(ip netip.Addr) error {
 
 // Renew implements Guard.
 func (k *Kernel) Renew(until time.Duration) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.renewAll(until)
+	return k.withPorts(func(part *Kernel) error { return part.renewAll(until) })
 }
 
 // Resume implements Guard.
 func (k *Kernel) Resume(until time.Duration) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+	return k.withPorts(func(part *Kernel) error { return part.resume(until) })
+}
+
+func (k *Kernel) resume(until time.Duration) error {
 	if err := k.sync(); err != nil {
 		return err
 	}
@@ -201,13 +228,18 @@ func (k *Kernel) correct(start time.Duration) error {
 
 // Silence implements Guard.
 func (k *Kernel) Silence() error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.silence()
+	return k.withPorts((*Kernel).silence)
 }
 
 // Cleanup removes everything of the guard from the kernel, whatever is under guard.
 func (k *Kernel) Cleanup() error {
+	if unused, err := k.ports.unused(); unused || err != nil {
+		return errors.Join(err, k.cleanup())
+	}
+	return errors.Join(k.ports.cleanup(), k.cleanup())
+}
+
+func (k *Kernel) cleanup() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	clear(k.state)
@@ -223,7 +255,7 @@ func (k *Kernel) silence() error {
 		return nil
 	}
 	err := k.write(func(c *nftables.Conn) error {
-		for _, gate := range k.rules.gates() {
+		for _, gate := range k.rules.gates {
 			c.FlushSet(gate)
 		}
 		return c.Flush()
@@ -249,7 +281,7 @@ func (k *Kernel) setGates() error {
 		return k.reopen()
 	}
 	return k.write(func(c *nftables.Conn) error {
-		for _, gate := range k.rules.gates() {
+		for _, gate := range k.rules.gates {
 			if err := c.SetDeleteElements(gate, gateElement(0)); err != nil {
 				return err
 			}
@@ -280,16 +312,16 @@ func (k *Kernel) reopen() error {
 
 // openGates adds to a transaction what opens the gates until the end of the lease, and keeps silent what is.
 func (k *Kernel) openGates(c *nftables.Conn, left time.Duration) error {
-	silent := map[bool][]netip.Addr{} // by whether they are IPv4
+	var silent []netip.Addr
 	for ip, s := range k.state {
 		if s == Silent {
-			silent[ip.Is4()] = append(silent[ip.Is4()], ip)
+			silent = append(silent, ip)
 		}
 	}
-	for _, f := range k.rules.families() {
+	for _, f := range k.rules.families {
 		c.FlushSet(f.silent)
 	}
-	for _, ips := range silent {
+	for _, ips := range k.rules.byKind(silent) {
 		for part := range slices.Chunk(ips, chunk) {
 			for _, f := range k.rules.of(part[0]) {
 				if err := c.SetAddElements(f.silent, elements(part...)); err != nil {
@@ -298,7 +330,7 @@ func (k *Kernel) openGates(c *nftables.Conn, left time.Duration) error {
 			}
 		}
 	}
-	for _, gate := range k.rules.gates() {
+	for _, gate := range k.rules.gates {
 		c.FlushSet(gate)
 		if err := c.SetAddElements(gate, gateElement(left)); err != nil {
 			return err
@@ -314,7 +346,7 @@ func gateElement(timeout time.Duration) []nftables.SetElement {
 func elements(ips ...netip.Addr) []nftables.SetElement {
 	out := make([]nftables.SetElement, 0, len(ips))
 	for _, ip := range ips {
-		out = append(out, nftables.SetElement{Key: ip.AsSlice()})
+		out = append(out, nftables.SetElement{Key: keyBytes(ip)})
 	}
 	return out
 }
@@ -323,7 +355,7 @@ func (k *Kernel) silentError() error {
 	var silent []string
 	for ip, s := range k.state {
 		if s == Silent {
-			silent = append(silent, ip.String())
+			silent = append(silent, describe(ip)...)
 		}
 	}
 	if len(silent) == 0 {

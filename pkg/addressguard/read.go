@@ -33,7 +33,7 @@ func (k *Kernel) forget(ip netip.Addr) error {
 		return c.Flush()
 	})
 	if err != nil && (k.tables != nil || !errors.Is(err, unix.ENOENT)) {
-		return fmt.Errorf("removing %s from the address guard: %w", ip, err)
+		return fmt.Errorf("removing %s from the address guard: %w", describe(ip)[0], err)
 	}
 	return nil
 }
@@ -71,20 +71,20 @@ func (c *contents) passes(ip netip.Addr) bool { return c.open && c.managed[ip] &
 // read lists what the kernel has. An IPv4 address is silent if its ARP is, too.
 func (k *Kernel) read() (*contents, error) {
 	found := &contents{managed: map[netip.Addr]bool{}, silent: map[netip.Addr]bool{}, open: true}
-	for _, f := range k.rules.families() {
+	for _, f := range k.rules.families {
 		for set, into := range map[*nftables.Set]map[netip.Addr]bool{f.managed: found.managed, f.silent: found.silent} {
 			elems, err := k.readSet(set)
 			if err != nil {
 				return nil, err
 			}
 			for _, e := range elems {
-				if ip, ok := netip.AddrFromSlice(e.Key); ok {
+				if ip, ok := f.key(e.Key); ok {
 					into[ip] = true
 				}
 			}
 		}
 	}
-	for _, gate := range k.rules.gates() {
+	for _, gate := range k.rules.gates {
 		elems, err := k.readSet(gate)
 		if err != nil {
 			return nil, err

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -20,24 +19,44 @@ const attempts = 3
 // NewRepairing is New for the process that renews the lease. Its memory is authoritative: it rebuilds tables that another program has
 // changed, where a guard from New concludes that the lease has expired.
 func NewRepairing(tables *netrepair.Tables) (*Kernel, error) {
-	k := &Kernel{now: BootTime, rules: newRuleset(Table), state: map[netip.Addr]State{}, tables: tables}
-	if err := tables.ApplyShared(k.rules.put); err != nil {
-		return nil, fmt.Errorf("installing the address guard in nftables: %w", err)
+	k := newKernel(newRuleset(Table), tables)
+	k.ports = newKernel(newPortRuleset(Table), tables)
+	if err := k.takeOver(); err != nil {
+		return nil, err
+	}
+	if unused, err := k.ports.unused(); unused || err != nil {
+		return k, err
+	}
+	return k, k.ports.takeOver()
+}
+
+// takeOver adopts what an earlier agent has guarded, with the rest of its lease.
+func (k *Kernel) takeOver() error {
+	if err := k.tables.ApplyShared(k.rules.put); err != nil {
+		return fmt.Errorf("installing the address guard in nftables: %w", err)
 	}
 	start := k.now()
 	found, err := k.adopt()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if k.open {
 		k.until, k.granted = start+found.left, start+found.left
 	}
-	return k, k.rebuild(tables.Apply)
+	return k.rebuild(k.tables.Apply)
 }
 
 // Repair rebuilds the shared tables of a guard from NewRepairing. It never extends the lease: after the lease it restores the rules with
 // the gates closed.
 func (k *Kernel) Repair() error {
+	err := k.repair()
+	if unused, unknown := k.ports.unused(); unused || unknown != nil {
+		return errors.Join(err, unknown)
+	}
+	return errors.Join(err, k.ports.repair())
+}
+
+func (k *Kernel) repair() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.rebuild(k.tables.ApplyShared)
@@ -90,8 +109,7 @@ func (k *Kernel) rebuild(apply func(netrepair.Transaction) error) error {
 }
 
 func (k *Kernel) replaceTables(c *nftables.Conn) error {
-	netrepair.Delete(c, k.rules.inet)
-	netrepair.Delete(c, k.rules.arp)
+	k.rules.delete(c)
 	if len(k.state) == 0 {
 		k.open = false
 		return c.Flush()
@@ -112,19 +130,23 @@ func (k *Kernel) replaceTables(c *nftables.Conn) error {
 	return c.Flush()
 }
 
-// Seal blocks, in the shared tables, every address that an agent's pinned copy guards. The guardian calls it before it kills an agent whose
+// Seal blocks, in the shared tables, every address and port that an agent's pinned copy guards. The guardian calls it before it kills an agent whose
 // lease has expired: the pinned copy dies with the agent, and a hung agent has not repaired the shared tables after a reload.
 func Seal() error {
-	tables, err := new(nftables.Conn).ListTablesOfFamily(nftables.TableFamilyINet)
+	return errors.Join(seal(nftables.TableFamilyINet, newRuleset), seal(nftables.TableFamilyBridge, newPortRuleset))
+}
+
+func seal(family nftables.TableFamily, rulesOf func(table string) *ruleset) error {
+	tables, err := new(nftables.Conn).ListTablesOfFamily(family)
 	if err != nil {
 		return fmt.Errorf("listing nftables tables: %w", err)
 	}
-	k := &Kernel{now: BootTime, state: map[netip.Addr]State{}}
+	k := newKernel(nil, nil)
 	for _, t := range tables {
 		if !netrepair.IsPinnedCopy(t.Name, Table) {
 			continue
 		}
-		k.rules = newRuleset(t.Name)
+		k.rules = rulesOf(t.Name)
 		if _, err := k.adopt(); err != nil {
 			return err
 		}
@@ -132,6 +154,6 @@ func Seal() error {
 	if len(k.state) == 0 {
 		return nil
 	}
-	k.rules = newRuleset(Table)
+	k.rules = rulesOf(Table)
 	return k.with(k.replaceTables)
 }

@@ -33,26 +33,49 @@ var gateKey = binaryutil.NativeEndian.PutUint32(1)
 // opens it, and goes away by itself when the lease ends. So a renewal touches two elements, however many addresses there are. What has once been
 // silent because a lease has ended stays so while others begin a new lease: it is in the silent set, too.
 type ruleset struct {
-	inet, arp *nftables.Table
-	// managed and silent, by table and size of the address, since a set belongs to one table.
-	inet4, inet6, arp4 family
-	inetGate, arpGate  *nftables.Set
+	tables []*nftables.Table
+	gates  []*nftables.Set
+	// families are by table and size of the address, since a set belongs to one table.
+	families []family
+	// of returns the sets that an address belongs to.
+	of func(netip.Addr) []family
+	// chains adds the chains and their rules to a transaction.
+	chains func(*nftables.Conn)
 }
 
 // family is the two sets of one kind of address in one table, and the table's gate.
 type family struct {
 	managed, silent, gate *nftables.Set
+	// zone is that of the keys in the sets. Only ports have one.
+	zone string
 }
 
 func newRuleset(tableName string) *ruleset {
-	r := &ruleset{
-		inet: &nftables.Table{Name: tableName, Family: nftables.TableFamilyINet},
-		arp:  &nftables.Table{Name: tableName, Family: nftables.TableFamilyARP},
+	inet := &nftables.Table{Name: tableName, Family: nftables.TableFamilyINet}
+	arp := &nftables.Table{Name: tableName, Family: nftables.TableFamilyARP}
+	inetGate, arpGate := newGate(inet, 1), newGate(arp, 2)
+	inet4 := newFamily(inet, inetGate, "4", nftables.TypeIPAddr, 3)
+	inet6 := newFamily(inet, inetGate, "6", nftables.TypeIP6Addr, 5)
+	arp4 := newFamily(arp, arpGate, "4", nftables.TypeIPAddr, 7)
+	r := &ruleset{tables: []*nftables.Table{inet, arp}, gates: []*nftables.Set{inetGate, arpGate}, families: []family{inet4, inet6, arp4}}
+	r.of = func(ip netip.Addr) []family {
+		if ip.Is4() {
+			return []family{inet4, arp4}
+		}
+		return []family{inet6}
 	}
-	r.inetGate, r.arpGate = newGate(r.inet, 1), newGate(r.arp, 2)
-	r.inet4 = newFamily(r.inet, r.inetGate, "4", nftables.TypeIPAddr, 3)
-	r.inet6 = newFamily(r.inet, r.inetGate, "6", nftables.TypeIP6Addr, 5)
-	r.arp4 = newFamily(r.arp, r.arpGate, "4", nftables.TypeIPAddr, 7)
+	r.chains = func(c *nftables.Conn) {
+		// Before connection tracking and address translation on the way in, after them on the way out: what is on the wire counts.
+		addChain(c, inet, "in", nftables.ChainHookPrerouting, nftables.ChainPriorityRaw,
+			inet4.drops(ipVersion(unix.NFPROTO_IPV4), network(ip4Destination, 4)),
+			inet6.drops(ipVersion(unix.NFPROTO_IPV6), network(ip6Destination, 16)))
+		// This covers neighbour discovery too: Linux sends the advertisement for a local address from that address (ndisc_send_na).
+		addChain(c, inet, "out", nftables.ChainHookPostrouting, nftables.ChainPriorityConntrackHelper,
+			inet4.drops(ipVersion(unix.NFPROTO_IPV4), network(ip4Source, 4)),
+			inet6.drops(ipVersion(unix.NFPROTO_IPV6), network(ip6Source, 16)))
+		addChain(c, arp, "in", nftables.ChainHookRef(arpIn), nftables.ChainPriorityFilter, arp4.drops(arpIsIPv4(), network(arpTarget, 4)))
+		addChain(c, arp, "out", nftables.ChainHookRef(arpOut), nftables.ChainPriorityFilter, arp4.drops(arpIsIPv4(), network(arpSender, 4)))
+	}
 	return r
 }
 
@@ -67,16 +90,14 @@ func newFamily(table *nftables.Table, gate *nftables.Set, suffix string, key nft
 	return family{managed: set("managed", id), silent: set("silent", id+1), gate: gate}
 }
 
-func (r *ruleset) families() []family { return []family{r.inet4, r.inet6, r.arp4} }
-
-func (r *ruleset) gates() []*nftables.Set { return []*nftables.Set{r.inetGate, r.arpGate} }
-
-// of returns the sets that an address belongs to.
-func (r *ruleset) of(ip netip.Addr) []family {
-	if ip.Is4() {
-		return []family{r.inet4, r.arp4}
+// byKind groups addresses that belong to the same sets.
+func (r *ruleset) byKind(ips []netip.Addr) map[family][]netip.Addr {
+	kinds := map[family][]netip.Addr{}
+	for _, ip := range ips {
+		kind := r.of(ip)[0]
+		kinds[kind] = append(kinds[kind], ip)
 	}
-	return []family{r.inet6}
+	return kinds
 }
 
 // put creates or renews everything in one transaction; sets keep their elements.
@@ -89,10 +110,11 @@ func (r *ruleset) put(c *nftables.Conn) error {
 
 // define adds the tables, sets and rules to a transaction.
 func (r *ruleset) define(c *nftables.Conn) error {
-	c.AddTable(r.inet)
-	c.AddTable(r.arp)
-	sets := r.gates()
-	for _, f := range r.families() {
+	for _, table := range r.tables {
+		c.AddTable(table)
+	}
+	sets := slices.Clone(r.gates)
+	for _, f := range r.families {
 		sets = append(sets, f.managed, f.silent)
 	}
 	for _, set := range sets {
@@ -100,26 +122,22 @@ func (r *ruleset) define(c *nftables.Conn) error {
 			return err
 		}
 	}
-	// Before connection tracking and address translation on the way in, after them on the way out: what is on the wire counts.
-	r.chain(c, r.inet, "in", nftables.ChainHookPrerouting, nftables.ChainPriorityRaw,
-		r.inet4.drops(ipVersion(unix.NFPROTO_IPV4), network(ip4Destination, 4)),
-		r.inet6.drops(ipVersion(unix.NFPROTO_IPV6), network(ip6Destination, 16)))
-	// This covers neighbour discovery too: Linux sends the advertisement for a local address from that address (ndisc_send_na).
-	r.chain(c, r.inet, "out", nftables.ChainHookPostrouting, nftables.ChainPriorityConntrackHelper,
-		r.inet4.drops(ipVersion(unix.NFPROTO_IPV4), network(ip4Source, 4)),
-		r.inet6.drops(ipVersion(unix.NFPROTO_IPV6), network(ip6Source, 16)))
-	r.chain(c, r.arp, "in", nftables.ChainHookRef(arpIn), nftables.ChainPriorityFilter, r.arp4.drops(arpIsIPv4(), network(arpTarget, 4)))
-	r.chain(c, r.arp, "out", nftables.ChainHookRef(arpOut), nftables.ChainPriorityFilter, r.arp4.drops(arpIsIPv4(), network(arpSender, 4)))
+	r.chains(c)
 	return nil
 }
 
 func (r *ruleset) remove(c *nftables.Conn) error {
-	netrepair.Delete(c, r.inet)
-	netrepair.Delete(c, r.arp)
+	r.delete(c)
 	return c.Flush()
 }
 
-func (r *ruleset) chain(
+func (r *ruleset) delete(c *nftables.Conn) {
+	for _, table := range r.tables {
+		netrepair.Delete(c, table)
+	}
+}
+
+func addChain(
 	c *nftables.Conn, table *nftables.Table, name string, hook *nftables.ChainHook, priority *nftables.ChainPriority, rules ...[][]expr.Any,
 ) {
 	chain := c.AddChain(&nftables.Chain{Name: name, Table: table, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: priority})
