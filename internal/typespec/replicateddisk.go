@@ -19,6 +19,7 @@ var replicatedDisk = Type{
 		d.gate(version.Level3, "spec.replicatedDisk.minSyncMiBPerSecond", p.MinSyncMiBPerSecond != 0)
 		d.gate(version.Level3, "spec.replicatedDisk.verifyAt", p.VerifyAt != nil)
 		d.gate(version.Level3, "spec.replicatedDisk.verifyInterval", p.VerifyInterval != nil)
+		d.gate(version.Level4, "spec.replicatedDisk.reserveLastMiB", p.ReserveLastMiB)
 	},
 	disk: func(s *v1alpha1.ResourceSpec) Disk {
 		p := s.ReplicatedDisk

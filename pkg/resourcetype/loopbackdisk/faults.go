@@ -79,6 +79,9 @@ func storageProblems(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 	if err := probe(ctx, p); err != nil {
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonDeviceMissing, Object: p.File, Message: "cannot access the backing file: " + err.Error()}}
 	}
+	if isRaw(p) {
+		return nil
+	}
 	mount, mounted, err := filesystem.FindMount(p.MountPath)
 	if err != nil {
 		return nil

@@ -27,6 +27,9 @@ func (t *Type) Maintain(ctx context.Context, inst *resourcetype.Instance) error 
 	if err != nil {
 		return err
 	}
+	if isRaw(p) {
+		return t.growRaw(ctx, inst, p)
+	}
 	place := r.place(p, inst.RunDir)
 	if grows(p) && !place.ReadOnly {
 		if err := t.grow(ctx, inst, p, place); err != nil {
@@ -35,6 +38,16 @@ func (t *Type) Maintain(ctx context.Context, inst *resourcetype.Instance) error 
 		}
 	}
 	return place.Room()
+}
+
+func (t *Type) growRaw(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk) error {
+	if !grows(p) {
+		return nil
+	}
+	if err := enlarge(inst, p, "", func() error { return t.mayWrite(ctx, inst) }); err != nil {
+		return problem.WithCode(problem.ResizeFailed, fmt.Errorf("disk %s: %w", p.File, err))
+	}
+	return nil
 }
 
 func (t *Type) grow(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk, place filesystem.Place) error {
@@ -74,6 +87,9 @@ func enlarge(inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk, device strin
 		}
 		inst.Log.Info("The backing file has grown", "file", p.File, "fromBytes", size, "toBytes", p.Size.Value())
 		size = p.Size.Value()
+	}
+	if isRaw(p) {
+		return nil
 	}
 	now, err := filesystem.DeviceSize(device)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
 )
 
@@ -31,6 +32,13 @@ func (t *Type) online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := t.clear(ctx, inst, p); err != nil {
 		return err
 	}
+	if isRaw(p) {
+		return t.onlineRaw(ctx, inst, p)
+	}
+	return t.mount(ctx, inst, p)
+}
+
+func (t *Type) mount(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk) error {
 	file, err := openIdle(inst, p, false)
 	if err != nil {
 		return err
@@ -88,7 +96,7 @@ func (t *Type) clear(ctx context.Context, inst *resourcetype.Instance, p *v1alph
 	if err := diskfault.SettleJobs(ctx, inst); err != nil {
 		return err
 	}
-	if err := takeAway(ctx, inst); err != nil {
+	if err := takeAway(ctx, inst); err != nil || isRaw(p) {
 		return err
 	}
 	return diskfault.PrepareMountPoint(inst, p.MountPath)
@@ -115,12 +123,15 @@ func (t *Type) offline(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	if r.MountPath == "" {
+	if r.MountPath == "" && !r.servesRaw() {
 		return nil
 	}
 	p, err := params(inst)
 	if err != nil {
 		return err
+	}
+	if r.servesRaw() {
+		return offlineRaw(ctx, inst, p, r)
 	}
 	if r.mounted(p) {
 		inst.Report("unmounting %s", r.MountPath)
@@ -163,6 +174,9 @@ func takeAway(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
+	if r.servesRaw() {
+		terminateRaw(inst, r)
+	}
 	if r.MountPath == "" {
 		return nil
 	}
@@ -200,7 +214,7 @@ func (t *Type) isMounted(inst *resourcetype.Instance) error {
 		return err
 	}
 	p, err := params(inst)
-	if err != nil {
+	if err != nil || isRaw(p) {
 		return err
 	}
 	place := r.place(p, inst.RunDir)
@@ -231,6 +245,9 @@ func (t *Type) isAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
+	if isRaw(p) {
+		return blockio.Readable(ctx, p.File, p.File)
+	}
 	err = r.place(p, inst.RunDir).Alive(ctx)
 	if errors.Is(err, filesystem.ErrFull) {
 		return nil // Maintain tells
@@ -258,8 +275,10 @@ func (t *Type) adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	if err := backedBy(r.Loop, p.File, inst.RunDir); err != nil {
-		return err
+	if !isRaw(p) {
+		if err := backedBy(r.Loop, p.File, inst.RunDir); err != nil {
+			return err
+		}
 	}
 	return t.disks.Adopt(ctx, inst, []string{p.File}, holding.Earlier{Epoch: r.Epoch, Result: r.Result})
 }

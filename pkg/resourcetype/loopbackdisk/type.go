@@ -58,7 +58,7 @@ type record struct {
 	Loop      string `json:"loop,omitempty"`
 	// Formatting is saved before the disk is formatted, and taken away when that is complete.
 	Formatting *formatting `json:"formatting,omitempty"`
-	// Online says that the mount is complete.
+	// Online says that the mount is complete, or that a raw disk is in use.
 	Online bool `json:"online,omitempty"`
 }
 
@@ -68,10 +68,13 @@ func params(inst *resourcetype.Instance) (*v1alpha1.LoopbackDisk, error) {
 		return nil, fmt.Errorf("reading the spec of %s: %w", inst.Resource, err)
 	}
 	p := spec.LoopbackDisk
-	if p == nil || !filepath.IsAbs(p.File) || !filepath.IsAbs(p.MountPath) {
+	if p == nil || !filepath.IsAbs(p.File) || !isRaw(p) && !filepath.IsAbs(p.MountPath) {
 		return nil, fmt.Errorf("the spec of %s has no loopbackDisk with an absolute file and mountPath", inst.Resource)
 	}
-	p.File, p.MountPath = filepath.Clean(p.File), filepath.Clean(p.MountPath)
+	p.File = filepath.Clean(p.File)
+	if !isRaw(p) {
+		p.MountPath = filepath.Clean(p.MountPath)
+	}
 	if p.FSType == "" {
 		p.FSType = "ext4"
 	}
@@ -125,7 +128,7 @@ func (t *Type) reserve(ctx context.Context, inst *resourcetype.Instance) (resour
 		return none, err
 	}
 	earlier := holding.Earlier{Epoch: r.Epoch, Result: r.Result}
-	inUse := r.Online && r.mounted(p) || diskfault.Jobs(inst).Preparing()
+	inUse := r.servesRaw() || r.Online && r.mounted(p) || diskfault.Jobs(inst).Preparing()
 	if inUse && r.Epoch > 0 && r.Epoch <= inst.Epoch {
 		if r.Result, err = t.disks.Advance(ctx, inst, []string{p.File}, earlier); err != nil {
 			return r.Result, err
@@ -191,6 +194,9 @@ func (t *Type) Depart(ctx context.Context, inst *resourcetype.Instance) error {
 
 // Check implements resourcetype.Checker.
 func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.Problem {
+	if p, err := params(&resourcetype.Instance{Spec: spec}); err == nil && isRaw(p) {
+		return storageProblems(ctx, &resourcetype.Instance{Spec: spec}, p)
+	}
 	var problems []resourcetype.Problem
 	if _, err := os.Stat(loopControl); err != nil {
 		problems = append(problems, resourcetype.Problem{

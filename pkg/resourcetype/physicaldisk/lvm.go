@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/devmapper"
+	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/blockdev"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
@@ -25,11 +26,7 @@ type volume struct {
 
 func (v volume) String() string { return v.Group + "/" + v.Name }
 
-// device is the node that the device mapper makes, where a hyphen within a name is written twice.
-func (v volume) device() string {
-	double := func(s string) string { return strings.ReplaceAll(s, "-", "--") }
-	return filepath.Join("/dev/mapper", double(v.Group)+"-"+double(v.Name))
-}
+func (v volume) device() string { return typespec.VolumeDevice(v.Group, v.Name) }
 
 // ownerPrefix begins the system ids under which agents own volume groups. It is no host's own system id, so no host activates such a
 // group by itself, at boot or otherwise: only the agent does, which names the id in each command.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/proc"
@@ -14,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/gate"
 )
 
 // Online makes the device usable, which Reserve has acquired: right identity, checked, mounted, with the lease and the reservation
@@ -193,6 +195,9 @@ func (t *Type) offline(ctx context.Context, inst *resourcetype.Instance) error {
 		}
 	}
 	if r.Device != "" {
+		if err := gate.CloseAbove(ctx, r.Major, r.Minor); err != nil {
+			return err
+		}
 		if err := blockio.Flush(ctx, r.Device); err != nil {
 			return fmt.Errorf("flushing %s: %w", p.Device, err)
 		}
@@ -248,6 +253,7 @@ func (t *Type) takeAway(ctx context.Context, inst *resourcetype.Instance, jobs f
 	}
 	if r.Device != "" && t.place(p, r).Ours() {
 		t.drains.start(inst.Log, r)
+		closeGates(ctx, inst, r)
 	}
 	if r.MountPath != "" && r.Device != "" {
 		err = t.place(p, r).TakeAway(ctx)
@@ -263,6 +269,15 @@ func (t *Type) takeAway(ctx context.Context, inst *resourcetype.Instance, jobs f
 		inst.Log.Info("Failed to deactivate a volume; it stays active for now", "volume", r.Volume.String(), "error", err.Error())
 	}
 	return nil
+}
+
+// closeGates is for a forced stop, which must not wait for I/O that hangs. The kernel goes on closing the gates afterwards.
+func closeGates(ctx context.Context, inst *resourcetype.Instance, r record) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if err := gate.CloseAbove(ctx, r.Major, r.Minor); err != nil {
+		inst.Log.Error(err, "Failed to close a virtual machine's gate; the disk stays busy until its I/O has ended", "device", r.Device)
+	}
 }
 
 // Flush writes cached data to the disk.

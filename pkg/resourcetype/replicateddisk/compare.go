@@ -22,7 +22,7 @@ const (
 type evidence struct {
 	Generations drbd.Generations `json:"generations"`
 	Stamp       stamp.Stamp      `json:"stamp,omitzero"`
-	// Formatted is true if the device starts with the spec's file system.
+	// Formatted is true if the device starts with the spec's file system. A raw device with a stamp may start with anything.
 	Formatted bool `json:"formatted,omitempty"`
 }
 
@@ -80,7 +80,7 @@ func (d *disk) examine(ctx context.Context, stampOffset int64) (e evidence, head
 	if err != nil {
 		return e, head, err
 	}
-	e.Formatted = d.spec.FSType != "" && head.Kind == d.spec.FSType
+	e.Formatted = d.spec.ReserveLastMiB || d.spec.FSType != "" && head.Kind == d.spec.FSType
 	e.Stamp, err = d.readStamp(ctx, stampOffset)
 	return e, head, err
 }

@@ -14,11 +14,15 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/gate"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
 // demoteInterval is the pause between two attempts to demote a device that udev or an exiting process has open.
 const demoteInterval = 50 * time.Millisecond
+
+// gateLimit is how long a demotion waits for gates. Their writers are gone by then, so little I/O can be pending.
+const gateLimit = time.Second
 
 // stallPoll is how often a demotion checks for progress.
 const stallPoll = 5 * time.Millisecond
@@ -101,12 +105,21 @@ func (d *disk) endRole(ctx context.Context, p patience) error {
 	}
 	closed := func() bool {
 		lingers := d.spec.MountPath != "" && d.place().Lingers()
-		return !d.killRawWriters() && !lingers
+		stamps := d.spec.ReserveLastMiB && d.stampRunning.Load()
+		return !d.killRawWriters() && !lingers && !stamps
 	}
-	if !d.frozen() && d.await(ctx, hurried.shutdown, waitsForDisk, closed) && d.tryDemote(ctx, p.attempts) {
+	idle := !d.frozen() && d.await(ctx, hurried.shutdown, waitsForDisk, closed)
+	if idle && d.closeGates(ctx) == nil && d.tryDemote(ctx, p.attempts) {
 		return nil
 	}
 	return d.abandon(ctx)
+}
+
+// closeGates releases the device from the gates of virtual machines, which hold it even without a writer.
+func (d *disk) closeGates(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, gateLimit)
+	defer cancel()
+	return gate.CloseAbove(ctx, drbd.Major, uint32(d.spec.Minor))
 }
 
 func (d *disk) tryDemote(ctx context.Context, attempts int) bool {
@@ -209,6 +222,9 @@ func (d *disk) down(ctx context.Context) error {
 		return err
 	}
 	if err := d.demote(ctx, orderly); err != nil {
+		return err
+	}
+	if err := d.closeGates(ctx); err != nil {
 		return err
 	}
 	err := d.device.Down(ctx)

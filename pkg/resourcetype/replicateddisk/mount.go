@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/diskfault"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/gate"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
@@ -129,12 +130,18 @@ func (d *disk) unmount(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if m.Is(place.Major, place.Minor) {
+	if err := gate.CloseAbove(ctx, place.Major, place.Minor); err != nil {
+		return err
+	}
+	mounted := m.Is(place.Major, place.Minor)
+	if mounted || d.spec.ReserveLastMiB {
 		d.stamping.Lock()
 		defer d.stamping.Unlock()
 		if _, err := d.advanceStamp(); err != nil {
 			d.inst.Log.Error(err, "Failed to advance the stamp; a recent snapshot of the disk will not be recognised", "mountPath", place.Path)
 		}
+	}
+	if mounted {
 		d.inst.Report("unmounting %s", place.Path)
 		if err := filesystem.Unmount(ctx, place.Path); err != nil {
 			return err

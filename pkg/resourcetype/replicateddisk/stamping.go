@@ -13,6 +13,7 @@ import (
 // DRBD keeps one generation for as long as the copies stay connected, so it cannot tell a copy from a month-old snapshot of it.
 // The primary therefore advances a counter in the file system, the stamp. It does so only while the peer has every write, so the
 // stamps of two undamaged copies differ by at most the one write that was in flight, however long they have been apart.
+// A raw device has the stamp at its end, if the spec reserves that.
 const (
 	stampsInFlight = 1
 	// stampInterval is the age from which a snapshot is recognised.
@@ -24,7 +25,7 @@ func predates(a, b stamp.Stamp) bool { return a.Count+stampsInFlight < b.Count }
 
 // advanceStamp makes every earlier state of the disk recognisable. The caller holds d.stamping.
 func (d *disk) advanceStamp() (last stamp.Stamp, err error) {
-	if !d.hasStamp() || d.place().Mounted() != nil {
+	if !d.spec.ReserveLastMiB && (!d.hasStamp() || d.place().Mounted() != nil) {
 		return last, nil //nolint:nilerr // the health checks report a missing mount
 	}
 	for range stampsInFlight + 1 {
@@ -32,7 +33,11 @@ func (d *disk) advanceStamp() (last stamp.Stamp, err error) {
 		if err != nil || !s.Mirrored() {
 			return last, err
 		}
-		last, err = stamp.Advance(d.spec.MountPath, unix.Mkdev(drbd.Major, uint32(d.spec.Minor)), d.inst.Resource.UID)
+		if d.spec.ReserveLastMiB {
+			last, err = stamp.AdvanceRaw(d.device.Path(), d.inst.Resource.UID)
+		} else {
+			last, err = stamp.Advance(d.spec.MountPath, unix.Mkdev(drbd.Major, uint32(d.spec.Minor)), d.inst.Resource.UID)
+		}
 		if err != nil {
 			return last, err
 		}

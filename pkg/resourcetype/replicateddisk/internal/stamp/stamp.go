@@ -84,24 +84,34 @@ func Advance(mountPath string, device uint64, owner string) (Stamp, error) {
 }
 
 func advance(file *os.File, owner string) (Stamp, error) {
-	block := make([]byte, blocks.Size)
-	if _, err := file.ReadAt(block, 0); err != nil && !errors.Is(err, io.EOF) {
-		return Stamp{}, err
-	}
-	unwritten := len(bytes.TrimLeft(block, "\x00")) == 0
-	if !unwritten && !bytes.HasPrefix(block, []byte(magic)) {
+	count, err := increment(file, 0, make([]byte, blocks.Size), owner)
+	if errors.Is(err, errOtherData) {
 		return Stamp{}, fmt.Errorf("%s holds other data: rename it", FileName)
 	}
-	count := parse(block, owner) + 1
-	copy(block, binary.BigEndian.AppendUint64(header(owner), count))
-	if _, err := file.WriteAt(block, 0); err != nil {
-		return Stamp{}, err
-	}
-	if err := file.Sync(); err != nil {
+	if err != nil {
 		return Stamp{}, err
 	}
 	offset, err := locate(file)
 	return Stamp{Offset: offset, Count: count}, err
+}
+
+var errOtherData = errors.New("the block holds other data")
+
+// increment durably adds one to the counter at an offset of the file. block is a buffer of zeros.
+func increment(file *os.File, offset int64, block []byte, owner string) (uint64, error) {
+	if _, err := file.ReadAt(block, offset); err != nil && !errors.Is(err, io.EOF) {
+		return 0, err
+	}
+	unwritten := len(bytes.TrimLeft(block, "\x00")) == 0
+	if !unwritten && !bytes.HasPrefix(block, []byte(magic)) {
+		return 0, errOtherData
+	}
+	count := parse(block, owner) + 1
+	copy(block, binary.BigEndian.AppendUint64(header(owner), count))
+	if _, err := file.WriteAt(block, offset); err != nil {
+		return 0, err
+	}
+	return count, file.Sync()
 }
 
 // locate returns the position of a file's first block. Unlike FIEMAP, FIBMAP first moves journalled data (data=journal) there.
