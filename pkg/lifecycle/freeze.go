@@ -64,7 +64,7 @@ func (m *Machine) fenced(r *resource) bool {
 		return r.Reservation.Enforced && persists && m.reserved(r)
 	case r.spec.Kind == KindAddress:
 		return true
-	case r.spec.Exposed:
+	case r.spec.Exposed && !r.spec.Leased:
 		return false
 	}
 	return slices.ContainsFunc(r.spec.DependsOn, func(d Dependency) bool {

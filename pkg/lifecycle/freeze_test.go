@@ -57,3 +57,14 @@ func TestKilledHoldEndsInMaintenance(t *testing.T) {
 		t.Errorf("the group did not start after the maintenance: %v", w.states())
 	}
 }
+
+// An exposed process could send for a moment when it is thawed or killed, unless its traffic is under the lease.
+func TestOnlyLeasedExposureIsProtected(t *testing.T) {
+	for _, leased := range []bool{false, true} {
+		guest := res("guest", KindProcess, On("disk"))
+		guest.Exposed, guest.Leased = true, leased
+		if got := online(t, res("disk", KindDisk), guest).m.Protected(); got != leased {
+			t.Errorf("leased is %t, and protected is %t", leased, got)
+		}
+	}
+}

@@ -91,6 +91,8 @@ type Resource struct {
 	SharedWriters bool `json:"sharedWriters,omitempty"`
 	// Exposed is a process that reaches clients by itself: it needs a proof of its own, whatever is fenced beneath it (rule O13).
 	Exposed bool `json:"exposed,omitempty"`
+	// Leased is an exposed process whose traffic stops with the node's lease, so that it may be frozen (rule O22).
+	Leased bool `json:"leased,omitempty"`
 	// Online is spec.desiredState.
 	Online    bool         `json:"online"`
 	DependsOn []Dependency `json:"dependsOn,omitempty"`

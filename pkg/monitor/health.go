@@ -192,7 +192,11 @@ func (c *checker) looks(ctx context.Context) bool {
 		return false
 	}
 	c.quickFailed = true
-	return c.check(ctx, "IsAlive after LooksAlive: "+err.Error(), c.isAlive)
+	ok := c.check(ctx, "IsAlive after LooksAlive: "+err.Error(), c.isAlive)
+	if ok {
+		c.maintain(ctx)
+	}
+	return ok
 }
 
 func (c *checker) check(ctx context.Context, what string, f func(context.Context, *resourcetype.Instance) error) bool {

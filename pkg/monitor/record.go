@@ -40,6 +40,9 @@ func (g *group) translate(d GroupDesired) (lifecycle.Desired, error) {
 			spec.Kind = lifecycle.KindAddress
 		case resourcetype.KindProcess:
 			spec.Kind, spec.Exposed = lifecycle.KindProcess, types.Exposed(r.Type, r.Spec)
+			t, _ := types.Get(r.Type) // an unknown type is nil
+			_, leased := t.(resourcetype.LeasedExposer)
+			spec.Leased = leased && g.monitor.opts.GuardsAddresses
 		}
 		if spec.Fingerprint, err = lifecycle.Fingerprint(r.Type, r.Spec, r.NetworkName); err != nil {
 			return wants, fmt.Errorf("resource %s: %w", r.Resource, err)

@@ -26,6 +26,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/physicaldisk"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk"
+	"github.com/quorate/quorate/pkg/resourcetype/virtualmachine"
 	"github.com/quorate/quorate/pkg/runstate"
 )
 
@@ -45,6 +46,7 @@ func Types(guard addressguard.Guard, containerd string, balancers *networkloadba
 	r.Register(string(v1alpha1.TypeContainer), container.New(containerd))
 	r.Register(custom.Name, custom.New())
 	r.Register(postgresql.Name, postgresql.New())
+	r.Register(virtualmachine.Name, virtualmachine.New(guard))
 	if balancers == nil {
 		alone := balancing.New(balancing.Options{Now: runstate.BootTime, Log: logr.Discard()})
 		balancers = networkloadbalancer.New(guard, alone, func(string) (balancing.Offer, bool) { return balancing.Offer{}, false })

@@ -14,3 +14,10 @@ type Reannouncer interface {
 	// Reannounce tells the network where an online address is, once its lease has been renewed.
 	Reannounce(ctx context.Context, inst *Instance) error
 }
+
+// LeasedExposer is an Exposer whose traffic the kernel drops when the node's lease ends, so that it may be frozen.
+type LeasedExposer interface {
+	Exposer
+	// Leased is a marker.
+	Leased()
+}

@@ -21,7 +21,7 @@ spec:
   allowedResourceTypes:
   - name: web
     namespaces: [demo]
-    types: [LoopbackDisk, ReplicatedDisk, IPAddress, NetworkLoadBalancer, NetworkName, FileShare, GenericApplication, GenericService, OCF, Container, PostgreSQL]
+    types: [LoopbackDisk, ReplicatedDisk, IPAddress, NetworkLoadBalancer, NetworkName, FileShare, GenericApplication, GenericService, OCF, Container, PostgreSQL, VirtualMachine]
     mountRoots: [/srv/quorate]
     mountOptions: [nosuid, nodev, noexec, noatime, ro, sync]
     exclusivePaths: true

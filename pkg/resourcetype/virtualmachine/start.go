@@ -1,0 +1,196 @@
+package virtualmachine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/quorate/quorate/internal/domainxml"
+	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/virtualmachine/internal/libvirtd"
+)
+
+const (
+	// pollInterval separates the questions to a libvirt that is restarting or cleaning up.
+	pollInterval = 100 * time.Millisecond
+	// libvirtPatience is how long a start waits for libvirt before it leaves the guest to another host.
+	libvirtPatience = 30 * time.Second
+)
+
+// Online implements resourcetype.Type. It returns when the guest's processors run.
+func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
+	m, err := load(inst.Spec)
+	if err != nil {
+		return resourcetype.Confine(err)
+	}
+	r, err := recordOf(inst)
+	if err != nil {
+		return err
+	}
+	// An image may run only after the release of its own hand-over: in any other start, its source may have written
+	// to the disks since the copy.
+	mayResumeImage := inst.Migrated && r.Phase == received
+	continuesStart := (inst.Resumed || inst.Migrated) && r.hasRun()
+	keepsQEMU := (mayResumeImage || continuesStart) && !errors.Is(t.checkQEMU(r), errNoQEMU)
+	if !keepsQEMU {
+		if inst.Migrated {
+			inst.Log.Error(errNoQEMU, "The migrated guest is gone; booting it instead")
+		}
+		if r, err = t.create(ctx, inst, m); err != nil {
+			return err
+		}
+	}
+	if r.Phase == running {
+		return nil
+	}
+	return t.resume(ctx, inst, r)
+}
+
+// create starts a paused QEMU that will boot the guest.
+func (t *Type) create(ctx context.Context, inst *resourcetype.Instance, m *machine) (*record, error) {
+	r, err := newRecord(inst, m)
+	if err != nil {
+		return nil, resourcetype.Confine(err)
+	}
+	for i := range r.Disks {
+		if r.Disks[i].Size, err = r.Disks[i].Gate.DiskSize(ctx); err != nil {
+			return nil, resourcetype.Unmet(model.PreconditionStorage, err)
+		}
+	}
+	ports, err := t.prepareHost(ctx, inst, m, r)
+	if err != nil {
+		return nil, err
+	}
+	// QEMU reads a disk's first sector when it starts, to guess the geometry.
+	if err := openGates(ctx, inst, r); err != nil {
+		return nil, err
+	}
+	sources := map[string]domainxml.Source{}
+	for _, d := range r.Disks {
+		sources[d.Target] = domainxml.Source{Path: d.Gate.Path(), File: d.Gate.Disk.File}
+	}
+	inst.Report("starting QEMU")
+	if err := t.libvirt.CreatePaused(ctx, m.domain.Connect(sources, ports)); err != nil {
+		return nil, fmt.Errorf("starting the domain %s: %w", r.Name, err)
+	}
+	return r, t.noteQEMU(r)
+}
+
+// prepareHost removes any earlier QEMU of the guest, saves the record, and creates closed gates and blocked ports.
+func (t *Type) prepareHost(
+	ctx context.Context, inst *resourcetype.Instance, m *machine, r *record,
+) (map[string]domainxml.Port, error) {
+	ports, err := portsOf(m, inst.Networks)
+	if err != nil {
+		return nil, resourcetype.Unmet(model.PreconditionNetwork, err)
+	}
+	if err := t.Terminate(ctx, inst); err != nil {
+		return nil, err
+	}
+	if err := t.StopStray(ctx, inst); err != nil {
+		return nil, err
+	}
+	if err := t.awaitStopped(ctx, inst, r.UUID); err != nil {
+		return nil, err
+	}
+	if err := inst.Save(r); err != nil {
+		return nil, err
+	}
+	for _, d := range r.Disks {
+		if err := t.createGate(ctx, d); err != nil {
+			return nil, fmt.Errorf("preparing the disk %s: %w", d.Target, err)
+		}
+	}
+	return ports, t.blockPorts(r)
+}
+
+// awaitStopped waits until libvirt answers, and has noticed the end of an earlier QEMU.
+func (t *Type) awaitStopped(ctx context.Context, inst *resourcetype.Instance, uuid string) error {
+	ctx, cancel := context.WithTimeout(ctx, libvirtPatience)
+	defer cancel()
+	inst.GoesOn(ctx, "waiting for libvirt")
+	for {
+		state, err := t.libvirt.State(ctx, uuid)
+		if err == nil && state == libvirtd.Stopped {
+			return nil
+		}
+		if err == nil {
+			err = fmt.Errorf("libvirt already runs a domain with the UUID %s: shut it down", uuid)
+		}
+		if tick.Sleep(ctx, pollInterval) != nil {
+			return err
+		}
+	}
+}
+
+func (t *Type) createGate(ctx context.Context, d disk) error {
+	if !d.Gate.Disk.File {
+		return d.Gate.Create(ctx, d.Size)
+	}
+	// libvirt would give the file back to root when a migration's source exits, while the target uses it.
+	uid, gid, err := t.libvirt.User(ctx)
+	if err == nil {
+		_ = os.Chown(d.Gate.Path(), uid, gid) // a file server may refuse; QEMU reports a file that it cannot open
+	}
+	return err
+}
+
+func openGates(ctx context.Context, inst *resourcetype.Instance, r *record) error {
+	if err := inst.MayStart(); err != nil {
+		return err
+	}
+	for _, d := range r.Disks {
+		if err := d.Gate.Open(ctx); err != nil {
+			return fmt.Errorf("opening the disk %s: %w", d.Target, err)
+		}
+	}
+	return nil
+}
+
+// resume connects a paused QEMU to its disks and networks, and lets the guest run. After a migration, all of this is
+// within the guest's pause.
+func (t *Type) resume(ctx context.Context, inst *resourcetype.Instance, r *record) error {
+	if err := r.advance(inst, resuming); err != nil {
+		return err
+	}
+	if err := openGates(ctx, inst, r); err != nil {
+		return err
+	}
+	if err := t.guardPorts(r); err != nil {
+		return err
+	}
+	for {
+		if err := inst.MayStart(); err != nil {
+			return err
+		}
+		err := t.libvirt.Resume(ctx, r.UUID)
+		if err == nil {
+			break
+		}
+		// A restart of libvirt must not cost a migrated guest its memory.
+		if !errors.Is(err, libvirtd.ErrUnavailable) || tick.Sleep(ctx, pollInterval) != nil {
+			return fmt.Errorf("resuming the domain %s: %w", r.Name, err)
+		}
+	}
+	announce(inst, r)
+	return r.advance(inst, running)
+}
+
+// Adopt implements resourcetype.Type. It does not need libvirt.
+func (t *Type) Adopt(_ context.Context, inst *resourcetype.Instance) error {
+	r, err := recordOf(inst)
+	if err != nil {
+		return err
+	}
+	if r.Phase != running {
+		return errors.New("the guest has not been started")
+	}
+	if err := t.checkConnected(r); err != nil {
+		return err
+	}
+	return t.adoptPorts(r)
+}
