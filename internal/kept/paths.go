@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -56,29 +55,6 @@ func MountOf(dir string) string {
 		}
 	}
 	return longest
-}
-
-// CheckUnused refuses paths in which a process has an open file or its working directory.
-func CheckUnused(paths ...string) error {
-	paths = slices.Clone(paths)
-	for n, path := range paths {
-		paths[n] = resolveParent(path)
-	}
-	directories, _ := filepath.Glob("/proc/[0-9]*/cwd") // the patterns are valid
-	files, _ := filepath.Glob("/proc/[0-9]*/fd/*")
-	for _, link := range append(directories, files...) {
-		target, _ := os.Readlink(link)
-		if !slices.ContainsFunc(paths, func(path string) bool { return contains(path, target) }) {
-			continue
-		}
-		// In another mount namespace, the same name may be another file.
-		theirs, _ := os.Stat(link)
-		ours, _ := os.Stat(target)
-		if os.SameFile(theirs, ours) {
-			return fmt.Errorf("%w: process %s has %s open", ErrInUse, strings.Split(link, "/")[2], target)
-		}
-	}
-	return nil
 }
 
 func exists(path string) bool {
