@@ -58,7 +58,7 @@ func (f *file) openDevice(name string) (dev reservation.Device, identity string,
 	host := blockdev.Host()
 	found, err := host.Find(name)
 	if err != nil {
-		return nil, "", fmt.Errorf("%w: connect the disk to this host, or leave the node out with --storage-nodes", err)
+		return nil, "", fmt.Errorf("%w: connect the disk to this host, or leave the host out of the test", err)
 	}
 	f.path, f.device = found.Path, &found
 	if dev, err = reservation.OpenDisk(found.Path); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/internal/storagetest"
+	"github.com/quorate/quorate/internal/storagetest/pairs"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
@@ -80,8 +81,11 @@ func (o *storageOptions) run(c *cobra.Command, env *cli.Env, objects *snapshot.O
 			return fmt.Errorf("the disk was not tested: %w", err)
 		}
 	}
-	test := &storageTest{device: o.device, nodes: nodes, cluster: objects.Nodes, agents: agents, progress: c.ErrOrStderr()}
-	r.Add(test.run(c.Context())...)
+	test := &pairs.Test{
+		Device: o.device, Nodes: nodes, Cluster: objects.Nodes, Hosts: agents, Progress: c.ErrOrStderr(),
+		Remedy: "its agent removes the test's keys from " + o.device + " as soon as it can",
+	}
+	r.Add(test.Run(c.Context())...)
 	return nil
 }
 
@@ -180,7 +184,8 @@ func (a *annotatedAgents) send(ctx context.Context, node string, step storagetes
 	return a.annotate(ctx, node, a.request.String())
 }
 
-func (a *annotatedAgents) ask(ctx context.Context, node string, step storagetest.Step) v1alpha1.AgentStorageTest {
+// Ask implements pairs.Hosts.
+func (a *annotatedAgents) Ask(ctx context.Context, node string, step storagetest.Step) v1alpha1.AgentStorageTest {
 	unknown := func(message string) v1alpha1.AgentStorageTest {
 		if ctx.Err() != nil {
 			message = "the test was interrupted"
@@ -217,13 +222,14 @@ func (a *annotatedAgents) ask(ctx context.Context, node string, step storagetest
 	return *answer
 }
 
-func (a *annotatedAgents) release(ctx context.Context, node string) error {
+// Release implements pairs.Hosts.
+func (a *annotatedAgents) Release(ctx context.Context, node string) error {
 	switch a.asked[node] {
 	case silent:
 		// The request stays for the agent's return.
 		return errors.Join(errors.New("it does not answer"), a.send(ctx, node, storagetest.Cleanup))
 	case active:
-		if answer := a.ask(ctx, node, storagetest.Cleanup); a.asked[node] != clean {
+		if answer := a.Ask(ctx, node, storagetest.Cleanup); a.asked[node] != clean {
 			return errors.New(answer.Message)
 		}
 	case clean:

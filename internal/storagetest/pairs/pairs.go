@@ -1,4 +1,5 @@
-package check
+// Package pairs directs a storage test between each pair of hosts, over any transport, and collects its findings.
+package pairs
 
 import (
 	"context"
@@ -14,34 +15,36 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// storageAgents carries the steps of a storage test to the nodes.
-type storageAgents interface {
-	// ask has a node carry out a step. A node that does not answer yields the result Unknown.
-	ask(ctx context.Context, node string, step storagetest.Step) v1alpha1.AgentStorageTest
-	// release has a node clean up if it may have anything to clean, and withdraws the request once the node has confirmed that.
-	release(ctx context.Context, node string) error
+// Hosts carries the steps of a storage test to the nodes.
+type Hosts interface {
+	// Ask has a node carry out a step. A node that does not answer yields the result Unknown.
+	Ask(ctx context.Context, node string, step storagetest.Step) v1alpha1.AgentStorageTest
+	// Release has a node clean up if it may have anything to clean, and withdraws the request once the node has confirmed that.
+	Release(ctx context.Context, node string) error
 }
 
-// storageTest is one run of `validate --storage`.
-type storageTest struct {
-	device string
-	nodes  []string
-	// cluster has the disks that the agents report for Resources.
-	cluster  []*v1alpha1.Node
-	agents   storageAgents
-	progress io.Writer
+// Test is one run of the storage test.
+type Test struct {
+	Device string
+	Nodes  []string
+	// Cluster has the disks that the agents report for Resources.
+	Cluster  []*v1alpha1.Node
+	Hosts    Hosts
+	Progress io.Writer
+	// Remedy says how the test's keys are removed if a node has not confirmed its cleanup.
+	Remedy string
 
 	findings []assessment.Finding
 }
 
-// run tests each ordered pair of nodes. It goes on after a pair that fails, and stops at one that cannot be tested.
-func (t *storageTest) run(ctx context.Context) []assessment.Finding {
+// Run tests each ordered pair of nodes. It goes on after a pair that fails, and stops at one that cannot be tested.
+func (t *Test) Run(ctx context.Context) []assessment.Finding {
 	if !t.inspectAll(ctx) {
 		return t.findings
 	}
-	left := len(t.nodes) * (len(t.nodes) - 1)
-	for _, owner := range t.nodes {
-		for _, successor := range t.nodes {
+	left := len(t.Nodes) * (len(t.Nodes) - 1)
+	for _, owner := range t.Nodes {
+		for _, successor := range t.Nodes {
 			if owner == successor {
 				continue
 			}
@@ -58,18 +61,18 @@ func (t *storageTest) run(ctx context.Context) []assessment.Finding {
 }
 
 // inspectAll reports whether every node sees the same free disk. Nothing is written before that is known.
-func (t *storageTest) inspectAll(ctx context.Context) bool {
+func (t *Test) inspectAll(ctx context.Context) bool {
 	const check = "TestDisk"
 	byDisk := map[string][]string{}
 	var disks []string
-	for _, node := range t.nodes {
-		answer := t.ask(ctx, storagetest.Action[string]{Host: node, Step: storagetest.Inspect, Title: "inspects " + t.device})
+	for _, node := range t.Nodes {
+		answer := t.ask(ctx, storagetest.Action[string]{Host: node, Step: storagetest.Inspect, Title: "inspects " + t.Device})
 		t.release(ctx, node)
 		switch {
 		case answer.Result != v1alpha1.ValidationPass:
 			t.note(check, answer.Result, []string{node}, "%s: %s", node, answer.Message)
 		case t.usedByResource(answer.Identity):
-			t.note(check, v1alpha1.ValidationFail, []string{node}, "%s: a Resource uses %s under another name: name a free disk", node, t.device)
+			t.note(check, v1alpha1.ValidationFail, []string{node}, "%s: a Resource uses %s under another name: name a free disk", node, t.Device)
 		default:
 			disk := strings.TrimSpace(fmt.Sprintf("%s (%d bytes)", answer.Identity, answer.SizeBytes))
 			if byDisk[disk] == nil {
@@ -85,8 +88,8 @@ func (t *storageTest) inspectAll(ctx context.Context) bool {
 		for i, disk := range disks {
 			disks[i] = disk + " on " + strings.Join(byDisk[disk], ", ")
 		}
-		t.note(check, v1alpha1.ValidationFail, t.nodes, "%s is not the same disk on all nodes: %s; use its name in /dev/disk/by-id",
-			t.device, strings.Join(disks, "; "))
+		t.note(check, v1alpha1.ValidationFail, t.Nodes, "%s is not the same disk on all nodes: %s; use its name in /dev/disk/by-id",
+			t.Device, strings.Join(disks, "; "))
 	}
 	if ctx.Err() != nil && len(t.findings) == 0 {
 		t.note(check, v1alpha1.ValidationUnknown, nil, "the test was interrupted")
@@ -94,20 +97,20 @@ func (t *storageTest) inspectAll(ctx context.Context) bool {
 	if len(t.findings) > 0 {
 		return false
 	}
-	t.note(check, v1alpha1.ValidationPass, t.nodes, "%s is free on all nodes", t.device)
+	t.note(check, v1alpha1.ValidationPass, t.Nodes, "%s is free on all nodes", t.Device)
 	return true
 }
 
-func (t *storageTest) usedByResource(identity string) bool {
-	return identity != "" && slices.ContainsFunc(t.cluster, func(n *v1alpha1.Node) bool {
+func (t *Test) usedByResource(identity string) bool {
+	return identity != "" && slices.ContainsFunc(t.Cluster, func(n *v1alpha1.Node) bool {
 		return n.Status.Agent != nil && snapshot.HasDisk(n.Status.Agent.Disks, identity)
 	})
 }
 
 // testPair has successor take the disk from owner, and reports whether the test may go on.
-func (t *storageTest) testPair(ctx context.Context, owner, successor string) bool {
+func (t *Test) testPair(ctx context.Context, owner, successor string) bool {
 	check, nodes := "Takeover "+owner+" to "+successor, []string{owner, successor}
-	_, _ = fmt.Fprintf(t.progress, "%s:\n", check)
+	_, _ = fmt.Fprintf(t.Progress, "%s:\n", check)
 	result, message := v1alpha1.ValidationPass, successor+" took the disk from "+owner+", and the disk refused the writes of the fenced host"
 	for _, s := range storagetest.Takeover(owner, successor) {
 		answer := t.ask(ctx, s)
@@ -123,30 +126,30 @@ func (t *storageTest) testPair(ctx context.Context, owner, successor string) boo
 	return t.release(ctx, nodes...) && result != v1alpha1.ValidationUnknown
 }
 
-func (t *storageTest) ask(ctx context.Context, s storagetest.Action[string]) v1alpha1.AgentStorageTest {
-	answer := t.agents.ask(ctx, s.Host, s.Step)
+func (t *Test) ask(ctx context.Context, s storagetest.Action[string]) v1alpha1.AgentStorageTest {
+	answer := t.Hosts.Ask(ctx, s.Host, s.Step)
 	detail := ": " + printable.Text(answer.Message)
 	if s.Step == storagetest.Inspect && answer.Result != v1alpha1.ValidationPass {
 		detail = "" // the report gives the reason for a refusal
 	}
-	_, _ = fmt.Fprintf(t.progress, "  %-8s %s %s%s\n", strings.ToUpper(string(answer.Result)), s.Host, s.Title, detail)
+	_, _ = fmt.Fprintf(t.Progress, "  %-8s %s %s%s\n", strings.ToUpper(string(answer.Result)), s.Host, s.Title, detail)
 	return answer
 }
 
 // release cleans up on the nodes, even after an interrupt, and reports whether all have confirmed it.
-func (t *storageTest) release(ctx context.Context, nodes ...string) bool {
+func (t *Test) release(ctx context.Context, nodes ...string) bool {
 	clean := true
 	for _, node := range nodes {
-		if err := t.agents.release(context.WithoutCancel(ctx), node); err != nil {
+		if err := t.Hosts.Release(context.WithoutCancel(ctx), node); err != nil {
 			clean = false
 			t.note("TestCleanup", v1alpha1.ValidationUnknown, []string{node},
-				"%s has not confirmed its cleanup (%v); its agent removes the test's keys from %s as soon as it can", node, err, t.device)
+				"%s has not confirmed its cleanup (%v); %s", node, err, t.Remedy)
 		}
 	}
 	return clean
 }
 
-func (t *storageTest) note(check string, result v1alpha1.ValidationResult, nodes []string, format string, args ...any) {
+func (t *Test) note(check string, result v1alpha1.ValidationResult, nodes []string, format string, args ...any) {
 	finding := assessment.Finding{Category: v1alpha1.ValidationStorage, Check: check, Result: result, Message: printable.Text(fmt.Sprintf(format, args...))}
 	for _, node := range nodes {
 		finding.Objects = append(finding.Objects, "Node/"+node)

@@ -1,4 +1,4 @@
-package check
+package pairs
 
 import (
 	"context"
@@ -18,7 +18,7 @@ type scriptedAgents struct {
 	reserves int
 }
 
-func (a *scriptedAgents) ask(_ context.Context, node string, step storagetest.Step) v1alpha1.AgentStorageTest {
+func (a *scriptedAgents) Ask(_ context.Context, node string, step storagetest.Step) v1alpha1.AgentStorageTest {
 	a.open[node] = true
 	if step == storagetest.Reserve {
 		a.reserves++
@@ -28,7 +28,7 @@ func (a *scriptedAgents) ask(_ context.Context, node string, step storagetest.St
 	return answer
 }
 
-func (a *scriptedAgents) release(_ context.Context, node string) error {
+func (a *scriptedAgents) Release(_ context.Context, node string) error {
 	delete(a.open, node)
 	return nil
 }
@@ -65,9 +65,9 @@ func TestStorageTest(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			agents := &scriptedAgents{change: tc.change, open: map[string]bool{}}
 			other := &v1alpha1.Node{Status: v1alpha1.NodeStatus{Agent: &v1alpha1.AgentStatus{Disks: []v1alpha1.AgentDisk{{Identity: "naa.used"}}}}}
-			test := &storageTest{device: "/dev/x", nodes: []string{"a", "b", "c"}, cluster: []*v1alpha1.Node{other}, agents: agents, progress: io.Discard}
+			test := &Test{Device: "/dev/x", Nodes: []string{"a", "b", "c"}, Cluster: []*v1alpha1.Node{other}, Hosts: agents, Progress: io.Discard}
 			var r assessment.Report
-			r.Add(test.run(t.Context())...)
+			r.Add(test.Run(t.Context())...)
 			if !strings.HasPrefix(r.Summary(), tc.summary) || !strings.Contains(r.Findings[0].Message, tc.first) {
 				t.Errorf("%s: %+v", r.Summary(), r.Findings)
 			}
@@ -83,8 +83,8 @@ func TestRefusalIsPrintedOnce(t *testing.T) {
 		a.Result, a.Message = v1alpha1.ValidationFail, "is not blank"
 	}}
 	var out strings.Builder
-	test := &storageTest{device: "/dev/x", nodes: []string{"a", "b"}, agents: agents, progress: &out}
-	for _, f := range test.run(t.Context()) {
+	test := &Test{Device: "/dev/x", Nodes: []string{"a", "b"}, Hosts: agents, Progress: &out}
+	for _, f := range test.Run(t.Context()) {
 		out.WriteString(f.Message + "\n")
 	}
 	if strings.Count(out.String(), "is not blank") != 2 {
