@@ -36,4 +36,9 @@
 //
 // Other components send opaque messages on named channels (SendData). These are not compressed, end with a frame of their own kind, and
 // are sent only if the answer to the connection's first ping has announced support.
+//
+// # Streams
+//
+// Bulk data has connections of its own (DialStream), with the same handshake. The first frame names the stream instead of being a
+// ping, and an empty answer accepts it. Both sides then send data in frames that are not answered, and end it with a last frame.
 package mesh

@@ -27,6 +27,8 @@ const (
 	kindAnswer
 	// kindChannel is the end of a channel message.
 	kindChannel
+	// kindStream opens a stream in place of the first ping. Its data is the name of the stream.
+	kindStream
 )
 
 const (

@@ -75,7 +75,7 @@ func (m *Mesh) admit(ctx context.Context, conn net.Conn) {
 	m.tasks.Go(func() {
 		stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 		defer stop()
-		m.serve(conn)
+		m.serve(ctx, conn)
 		_ = conn.Close()
 	})
 }
@@ -89,12 +89,16 @@ func (m *Mesh) settled(conn net.Conn) {
 }
 
 // serve reads a connection from its handshake to its end.
-func (m *Mesh) serve(conn net.Conn) {
+func (m *Mesh) serve(ctx context.Context, conn net.Conn) {
 	tune(conn)
-	from, c, err := m.greet(conn)
+	from, c, stream, err := m.greet(conn)
 	m.settled(conn)
 	if err != nil {
 		m.refuse(conn, from, err)
+		return
+	}
+	if stream != "" {
+		m.serveStream(ctx, from, c, stream)
 		return
 	}
 	if !m.enter(from, c) {
@@ -104,25 +108,28 @@ func (m *Mesh) serve(conn net.Conn) {
 	m.leave(from, c, err)
 }
 
-// greet does the handshake, up to the first frame, which shows that the other side is there.
-func (m *Mesh) greet(conn net.Conn) (model.NodeID, *secured, error) {
+// greet does the handshake, up to the first frame, which shows that the other side is there. stream is the name of the
+// stream that this frame opens, if any.
+func (m *Mesh) greet(conn net.Conn) (from model.NodeID, c *secured, stream string, err error) {
 	if err := conn.SetDeadline(time.Now().Add(greetTimeout)); err != nil {
-		return 0, nil, fmt.Errorf("setting a deadline: %w", err)
+		return 0, nil, "", fmt.Errorf("setting a deadline: %w", err)
 	}
-	c, from, err := respond(conn, m.cfg.Cluster, m.cfg.Self, m.isPeer, m.secrets())
+	c, from, err = respond(conn, m.cfg.Cluster, m.cfg.Self, m.isPeer, m.secrets())
 	if err != nil {
-		return from, nil, err
+		return from, nil, "", err
 	}
-	switch k, _, err := c.read(); {
+	switch k, data, err := c.read(); {
 	case err != nil:
-		return from, nil, fmt.Errorf("reading the first frame: %w", err)
+		return from, nil, "", fmt.Errorf("reading the first frame: %w", err)
+	case k == kindStream && len(data) > 0:
+		return from, c, string(data), nil
 	case k != kindPing:
-		return from, nil, fmt.Errorf("the first frame is of kind %d, expected a ping", k)
+		return from, nil, "", fmt.Errorf("the first frame is of kind %d, expected a ping", k)
 	}
 	if err := c.write(kindAnswer, []byte{featureChannels}); err != nil {
-		return from, nil, err
+		return from, nil, "", err
 	}
-	return from, c, nil
+	return from, c, "", nil
 }
 
 // refuse counts and logs a connection that came to nothing.

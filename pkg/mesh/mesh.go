@@ -74,7 +74,10 @@ type Config struct {
 	// ReceiveData takes what a peer passed to SendData, and may keep data. It runs on the goroutine that reads the peer's
 	// connection, and must not block. If it is nil, such messages are dropped.
 	ReceiveData func(from model.NodeID, channel, key string, data []byte)
-	Log         logr.Logger
+	// ReceiveStream reports whether it takes a stream that a peer has opened with DialStream. It must neither block nor use the
+	// stream before it returns. If it is nil, all streams are refused.
+	ReceiveStream func(from model.NodeID, name string, s *Stream) bool
+	Log           logr.Logger
 
 	// DialContext and ListenTCP are the kernel's when nil.
 	DialContext func(ctx context.Context, network, address string) (net.Conn, error)

@@ -30,7 +30,9 @@ func listenTCP(ctx context.Context, address netip.AddrPort) (net.Listener, error
 // tune lets go of a connection soon after its peer is gone: what was sent is not tried again for minutes by the kernel, and neither
 // is the end of the connection. Sockets that are no TCP (of tests) stay as they are, and so does one that refuses: the pings notice a
 // dead peer without this.
-func tune(conn net.Conn) {
+func tune(conn net.Conn) { setUserTimeout(conn, silentAfter) }
+
+func setUserTimeout(conn net.Conn, timeout time.Duration) {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
 		return
@@ -40,7 +42,7 @@ func tune(conn net.Conn) {
 		return
 	}
 	_ = raw.Control(func(fd uintptr) {
-		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int((silentAfter / time.Millisecond)))
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
 	})
 }
 

@@ -43,6 +43,8 @@ type Links struct {
 	current  atomic.Pointer[mesh.Mesh]
 	channels map[string]ChannelConfig
 	wake     chan struct{}
+
+	listeners listeners
 }
 
 // New returns links that drop all messages until Run has connected them.
@@ -127,10 +129,10 @@ func (l *Links) keep(ctx context.Context, key meshKey) {
 	defer cancel()
 	m := mesh.New(mesh.Config{
 		Self: key.self, Cluster: key.cluster, Receive: l.cfg.OnJournalMessage, ReceiveWord: l.cfg.OnBalancerMessage, Log: l.cfg.Log,
-		ReceiveData: l.receiveData,
-		Listen:      func() []netip.AddrPort { return meshAddresses(l.cfg.Snapshot().Settings, key.self) },
-		Peers:       func() []mesh.Peer { return meshPeers(l.cfg.Snapshot().Settings) },
-		Heard:       func(id model.NodeID, address netip.Addr) bool { return heard(l.cfg.Snapshot(), id, address) },
+		ReceiveData: l.receiveData, ReceiveStream: l.receiveStream,
+		Listen: func() []netip.AddrPort { return meshAddresses(l.cfg.Snapshot().Settings, key.self) },
+		Peers:  func() []mesh.Peer { return meshPeers(l.cfg.Snapshot().Settings) },
+		Heard:  func(id model.NodeID, address netip.Addr) bool { return heard(l.cfg.Snapshot(), id, address) },
 		Keys: func() [][]byte {
 			if s := l.cfg.Snapshot().Settings; s != nil {
 				return s.Keys

@@ -1,0 +1,169 @@
+package mesh
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/pkg/model"
+)
+
+const (
+	// streamDialTimeout bounds the opening of a stream on one address.
+	streamDialTimeout = 5 * time.Second
+	// streamStallTimeout is how long a stream's peer may take no data. Streams have no pings.
+	streamStallTimeout = 30 * time.Second
+)
+
+// ErrStreamRefused means that the peer does not expect a stream of that name from this node.
+var ErrStreamRefused = errors.New("the peer does not expect the stream")
+
+// Stream is a byte stream on a connection of its own, so that bulk data delays no message. One goroutine may read while
+// another writes.
+type Stream struct {
+	conn *secured
+	// unread is the rest of the last frame. ended says that the peer has called CloseWrite.
+	unread []byte
+	ended  bool
+	// writing keeps data behind the answer that opens the stream.
+	writing sync.Mutex
+	closed  chan struct{}
+	once    sync.Once
+}
+
+func newStream(c *secured) (*Stream, error) {
+	setUserTimeout(c.conn, streamStallTimeout)
+	if err := c.conn.SetDeadline(time.Time{}); err != nil {
+		return nil, fmt.Errorf("clearing a deadline: %w", err)
+	}
+	return &Stream{conn: c, closed: make(chan struct{})}, nil
+}
+
+// Read returns io.EOF only after the peer's CloseWrite, so that nobody on the network can truncate a stream unnoticed.
+func (s *Stream) Read(p []byte) (int, error) {
+	for len(s.unread) == 0 {
+		if s.ended {
+			return 0, io.EOF
+		}
+		k, data, err := s.conn.read()
+		switch {
+		case errors.Is(err, io.EOF):
+			return 0, io.ErrUnexpectedEOF
+		case err != nil:
+			return 0, err
+		case k != kindPart && k != kindLast:
+			return 0, fmt.Errorf("unexpected frame of kind %d", k)
+		}
+		s.unread = data
+		s.ended = k == kindLast
+	}
+	n := copy(p, s.unread)
+	s.unread = s.unread[n:]
+	return n, nil
+}
+
+// Write blocks while the peer does not read.
+func (s *Stream) Write(p []byte) (written int, err error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	for chunk := range slices.Chunk(p, maxData) {
+		if err := s.conn.write(kindPart, chunk); err != nil {
+			return written, err
+		}
+		written += len(chunk)
+	}
+	return written, nil
+}
+
+// CloseWrite makes the peer read io.EOF.
+func (s *Stream) CloseWrite() error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	return s.conn.write(kindLast, nil)
+}
+
+// Close ends the stream in both directions, and interrupts Read and Write. It may be repeated.
+func (s *Stream) Close() (err error) {
+	s.once.Do(func() {
+		close(s.closed)
+		err = s.conn.conn.Close()
+	})
+	return err
+}
+
+// DialStream opens a stream to a peer whose ReceiveStream takes that name. It tries each address once.
+func (m *Mesh) DialStream(ctx context.Context, to model.NodeID, name string) (*Stream, error) {
+	m.mu.Lock()
+	o := m.peers[to]
+	m.mu.Unlock()
+	if o == nil {
+		return nil, fmt.Errorf("node %d is not a peer", to)
+	}
+	err := errors.New("the peer has no address on any of this node's internal networks")
+	for _, address := range o.order() {
+		var s *Stream
+		if s, err = o.dialStream(ctx, address, name); err == nil {
+			return s, nil
+		}
+		err = fmt.Errorf("%s: %w", address, err)
+		if errors.Is(err, ErrStreamRefused) {
+			break
+		}
+	}
+	return nil, err
+}
+
+func (o *peer) dialStream(ctx context.Context, address netip.AddrPort, name string) (*Stream, error) {
+	ctx, cancel := context.WithTimeout(ctx, streamDialTimeout)
+	defer cancel()
+	c, err := o.reach(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(ctx, func() { _ = c.conn.Close() }) // the deferred cancel closes it after an error, too
+	if err := c.write(kindStream, []byte(name)); err != nil {
+		return nil, err
+	}
+	k, answer, err := c.read()
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("waiting for the peer to accept the stream: %w", err)
+	case k != kindAnswer || len(answer) != 0:
+		return nil, ErrStreamRefused
+	}
+	s, err := newStream(c)
+	if err != nil {
+		return nil, err
+	}
+	if !stop() {
+		return nil, ctx.Err()
+	}
+	return s, nil
+}
+
+// serveStream passes an incoming stream on, and returns when it is closed. An empty answer accepts it.
+func (m *Mesh) serveStream(ctx context.Context, from model.NodeID, c *secured, name string) {
+	s, err := newStream(c)
+	if err != nil {
+		return
+	}
+	s.writing.Lock()
+	taken := m.cfg.ReceiveStream != nil && m.cfg.ReceiveStream(from, name, s)
+	var answer []byte
+	if !taken {
+		answer = []byte{1}
+	}
+	err = c.write(kindAnswer, answer)
+	s.writing.Unlock()
+	if taken && err == nil {
+		select {
+		case <-s.closed:
+		case <-ctx.Done():
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package mesh
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/model"
+)
+
+// streamPair starts two meshes, of which the second takes the first one's streams with the name "memory".
+func streamPair(t *testing.T) (*Mesh, <-chan *Stream) {
+	t.Helper()
+	a, b := pair(t)
+	accepted := make(chan *Stream, 1)
+	b.hook = func(c *Config) {
+		c.ReceiveStream = func(from model.NodeID, name string, s *Stream) bool {
+			if from != 1 || name != "memory" {
+				return false
+			}
+			accepted <- s
+			return true
+		}
+	}
+	a.start()
+	b.start()
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
+		if links := a.mesh.Links(); len(links) == 1 && links[0].Connected {
+			return a.mesh, accepted
+		}
+		if time.Now().After(deadline) {
+			t.Fatal("the meshes have not connected")
+		}
+	}
+}
+
+func TestStreamCarriesBothDirections(t *testing.T) {
+	m, accepted := streamPair(t)
+	s, err := m.DialStream(t.Context(), 2, "memory")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	echo := <-accepted
+	defer echo.Close()
+	go func() {
+		io.Copy(echo, echo)
+		echo.CloseWrite()
+	}()
+	sent := bytes.Repeat([]byte("0123456"), 100_000)
+	go func() {
+		s.Write(sent)
+		s.CloseWrite()
+	}()
+	if got, err := io.ReadAll(s); err != nil || !bytes.Equal(got, sent) {
+		t.Errorf("%d of %d bytes have come back, error %v", len(got), len(sent), err)
+	}
+}
+
+func TestTruncatedStreamIsAnError(t *testing.T) {
+	m, accepted := streamPair(t)
+	s, err := m.DialStream(t.Context(), 2, "memory")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Write([]byte("half"))
+	s.Close()
+	if got, err := io.ReadAll(<-accepted); string(got) != "half" || !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("got %q and %v, want the data and an unexpected end", got, err)
+	}
+}
+
+func TestUnexpectedStreamIsRefused(t *testing.T) {
+	m, _ := streamPair(t)
+	if _, err := m.DialStream(t.Context(), 2, "other"); !errors.Is(err, ErrStreamRefused) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestFrozenStreamKinds(t *testing.T) {
+	if kindPart != 1 || kindLast != 2 || kindAnswer != 4 || kindStream != 6 {
+		t.Error("the frames of a stream have changed their numbers")
+	}
+}
