@@ -64,12 +64,14 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 		inst = g.instance(r, a.Serial)
 		inst.ProviderFailed, inst.Peers = a.ProviderFailed, g.peers(inst, a.Op)
 		inst.Resumed = a.Resumed
+		inst.Migrated = a.Op == lifecycle.OpOnline && r.record.Migrated
 		t, unknown = g.typeOf(r)
 		if f := g.isolation(inst.Type, inst.Spec); f != nil && a.Op == lifecycle.OpOnline && !a.Resumed {
 			isolated = f
 		}
 	}
 	g.cancels[a.Serial] = func(graceful bool) { cancel(cancelCause(t, graceful)) }
+	awaitMigration := g.yieldOutgoing(a, inst)
 	var found handover
 	if a.Op == lifecycle.OpAdopt || a.Resumed {
 		found = g.handoverOf(r)
@@ -92,6 +94,7 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 			if err = isolated(); err != nil {
 				break
 			}
+			awaitMigration(ctx)
 			stop := g.pauseIfSlow(t, a)
 			err = g.callWithOutput(ctx, t, a, inst, found, &result)
 			stop()
@@ -144,6 +147,9 @@ func (g *group) finish(a lifecycle.Action, began time.Duration, result lifecycle
 			g.monitor.opts.Log.Error(err, "Failed to save the epoch found on a disk", "group", g.id.String())
 		}
 	}
+	if a.Op == lifecycle.OpAdopt && err == nil {
+		g.adoptOutgoing(a.UID)
+	}
 	g.step(result)
 	g.simulate()
 }
@@ -176,7 +182,7 @@ func (g *group) call(ctx context.Context, t resourcetype.Type, a lifecycle.Actio
 		if err := g.awaitApplications(ctx, inst); err != nil {
 			return err
 		}
-		return g.wentOffline(ctx, a.UID, g.offline(ctx, t, inst))
+		return g.wentOffline(ctx, inst, g.offline(ctx, t, inst))
 	case lifecycle.OpTerminate:
 		defer g.checkpointer().Stopped(ctx, a.UID, false)
 		return g.terminate(ctx, t, inst)

@@ -70,7 +70,13 @@ func (m *Monitor) restore(record *runstate.Group, records map[string]*runstate.R
 		return nil, err
 	}
 	saved := map[string]lifecycle.SavedResource{}
+	var image *runstate.Resource
 	for uid, r := range records {
+		if r.Image != nil {
+			image = r
+			delete(records, uid)
+			continue
+		}
 		if err := fingerprintResource(r, lifecycle.Fingerprint); err != nil {
 			return nil, err
 		}
@@ -89,6 +95,9 @@ func (m *Monitor) restore(record *runstate.Group, records map[string]*runstate.R
 	for uid, r := range records {
 		g.resources[uid] = &resource{record: *r, written: true}
 		g.resumeCheckpoints(r)
+	}
+	if image != nil {
+		g.adoptImage(image)
 	}
 	m.keep(g)
 	return g, nil

@@ -99,9 +99,9 @@ func (g *group) adopted(inst *resourcetype.Instance, unfinished bool, err error)
 }
 
 // wentOffline completes an Offline that has ended with err. After a failure, Terminate follows and makes the final save.
-func (g *group) wentOffline(ctx context.Context, uid string, err error) error {
+func (g *group) wentOffline(ctx context.Context, inst *resourcetype.Instance, err error) error {
 	if err == nil {
-		g.checkpointer().Stopped(ctx, uid, true)
+		g.checkpointer().Stopped(ctx, inst.Resource.UID, !inst.Migrated) // a migration has carried the files
 	}
 	return err
 }

@@ -97,6 +97,9 @@ func (g *group) uses(o *Outside) bool {
 	if !o.beforeStart && g.wants(o.covers) {
 		return true
 	}
+	if in := g.incoming; in.exists() && o.covers(in.Image.Resource, in.record.Spec) {
+		return true
+	}
 	_, saved := g.machine.Saved()
 	for uid, r := range g.resources {
 		state, known := saved[uid]

@@ -275,7 +275,7 @@ func (b *bed) start() {
 	b.t.Cleanup(func() { _ = store.Close() }) // it writes epochs in the background, into a directory that is about to be removed
 	b.m, err = New(Options{
 		Types: b.types, Hosts: b.hosts, Store: b.store, Generation: b.genNow, Node: 1, NodeName: "node-a", ClusterID: "0011223344556677",
-		BootID: b.bootName, Now: b.now, Log: quiet(b.t), Checkpointer: b.checkpointer,
+		BootID: b.bootName, Now: b.now, Log: quiet(b.t), Checkpointer: b.checkpointer, Streams: noStreams{},
 		MayAct: func() error {
 			b.mu.Lock()
 			defer b.mu.Unlock()

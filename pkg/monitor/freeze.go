@@ -100,6 +100,7 @@ func (m *Monitor) Thaw() {
 func (g *group) freeze(deadline time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.incoming.discard("the node has lost quorum")
 	if g.machine.Held() && g.hold.frozen { // still, from the previous blackout
 		g.hold.thawBy = 0
 		return true

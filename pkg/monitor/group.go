@@ -43,6 +43,9 @@ type group struct {
 	takenOver bool
 	// applications are the sockets of the cluster-aware resources, by UID.
 	applications map[string]*application
+	// outgoing and incoming are the latest live migrations from and to this host; nil for none.
+	outgoing *outgoing
+	incoming *incoming
 	// checks counts the health checks under way that may start a process. It needs no lock.
 	checks atomic.Int32
 }
@@ -86,6 +89,9 @@ func (g *group) apply(d GroupDesired) error {
 		g.publish() // the controller has to hear of the epoch that is known here, or it never goes above it (O7)
 		return err
 	}
+	if err := g.admitImage(&d); err != nil {
+		return err
+	}
 	if err := g.monitor.opts.Store.RaiseFloor(g.id.UID, d.Epoch); err != nil {
 		if d.Run {
 			return fmt.Errorf("group %s: %w", g.id, err)
@@ -104,7 +110,9 @@ func (g *group) apply(d GroupDesired) error {
 	if d.Run {
 		g.configureCheckpoints(d)
 	}
+	before := g.desired
 	g.desired, g.raw, g.applied = d, raw, true
+	g.followAssignment(&before)
 	g.step(g.monitor.currentFacts(), lifecycle.Apply{Desired: machineWants})
 	g.simulate()
 	return nil
@@ -136,8 +144,10 @@ func (g *group) forget() {
 	g.forgotten = true
 	epoch := g.desired.Epoch
 	if g.desired.Run {
-		epoch++ // a withdrawal that nobody has written
+		epoch++                              // a withdrawal that nobody has written
+		g.desired.Image = runstate.ImageID{} // it names a received image, and must not pass for a sent one
 	}
+	g.incoming.discard("the group was deleted")
 	g.desired.Run, g.desired.Epoch = false, epoch
 	g.step(lifecycle.Apply{Desired: lifecycle.Desired{Epoch: epoch, View: g.desired.View}})
 }
@@ -161,19 +171,20 @@ func (g *group) refresh() {
 func (g *group) burn(b lifecycle.Burn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.incoming.discard("the node has lost quorum")
 	g.step(g.hasten(b))
 }
 
 func (g *group) down() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.machine.Down()
+	return g.machine.Down() && !g.incoming.exists()
 }
 
 func (g *group) mayRun() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.machine.MayRun()
+	return g.machine.MayRun() || g.incoming.exists()
 }
 
 func (g *group) lastReport() GroupReport {
@@ -264,7 +275,8 @@ func (g *group) tick() {
 // publish tells a changed report, and ends a forgotten group.
 func (g *group) publish() {
 	report := GroupReport{Group: g.id, Generation: g.report.Generation, Report: g.machine.Report()}
-	report.Gone = g.forgotten && g.machine.Down()
+	report.Migration = g.migrationReport()
+	report.Gone = g.forgotten && g.machine.Down() && !g.incoming.exists()
 	if !g.announced || !reflect.DeepEqual(report, g.report) {
 		g.report, g.announced = report, true
 		if g.monitor.opts.OnChange != nil {
@@ -285,10 +297,13 @@ func (g *group) publish() {
 func (g *group) leftovers() []Leftover {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.machine.Down() {
-		return nil
-	}
 	var left []Leftover
+	if in := g.incoming; in.exists() {
+		left = append(left, Leftover{Group: g.id, Resource: in.record.Resource, Type: in.record.Type, Message: "its memory image remains"})
+	}
+	if g.machine.Down() {
+		return left
+	}
 	_, saved := g.machine.Saved()
 	for uid, s := range saved {
 		if s.Phase == lifecycle.PhaseIdle {

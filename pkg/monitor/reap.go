@@ -91,23 +91,30 @@ func (r *Reaper) waitForUsers(ctx context.Context, users []string, gone map[stri
 // terminate tries until it succeeds or ctx ends. A Terminate that hangs past ctx is left behind.
 func (r *Reaper) terminate(ctx context.Context, record *runstate.Resource) error {
 	if record.Live() {
-		t, err := r.Types.Get(record.Type)
-		if err != nil {
+		if err := r.kill(ctx, record); err != nil {
 			return err
-		}
-		for {
-			err := r.once(ctx, t, record)
-			if err == nil {
-				break
-			}
-			r.Log.Info("Failed to terminate a resource", "resource", record.Resource.String(), "type", record.Type, "error", err.Error())
-			if tick.Sleep(ctx, reapRetry) != nil {
-				return fmt.Errorf("%w; the last attempt: %w", ctx.Err(), err)
-			}
 		}
 	}
 	appsocket.Remove((&resourcetype.Instance{Resource: record.Resource, Spec: record.Spec, RunDir: r.RunDir}).SocketPath())
 	return r.Store.DeleteResource(record.Resource.UID)
+}
+
+// kill is terminate without the removal of the record.
+func (r *Reaper) kill(ctx context.Context, record *runstate.Resource) error {
+	t, err := r.Types.Get(record.Type)
+	if err != nil {
+		return err
+	}
+	for {
+		err := r.once(ctx, t, record)
+		if err == nil {
+			return nil
+		}
+		r.Log.Info("Failed to terminate a resource", "resource", record.Resource.String(), "type", record.Type, "error", err.Error())
+		if tick.Sleep(ctx, reapRetry) != nil {
+			return fmt.Errorf("%w; the last attempt: %w", ctx.Err(), err)
+		}
+	}
 }
 
 func (r *Reaper) once(ctx context.Context, t resourcetype.Type, record *runstate.Resource) error {

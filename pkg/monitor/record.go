@@ -92,21 +92,34 @@ func (g *group) renewRecord(uid string, op lifecycle.Op) {
 	if r.record.Machine.Phase == lifecycle.PhaseOnline && op == lifecycle.OpReserve {
 		return
 	}
-	d := g.desired.Resources[i]
-	r.record.Resource, r.record.Group, r.record.Type = d.Resource, g.id, d.Type
-	r.record.FailToken = d.FailToken
-	r.record.Prepared = false
-	r.record.Spec, r.record.Networks, r.record.NetworkName, r.record.Addresses = d.Spec, g.desired.Networks, d.NetworkName, d.Addresses
-	r.record.Disks, r.record.Containers = d.Disks, d.Containers
-	r.record.Created = d.Created
-	r.record.DependsOn = nil
+	describe(&r.record, &g.desired, &g.desired.Resources[i])
+	g.takeImage(r)
+}
+
+// describe fills a record with a resource as it is wanted.
+func describe(record *runstate.Resource, group *GroupDesired, d *ResourceDesired) {
+	record.Resource, record.Group, record.Type = d.Resource, group.Group, d.Type
+	record.FailToken = d.FailToken
+	record.Prepared = false
+	record.Migrated = false
+	record.Spec, record.Networks, record.NetworkName, record.Addresses = d.Spec, group.Networks, d.NetworkName, d.Addresses
+	record.Disks, record.Containers = d.Disks, d.Containers
+	record.Created = d.Created
+	record.DependsOn = nil
 	for _, dependency := range d.DependsOn {
-		for _, other := range g.desired.Resources {
+		for _, other := range group.Resources {
 			if slices.Contains(dependency.AnyOf, other.Resource.Name) {
-				r.record.DependsOn = append(r.record.DependsOn, other.Resource.UID)
+				record.DependsOn = append(record.DependsOn, other.Resource.UID)
 			}
 		}
 	}
+}
+
+// stamp writes into a record who runs its resource.
+func (g *group) stamp(record *runstate.Resource) {
+	opts := g.monitor.identity()
+	record.Cluster, record.ClusterID, record.NodeName = opts.Cluster, opts.ClusterID, opts.NodeName
+	record.Node, record.Generation, record.BootID = opts.Node, g.report.Generation, opts.BootID
 }
 
 // retune gives a resource that is online the spec as it is wanted now, if it differs in nothing but what is taken over in place.
@@ -138,6 +151,9 @@ func (g *group) retune(r *resource) {
 func (g *group) persist() error {
 	opts := g.monitor.identity()
 	savedGroup, savedResources := g.machine.Saved()
+	if g.incoming.exists() {
+		delete(g.resources, g.incoming.Image.Resource) // the image has its record, and nothing else of it is here
+	}
 	var failed error
 	for uid, saved := range savedResources {
 		r := g.resources[uid]
@@ -149,8 +165,7 @@ func (g *group) persist() error {
 		}
 		r.record.Machine = saved
 		r.record.Epoch = g.machine.Epoch()
-		r.record.Cluster, r.record.ClusterID, r.record.NodeName = opts.Cluster, opts.ClusterID, opts.NodeName
-		r.record.Node, r.record.Generation, r.record.BootID = opts.Node, g.report.Generation, opts.BootID
+		g.stamp(&r.record)
 		if err := g.putResource(r.record); err != nil {
 			r.dirty = true // or the next look would take it for written
 			failed = errors.Join(failed, err)

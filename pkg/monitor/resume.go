@@ -24,12 +24,17 @@ type handover struct {
 	starting bool
 	// resumable says that this agent can continue the start. promoting says that it continues with the promotion.
 	resumable, promoting bool
+	// migrated says that the start resumes a memory image, which Online can always continue.
+	migrated bool
 }
 
 // handoverOf reads the handover from the record. A start whose checkpoint may not be restored is not resumable. The group is locked.
 func (g *group) handoverOf(r *resource) handover {
 	if r == nil || r.record.Machine.Phase != lifecycle.PhaseOnlining {
 		return handover{}
+	}
+	if r.record.Migrated {
+		return handover{starting: true, resumable: true, migrated: true}
 	}
 	t, _ := g.monitor.opts.Types.Get(r.record.Type) // an unknown type does not resume
 	_, resumes := t.(resourcetype.Resumer)
@@ -52,6 +57,10 @@ func (g *group) markPrepared(uid string) error {
 
 // prepare does what must precede the Online of a type.
 func (g *group) prepare(ctx context.Context, inst *resourcetype.Instance, found handover) error {
+	if inst.Migrated {
+		// The image has brought the checkpoint's files, and has them open. They are saved from now on.
+		return errors.Join(awaitLease(ctx, inst), g.checkpointer().Adopted(inst, false))
+	}
 	if inst.Resumed {
 		if err := awaitLease(ctx, inst); err != nil || !found.promoting {
 			return err
@@ -85,6 +94,9 @@ func awaitLease(ctx context.Context, inst *resourcetype.Instance) error {
 func (g *group) adopt(ctx context.Context, t resourcetype.Type, inst *resourcetype.Instance, found handover) (resume bool, err error) {
 	if err := g.monitor.leftFrozen(inst); err != nil {
 		return false, err
+	}
+	if found.migrated {
+		return true, errors.New("its live migration is under way")
 	}
 	if found.resumable && found.promoting {
 		return true, errors.New("its promotion is under way")

@@ -46,6 +46,8 @@ type Options struct {
 	Promoter Promoter
 	// Peers are the other nodes, for disks with shared writers.
 	Peers sharedwriters.Cluster
+	// Streams carry live migrations. Nil means that none is possible.
+	Streams Streams
 	// OnChange is called with each changed report, in order for each group. It must not block and not call the Monitor.
 	OnChange func(GroupReport)
 	// Identity of this node in this life.
@@ -82,6 +84,8 @@ type GroupDesired struct {
 	Frozen   bool          `json:"frozen,omitempty"`
 	// Awaited says of a withdrawal that another node is waiting to take the group.
 	Awaited bool `json:"awaited,omitempty"`
+	// Image is the memory image that a withdrawal releases, or that was released to this node (O70).
+	Image runstate.ImageID `json:"image,omitzero"`
 	// Departing is lifecycle.Desired's.
 	Departing bool              `json:"departing,omitempty"`
 	Resources []ResourceDesired `json:"resources"`
@@ -129,6 +133,7 @@ type GroupReport struct {
 	Group      resourcetype.Identity
 	Generation model.Generation
 	lifecycle.Report
+	Migration Migration `json:",omitzero"`
 	// Gone says that the group was forgotten (see Forget) and nothing of it is left: this is its last report.
 	Gone bool
 }

@@ -45,6 +45,9 @@ type Resource struct {
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// Prepared says that the current start has restored the checkpoint and promoted the instance. It is set only if there is either.
 	Prepared bool `json:"prepared,omitempty"`
+	// Image is set while the record stands for a received memory image. Migrated says that the current start resumes such an image.
+	Image    *Image `json:"image,omitempty"`
+	Migrated bool   `json:"migrated,omitempty"`
 	// Machine is where its lifecycle stood; the phase in it is the intent.
 	Machine lifecycle.SavedResource `json:"machine"`
 }

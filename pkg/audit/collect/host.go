@@ -269,7 +269,7 @@ func records(o HostOptions, h *audit.Host) error {
 	for _, r := range found {
 		record := audit.Record{
 			UID: r.Resource.UID, Namespace: r.Resource.Namespace, Name: r.Resource.Name, Group: r.Group.Name, Type: r.Type,
-			Epoch: r.Epoch, Live: r.Live(),
+			Epoch: r.Epoch, Live: r.Live() && r.Image == nil, // a received memory image does not run
 		}
 		var spec v1alpha1.ResourceSpec
 		if err := json.Unmarshal(r.Spec, &spec); err == nil {
