@@ -29,6 +29,7 @@ func (a *agent) groupReported(r monitor.GroupReport) {
 	a.publisher.GroupReported(r)
 	a.metrics.GroupReported(&r)
 	a.stuck.Observe(&r)
+	a.groups.MigrationReported(&r)
 	a.balancers.WakeUp()
 	if r.Gone || r.Running == 0 {
 		a.groups.WakeUp() // it may be the last: the guardian need not watch any more

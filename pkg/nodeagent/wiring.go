@@ -92,13 +92,17 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 		Needed:    func() bool { return a.groups.HandingOver() },
 		OnMessage: func(from model.NodeID, key string, data []byte) { a.groups.ReceiveHandOver(from, key, data) },
 	})
+	migrations := a.links.Channel(groups.MigrationChannel, peerlink.ChannelConfig{
+		Needed:    func() bool { return false }, // a migration is part of a hand-over
+		OnMessage: func(from model.NodeID, key string, data []byte) { a.groups.ReceiveMigration(from, key, data) },
+	})
 	a.groups.Reconciler = groups.New(groups.Config{
 		Log: a.log.WithName("groups"), NodeName: node, Cluster: cluster, Problems: a.problems, Evacuation: &a.evacuation,
 		Clock: systemClock{}, Membership: a.member, Lease: a.lease, Guardian: guardian, Monitor: &a.monitor, Enroller: a.enroller,
 		Assignments: &a.gate, Observer: &groupsObserver{a: a}, SendHandOver: handOvers.Send, Linked: a.links.Linked,
 		Prepare: func(d monitor.GroupDesired) { go a.monitor.Prepare(d) }, OnOutage: func() { a.publisher.Yield() },
 		Objects: a.cachedObjects, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: resetHost,
-		Unfenced: a.fencer.Unfenced, OnEditApplied: a.publisher.ResourceChanged,
+		Unfenced: a.fencer.Unfenced, OnEditApplied: a.publisher.ResourceChanged, SendMigration: migrations.Send, Migrations: &a.monitor,
 	})
 	a.initBlackout(now)
 	a.initCheckpoints(now)
@@ -203,7 +207,7 @@ func (a *agent) initMonitor(now func() time.Duration) error {
 		Variables: a.secrets.Variables, Isolated: a.reach.Isolated, OnChange: a.groupReported, NodeName: a.opts.Node,
 		Cluster: a.opts.Cluster, BootID: a.bootID, CgroupRoot: a.opts.CgroupRoot, RunDir: a.opts.RunDir, Log: log,
 		GuardsAddresses: a.guards.Get().Addresses, Checkpointer: a.checkpoints, Promoter: a.promotions, Peers: a.writerPeers(),
-		UsedDirectories: a.history.UsedDirectories, StateDir: a.opts.StateDir,
+		UsedDirectories: a.history.UsedDirectories, StateDir: a.opts.StateDir, Streams: a.links,
 	}
 	if s := a.enroller.Settings(); s != nil {
 		options.Node, options.ClusterID = s.Self, s.ClusterID

@@ -9,6 +9,13 @@ import (
 // plannedWithdrawal begins a planned move. If the target needs nothing but the owner's release, it reserves the next epoch for the
 // target, and the two hosts complete the move without another decision (O49).
 func (p *planner) plannedWithdrawal(g *groupState, target *nodeState, reason model.Reason) (model.Assignment, bool) {
+	if p.awaitsMigration(g, target, reason) {
+		return model.Assignment{}, false
+	}
+	if why := p.migrationObstacle(g); why != "" {
+		p.note(g.Key, model.ReasonWaitingForMigration, "the group cannot move live yet: "+why)
+		return model.Assignment{}, false
+	}
 	a, ok := p.withdrawal(g, target, reason)
 	if !ok || !p.s.Cluster.HandOver || !enforced(RuleHandOver) {
 		return a, ok
@@ -17,10 +24,12 @@ func (p *planner) plannedWithdrawal(g *groupState, target *nodeState, reason mod
 		a.Unproven = slices.DeleteFunc(a.Unproven, func(o model.Owner) bool { return !p.alive(o) })
 	}
 	onlyOwner := len(a.Unproven) == 1 && a.Unproven[0].ID == g.Assignment.ID
-	// Nothing would move a group of priority 0 on from a successor that turns out to be unfit.
-	mayStart := g.Priority != 0 && g.Invalid == "" && g.Namesake == "" && p.providersStay(g)
+	// Nothing would move a group of priority 0 on from a successor that turns out to be unfit. A live migration tests the
+	// successor first.
+	mayStart := (g.Priority != 0 || g.MovesLive) && g.Invalid == "" && g.Namesake == "" && p.providersStay(g)
 	if onlyOwner && mayStart && a.Epoch < model.MaxEpoch-1 {
 		a.Unproven = append(a.Unproven, model.Owner{Node: target.Name, ID: target.ID, Generation: target.life, Epoch: a.Epoch + 1})
+		p.countMigration(g, target)
 	}
 	return a, true
 }
@@ -42,6 +51,8 @@ func (p *planner) continueHandOver(g *groupState) {
 	former, next := &g.Assignment.Unproven[0], *g.Assignment.Successor()
 	target, exists := p.byID[next.ID]
 	switch {
+	case p.awaitsMigrationEnd(g):
+		p.note(g.Key, model.ReasonWaitingForMigration, "migrating from "+former.Node+" to "+next.Node)
 	case !p.alive(next) && enforced(RuleStay):
 		p.loseSuccessor(g, former, next.Node)
 	case !exists || !p.alive(next) || p.proven(g.Group, next):
@@ -104,6 +115,10 @@ func (p *planner) keepWithOwner(g *groupState, owner *nodeState) {
 	next := *g.Assignment.Successor()
 	a.Unproven = orNone(slices.DeleteFunc(a.Unproven, func(o model.Owner) bool { return o == next && p.alive(o) }))
 	why := next.Node + " did not get ready, so the group stays on " + owner.Name + "; check the agent on " + next.Node
+	if g.MovesLive {
+		a.Reason = model.ReasonMigrationFailed
+		why = migrationFailure(g, owner.ID) + "; the group stays on " + owner.Name
+	}
 	d := Decision{Kind: Assign, Reason: a.Reason, Assignment: a, From: owner.Name, Note: why}
 	if g.Move == nil { // an outcome would also use up a newer request
 		d.Move = &MoveOutcome{Target: owner.Name, Outcome: MoveDiverted, Message: why}
@@ -130,6 +145,7 @@ func (p *planner) confirmHandOver(g *groupState, target *nodeState) {
 		d.Move = &MoveOutcome{Target: target.Name, Outcome: MoveDone}
 	}
 	d.Kind, d.Assignment, d.Note = Assign, a, p.whyNode(g, target, s)
+	noteRestart(g, &d)
 	p.decide(g, d)
 }
 

@@ -17,6 +17,11 @@ const (
 	RuleFormerOwner Rule = "O49 former owner" // the former owner must still release the group when the successor is lost
 	RuleLostOwner   Rule = "O49 lost owner"   // a planned move still needs the proof for an earlier owner that was lost
 
+	RuleNoCancel       Rule = "O71"       // policy cancels no live migration while the source is in the view
+	RuleOnlyLive       Rule = "O73"       // a guest that may not be restarted moves only in a hand-over
+	RuleMigrationRetry Rule = "O73 retry" // a drain waits after a failed live migration
+	RuleMigrationLimit Rule = "O74"       // a node takes part in two live migrations at most
+
 	RuleOutranked Rule = "O7" // a running owner's or member's epoch is raised above its resources' statuses
 
 	RuleRollCall     Rule = "O24" // decisions wait for the members that have not answered the roll call

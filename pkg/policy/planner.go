@@ -102,6 +102,8 @@ type nodeState struct {
 	limits []limit
 	// count is the number of groups on the node.
 	count int
+	// migrationsBegun counts the live migrations from and to the node that this plan begins.
+	migrationsBegun int
 	// classes has the groups on the node by anti-affinity class.
 	classes map[string][]int
 }

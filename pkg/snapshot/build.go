@@ -169,6 +169,8 @@ func reportOf(n *v1alpha1.Node, g *v1alpha1.AgentGroup) model.OwnerReport {
 		Released:   epoch(g.Released),
 		Floor:      epoch(g.Floor),
 		Proven:     epoch(g.ProvenEpoch),
+
+		MigrationFailure: g.MigrationFailure,
 	}
 	if report.Generation == 0 {
 		report.Generation = model.Generation(n.Status.Agent.Generation)

@@ -29,6 +29,12 @@ const (
 	RuleExactRelease = groups.RuleExactRelease
 	RuleOnlyRelease  = groups.RuleOnlyRelease
 	RuleNewestEpoch  = groups.RuleNewestEpoch
+
+	RuleOwnRelease  = groups.RuleOwnRelease
+	RulePausedSince = groups.RulePausedSince
+	RuleLateRelease = groups.RuleLateRelease
+	RuleImageFirst  = groups.RuleImageFirst
+	RuleNoRestart   = groups.RuleNoRestart
 )
 
 // The rule that the mutation check has switched off in each component; empty for none.

@@ -61,7 +61,9 @@ func (rec *Reconciler) reconcileGroup(ctx context.Context, w *apicache.Reader, k
 		}
 		return rec.runGroup(ctx, w, g, a, before)
 	case lifecycle.VerdictStop:
-		return rec.apply(withdrawnOf(g, a), key, nil)
+		d := withdrawnOf(g, a)
+		d.Image = rec.releasedImage(key)
+		return rec.apply(d, key, nil)
 	case lifecycle.VerdictOld:
 		d := withdrawnOf(g, a)
 		d.Epoch++
@@ -119,6 +121,7 @@ func (rec *Reconciler) runGroup(
 	for _, r := range around.resources {
 		generations[r.Identity()] = r.Generation
 	}
+	d.Image = rec.releasedImage(key)
 	markTakenOver(&d, &before.Desired, rec.justOnline(key), generations)
 	if err := rec.apply(d, key, generations); err != nil {
 		return err

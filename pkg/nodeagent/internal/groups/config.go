@@ -51,6 +51,9 @@ type Config struct {
 	Unfenced func(off []model.Member) ([]lifecycle.UnfencedHost, []state.NodeSettings, error)
 	// SendHandOver queues a message for ReceiveHandOver on another node, and must not block. nil leaves all moves to the manager.
 	SendHandOver func(to model.NodeID, key string, data []byte)
+	// SendMigration is the same for ReceiveMigration. Without it and Migrations, nothing moves live.
+	SendMigration func(to model.NodeID, key string, data []byte)
+	Migrations    Migrations
 	// Linked reports for each peer whether such messages pass in both directions. It is set if SendHandOver is.
 	Linked func() map[model.NodeID]bool
 	// ResetHost is called when resources remain at the self-fence deadline.

@@ -14,6 +14,9 @@ import (
 // evacuationPoll is how often the reconciler reconciles during a shutdown.
 const evacuationPoll = 100 * time.Millisecond
 
+// migrationGap is how long the guests of a host that shuts down wait for the next live migration to begin.
+const migrationGap = 20 * time.Second
+
 // duringShutdown adjusts the verdict on an assignment: nothing starts, and a stop waits for the group's dependents.
 func (rec *Reconciler) duringShutdown(key kube.Key, verdict lifecycle.Verdict) lifecycle.Verdict {
 	switch {
@@ -45,11 +48,20 @@ func (rec *Reconciler) evacuate(w *apicache.Reader) {
 	}
 	rec.loop.blocked = blockedStops(rec.providers(w, running))
 	for key, r := range running {
+		if rec.awaitsMigration(w, &r) {
+			continue
+		}
 		if !rec.loop.blocked[key] && (rec.cfg.Evacuation.Local.Load() || rec.cfg.Evacuation.Announced.Load() && rec.inMaintenance(w, key)) {
 			rec.stopLocally(&r)
 		}
 	}
 	rec.cfg.Evacuation.Empty.Store(len(running) == 0 && !rec.active())
+}
+
+// awaitsMigration reports whether a guest keeps running during a shutdown, because it or another one is being moved live.
+func (rec *Reconciler) awaitsMigration(w *apicache.Reader, r *monitor.GroupReport) bool {
+	underWay := rec.loop.migratedAt != 0 && rec.cfg.Clock.Now() < rec.loop.migratedAt+migrationGap
+	return underWay && w != nil && guestOf(w, r) != nil
 }
 
 // stopLocally withdraws a group at the next epoch, as the manager would, so the stop is ordered and has its full timeouts.

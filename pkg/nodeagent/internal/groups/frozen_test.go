@@ -7,3 +7,7 @@ import (
 )
 
 func TestFrozenHandOver(t *testing.T) { frozen.JSON[handOver](t, "wire/"+HandOverChannel+".json") }
+
+func TestFrozenMigration(t *testing.T) {
+	frozen.JSON[migrationMessage](t, "wire/"+MigrationChannel+".json")
+}

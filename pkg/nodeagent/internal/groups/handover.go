@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
+	"github.com/quorate/quorate/pkg/runstate"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -76,6 +77,14 @@ type openHandOver struct {
 	stopping bool
 	// prepared and outage say that Config.Prepare and Config.OnOutage have been called.
 	prepared, outage bool
+	// ready is true while the successor could start the group.
+	ready bool
+	// heard is the other host's last message about a live migration. A release stays.
+	heard migrationMessage
+	// image is the memory image that the current pass releases or takes over.
+	image runstate.ImageID
+	// recordedAt is when the target first saw the reserved assignment without having the release.
+	recordedAt time.Duration
 }
 
 // inbox holds the last message about each group. A message is just a handOver: from the successor it means ready, and from the former
@@ -83,6 +92,8 @@ type openHandOver struct {
 type inbox struct {
 	mu       sync.Mutex
 	messages map[kube.Key]handOver
+	// migrations are the unread messages of live migrations.
+	migrations map[kube.Key]migrationMessage
 }
 
 func (in *inbox) put(h handOver) {
@@ -125,16 +136,17 @@ func (rec *Reconciler) HandingOver() bool { return rec.handingOver.Load() }
 func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGroup, a *v1alpha1.Assignment, s *state.Snapshot) *v1alpha1.Assignment {
 	key, h := kube.KeyOf(g), handOverOf(g, a)
 	heard := rec.inbox.has(key, h, s.Self == h.To)
+	report, message := rec.reportOf(key, g.Identity()), rec.inbox.takeMigration(key, g.Identity())
+	if late := lateHandOver(report, a); late.UID != "" {
+		return rec.awaitLateRelease(rec.open(w, late, "", message), report, a)
+	}
+	rec.endOtherMigration(report, h)
 	if h.UID == "" || s.Self != h.From && s.Self != h.To {
+		rec.answerLate(report, message)
 		delete(rec.loop.handOvers, key)
 		return a
 	}
-	open := rec.loop.handOvers[key]
-	if open == nil || open.handOver != h {
-		open = &openHandOver{handOver: h, began: rec.cfg.Clock.Now(), online: onlineOn(w, key, a.Unproven[0].Node)}
-		rec.loop.handOvers[key] = open
-	}
-	open.due = 0
+	open := rec.open(w, h, a.Unproven[0].Node, message)
 	if s.Self == h.From {
 		// Each direction has its own connection. The one that carries the release can open later, as after the successor's reboot.
 		ready := heard && rec.cfg.Linked()[h.To.ID]
@@ -142,12 +154,27 @@ func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGr
 		if peer, _ := s.Peer(h.To.ID); !peer.Silent && peer.LastHeard > open.began+meshTimeout/2 {
 			ready = ready || showsReady(w, a.Target, h)
 		}
-		return rec.asFormerOwner(open, a, s, ready)
+		return rec.asSource(w, open, a, s, ready)
 	}
-	if !heard && rec.loop.running[h.UID] == 0 && rec.prepares(w, g, a, open) {
+	if !heard && open.heard.Step == "" && rec.loop.running[h.UID] == 0 && rec.prepares(w, g, a, open) {
 		return nil
 	}
-	return rec.asSuccessor(open, a, s, heard)
+	return rec.asTarget(w, g, open, a, s, heard)
+}
+
+// open returns this node's part in a hand-over, for a new pass. message may belong to it.
+func (rec *Reconciler) open(w *apicache.Reader, h handOver, formerOwner string, message migrationMessage) *openHandOver {
+	open := rec.loop.handOvers[h.key()]
+	if open == nil || open.handOver != h {
+		open = &openHandOver{handOver: h, began: rec.cfg.Clock.Now(), online: onlineOn(w, h.key(), formerOwner)}
+		rec.loop.handOvers[h.key()] = open
+	}
+	open.due = 0
+	open.image = runstate.ImageID{}
+	if message.handOver() == h && open.heard.Step != stepReleased {
+		open.heard = message
+	}
+	return open
 }
 
 // prepares does the part of a start that needs no ownership, and reports whether the successor needs more time for it.
@@ -196,7 +223,7 @@ func (rec *Reconciler) asFormerOwner(h *openHandOver, withdrawal *v1alpha1.Assig
 		rec.beginOutage(h)
 	}
 	if released {
-		rec.send(h.To.ID, h.handOver)
+		rec.release(h)
 	}
 	return withdrawal
 }
@@ -283,6 +310,7 @@ func (rec *Reconciler) asSuccessor(h *openHandOver, withdrawal *v1alpha1.Assignm
 	}
 	verdict := rec.duringShutdown(h.key(), judge(reserved, s, rec.loop.since.number, false, 0))
 	ready := verdict == lifecycle.VerdictRun && !snapshot.CannotRecord(&v1alpha1.AgentStatus{Problems: rec.cfg.Problems.List()})
+	h.ready = ready
 	if ready {
 		rec.send(h.From.ID, h.handOver)
 	}
@@ -315,8 +343,9 @@ func (rec *Reconciler) resumeHandOvers(dirty map[kube.Key]bool) {
 
 // scheduleHandOvers requests the pass for the next timer.
 func (rec *Reconciler) scheduleHandOvers() {
-	rec.handingOver.Store(len(rec.loop.handOvers) > 0)
 	now := rec.cfg.Clock.Now()
+	mayBeAsked := rec.loop.migratedAt != 0 && now < rec.loop.migratedAt+2*lateReleaseTimeout // see answerLate
+	rec.handingOver.Store(len(rec.loop.handOvers) > 0 || mayBeAsked)
 	for _, h := range rec.loop.handOvers {
 		if h.due != 0 {
 			rec.requeueAfter(max(h.due-now, time.Millisecond))
@@ -328,4 +357,5 @@ func (rec *Reconciler) scheduleHandOvers() {
 func (rec *Reconciler) forgetHandOver(key kube.Key) {
 	delete(rec.loop.handOvers, key)
 	rec.inbox.has(key, handOver{}, false)
+	rec.inbox.takeMigration(key, "")
 }

@@ -65,6 +65,8 @@ type loopState struct {
 	deferred map[kube.Key]string
 	// handOvers are those in which this node takes part.
 	handOvers map[kube.Key]*openHandOver
+	// migratedAt is when this node last worked on a live migration as its source; 0 for never.
+	migratedAt time.Duration
 	// view is the last one reported to the monitor.
 	view model.ViewID
 	// fencingView is the one for which this pass has called reportFencingFirst.

@@ -18,4 +18,10 @@ const (
 	ruleExactRelease rule = "O49 exact"      // a release counts only for the hand-over that it names
 	ruleOnlyRelease  rule = "O49 only"       // the former owner's death is no release
 	ruleNewestEpoch  rule = "O49 newest"     // an owner that knows a higher epoch sends no release
+
+	ruleOwnRelease  rule = "O70 own release"  // an image runs only on its release, whatever is assigned
+	rulePausedSince rule = "O70 paused since" // the source releases an image only if the guest has not run since
+	ruleLateRelease rule = "O70 late release" // the target waits for a release that policy has overtaken
+	ruleImageFirst  rule = "O71 image first"  // the source stops only after the target has confirmed the image
+	ruleNoRestart   rule = "O73 no restart"   // the source keeps a guest that may not be restarted
 )

@@ -16,6 +16,12 @@ const (
 	RuleExactRelease = ruleExactRelease
 	RuleOnlyRelease  = ruleOnlyRelease
 	RuleNewestEpoch  = ruleNewestEpoch
+
+	RuleOwnRelease  = ruleOwnRelease
+	RulePausedSince = rulePausedSince
+	RuleLateRelease = ruleLateRelease
+	RuleImageFirst  = ruleImageFirst
+	RuleNoRestart   = ruleNoRestart
 )
 
 // Disabled is the rule that the mutation check has switched off; empty for none.

@@ -119,7 +119,7 @@ func (p *Publisher) GroupReported(r monitor.GroupReport) {
 		key := kube.Key{Namespace: r.Group.Namespace, Name: resource.Name}
 		p.noteMember(key, r.Group.UID)
 		if !contains(before, resource.UID, func(b int) bool {
-			return before.Running == r.Running && reflect.DeepEqual(before.Resources[b], resource)
+			return before.Running == r.Running && before.Migration == r.Migration && reflect.DeepEqual(before.Resources[b], resource)
 		}) {
 			p.resources.AddAfter(key, settlesIn(resource.State))
 		}

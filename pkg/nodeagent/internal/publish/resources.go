@@ -107,6 +107,7 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 		return nil
 	}
 	status.Checkpoint = p.checkpointStatus(object, before.Checkpoint)
+	status.Migration = migrationStatus(&report, object.Identity(), p.cfg.Boot)
 	status.Provisioned = provisioned(w, object, before, &status)
 	p.addBalancer(&status, object.Identity(), before, shared)
 	return p.writeIfChanged(ctx, object, key, before, status, shared)

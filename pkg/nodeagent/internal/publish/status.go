@@ -162,6 +162,7 @@ func groupStatus(r *monitor.GroupReport, wall time.Time) v1alpha1.AgentGroup {
 		UID: r.Group.UID, Namespace: r.Group.Namespace, Name: r.Group.Name,
 		Epoch: int64(r.Running), Generation: int64(r.Generation), Released: int64(r.Released),
 		ReleasedHow: v1alpha1.ReleaseHow(r.ReleasedHow), Floor: int64(r.Floor), ProvenEpoch: int64(r.Proven),
+		MigrationFailure: migrationFailure(&r.Migration),
 	}
 	for _, p := range r.Proofs {
 		if p.Type != lifecycle.ProofNone {
