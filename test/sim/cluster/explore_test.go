@@ -61,6 +61,9 @@ func explorations() []exploration {
 		})
 		add("restore", restoreAfterRecreation)
 		add("partition", func(s *stage) { s.fire(Fault{Kind: "isolate", Node: nodes, For: briefFault}) })
+		guests := layout
+		guests.groups = liveGuest
+		all = append(all, exploration{fmt.Sprint("migration", nodes), guests, func(s *stage) { s.requestMove(s.nodes[0]) }})
 		if nodes == 3 { // with a witness, one of two nodes goes on
 			add("restart", restartInBlackout)
 			layout.groups = bareProcess
@@ -227,6 +230,7 @@ func (sc schedule) String() string {
 func (sc schedule) run() error {
 	single := len(sc.strikes) == 1
 	return scenario{layout: sc.layout, freeze: true, script: func(s *stage) {
+		began := s.Now()
 		sc.begin(s)
 		var sick *node
 		limit := exploreLimit
@@ -246,6 +250,9 @@ func (sc schedule) run() error {
 		s.pass(2 * briefFault) // until the operation's own faults have ended
 		if single && !s.onlyOwner(sick) {
 			s.must(s.servesDespite(sick, limit))
+		}
+		if single && sc.layout.groups[0].guest != "" {
+			s.requireNoBoot(began)
 		}
 		if sc.busy() {
 			s.pass(sharedFault - 2*briefFault) // a needless stop takes its time

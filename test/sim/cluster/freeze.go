@@ -50,6 +50,9 @@ type freezerOf struct{ *agent }
 
 func (m freezerOf) Freeze(stopAt, selfFence time.Duration) {
 	groups := m.sorted()
+	for _, g := range groups {
+		g.discard("the node has lost quorum")
+	}
 	others := slices.DeleteFunc(slices.Clone(groups), (*group).freeze)
 	for _, g := range others {
 		g.step(lifecycle.Halt{Burn: lifecycle.HaltBy(m.node.now(), stopAt, selfFence, len(others) < len(groups))})

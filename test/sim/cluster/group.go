@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/runstate"
 )
 
 // group is one group in one process: its machine, what the monitor keeps beside it, and the operations under way.
@@ -28,6 +29,9 @@ type group struct {
 	// hold and takenOver are as in package monitor.
 	hold      *hold
 	takenOver bool
+	// image is the one in the last assignment, and migration the latest that the agent remembers.
+	image     runstate.ImageID
+	migration monitor.Migration
 }
 
 func (a *agent) newGroup(uid, name string, m *lifecycle.Machine) *group {
@@ -45,6 +49,10 @@ func (a *agent) restore(uid string, r groupRecord) *group {
 	saved.group.Floor = max(saved.group.Floor, a.floors.known[uid])
 	g := a.newGroup(uid, r.name, lifecycle.Restore(saved.group, saved.resources))
 	g.desired = saved.group.Desired
+	g.image = r.image
+	if img := g.received(); img != nil && !img.complete {
+		g.discard("the agent has restarted")
+	}
 	return g
 }
 
@@ -69,7 +77,7 @@ func (g *group) step(inputs ...lifecycle.Input) {
 		actions = append(actions, g.machine.Step(n.now(), in)...)
 	}
 	saved, resources := g.machine.Saved()
-	n.records[g.uid] = groupRecord{name: g.name, life: g.report.Generation, group: saved, resources: resources}
+	n.records[g.uid] = groupRecord{name: g.name, life: g.report.Generation, group: saved, resources: resources, image: g.image}
 	if n.dieAfterSave && len(actions) > 0 {
 		n.dieAfterSave = false
 		n.c.Trace("node %d agent dies between its record and its act", n.id)
@@ -105,6 +113,7 @@ func (g *group) arm() {
 func (g *group) tell() {
 	report := g.report
 	report.Report, report.Gone = g.machine.Report(), g.forgotten && g.machine.Down()
+	report.Migration = g.migrationReport()
 	if !g.announced || !reflect.DeepEqual(&report, &g.report) {
 		g.report, g.announced = report, true
 		g.agent.groupReported(report)

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/runstate"
 )
 
 // monitorOf implements groups.Monitor. It stands for package monitor, whose goroutines, timers and files cannot run deterministically,
@@ -62,6 +63,7 @@ func (m monitorOf) CleanUp(ctx context.Context) []monitor.Leftover {
 	orphans := slices.DeleteFunc(n.all(), func(inst *instance) bool {
 		return m.groups[inst.group] != nil && inst.life == m.facts.Self.Generation
 	})
+	n.discardImages(func(uid string, img *image) bool { return m.groups[uid] == nil || img.life != m.facts.Self.Generation })
 	slices.SortFunc(orphans, bySafety)
 	for _, inst := range orphans {
 		m.pause(n.c.Between(time.Millisecond, 10*time.Millisecond))
@@ -92,16 +94,23 @@ func (m monitorOf) Apply(d monitor.GroupDesired) error {
 		g.tell()
 		return err
 	}
+	image, err := g.admitImage(&d)
+	if err != nil {
+		return err
+	}
 	if err := m.floors.RaiseFloor(g.uid, d.Epoch); err != nil && d.Run {
 		return err // a stop does not depend on the disk
 	}
-	if g.desired.Run && !d.Run {
-		m.node.c.check.withdraws(g, d.Epoch)
+	ran := g.desired.Run
+	if ran && !d.Run {
+		m.node.c.check.withdraws(g, &d)
 	}
 	resources := g.desired.Resources
 	if g.desired = wants; !d.Run {
 		g.desired.Resources = resources
 	}
+	g.image = image
+	g.followAssignment(ran)
 	g.step(m.facts, lifecycle.Apply{Desired: wants})
 	return nil
 }
@@ -135,7 +144,9 @@ func (m monitorOf) Forget(uid string) {
 	g.forgotten = true
 	if g.desired.Run {
 		g.desired.Epoch++
+		g.image = runstate.ImageID{}
 	}
+	g.discard("the group was deleted")
 	g.desired = lifecycle.Desired{Epoch: g.desired.Epoch, View: g.desired.View}
 	g.step(lifecycle.Apply{Desired: g.desired})
 }
@@ -183,7 +194,7 @@ func (m monitorOf) Named(_, name string) []monitor.GroupReport {
 
 func (m monitorOf) Active() bool {
 	for _, g := range m.groups {
-		if g.machine.MayRun() {
+		if g.machine.MayRun() || g.received() != nil && enforced(ruleImageWatched) {
 			return true
 		}
 	}
@@ -202,6 +213,7 @@ func (m monitorOf) down() bool {
 func (m monitorOf) StopAll(_ context.Context, deadline time.Duration) []monitor.Leftover {
 	burn := lifecycle.BurnBy(m.node.now(), deadline)
 	for _, g := range m.sorted() {
+		g.discard("the node has lost quorum")
 		g.step(burn)
 	}
 	m.waitUntil(deadline, m.down)

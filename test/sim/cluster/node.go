@@ -38,6 +38,8 @@ type instance struct {
 	frozen bool
 	// withdrawn says that a stop has begun, which a later assignment does not call off.
 	withdrawn bool
+	// pausedAt is when a guest was paused for its migration; 0 while it runs.
+	pausedAt time.Duration
 }
 
 // groupRecord is the run state of a group and of its resources, written as one.
@@ -46,6 +48,7 @@ type groupRecord struct {
 	life      model.Generation
 	group     lifecycle.SavedGroup
 	resources map[string]lifecycle.SavedResource
+	image     runstate.ImageID
 }
 
 // diskRecord is what the disk type keeps in the run state.
@@ -70,6 +73,8 @@ type node struct {
 	writesRefused bool
 	// slowStops makes its processes take seconds to stop.
 	slowStops bool
+	// rejectsImages makes received memory images fail to load. migrationsLost drops its messages about migrations.
+	rejectsImages, migrationsLost bool
 
 	c    *Cluster
 	id   model.NodeID
@@ -89,6 +94,7 @@ type node struct {
 	resetAt  time.Duration
 
 	instances map[string]*instance // by resource uid
+	images    map[string]*image    // by group uid
 	// The run directory: gone after a reboot.
 	lease   runstate.Lease
 	lock    *runstate.Lock
@@ -140,6 +146,7 @@ func (n *node) powerOn() {
 	n.queuedGrantsUntil = 0
 	n.up, n.frozen, n.thawed, n.lock, n.addressUntil = true, false, nil, nil, 0
 	n.instances, n.records, n.disks = map[string]*instance{}, map[string]groupRecord{}, map[string]diskRecord{}
+	n.images = map[string]*image{}
 	n.lease = runstate.Lease{SelfFence: selfFence}
 	n.watch()
 	if n.watchdog {
@@ -155,6 +162,7 @@ func (n *node) powerOff() {
 	}
 	n.up, n.frozen, n.thawed, n.queuedIO = false, false, nil, nil
 	n.instances = map[string]*instance{}
+	n.images = map[string]*image{}
 	n.c.dirty = true
 }
 
@@ -279,6 +287,7 @@ func (n *node) look() time.Duration {
 
 // reap terminates what is recorded of the lives up to that one, users before what they use.
 func (n *node) reap(burnt model.Generation) time.Duration {
+	n.discardImages(func(_ string, img *image) bool { return img.life <= burnt })
 	var mine []*instance
 	for _, inst := range n.instances {
 		if inst.life <= burnt {

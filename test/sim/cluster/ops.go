@@ -34,6 +34,9 @@ func (g *group) launch(act lifecycle.Action) {
 		g: g, spec: g.spec(act.UID), epoch: g.machine.Epoch(), life: g.agent.facts.Self.Generation,
 		unfinished: g.agent.node.records[g.uid].resources[act.UID].Phase == lifecycle.PhaseOnlining,
 	}
+	if stops := act.Op == lifecycle.OpOffline || act.Op == lifecycle.OpTerminate; stops && act.UID == g.migration.Image.Resource {
+		g.abortSend("the resource is being stopped")
+	}
 	t := g.agent.spawn(func(t *thread) {
 		o.thread = t
 		result := lifecycle.Result{UID: act.UID, Serial: act.Serial}
@@ -65,6 +68,9 @@ func (g *group) finish(act lifecycle.Action, result lifecycle.Result, err error)
 	}
 	if result.Floor > 0 {
 		g.agent.note(g.agent.floors.RaiseFloor(g.uid, result.Floor))
+	}
+	if act.Op == lifecycle.OpAdopt && err == nil {
+		g.adoptGuest(act.UID)
 	}
 	g.step(result)
 }
@@ -220,6 +226,7 @@ func (o *operation) begin() {
 		inst.disk = o.disk()
 	}
 	o.node().begin(inst)
+	o.node().c.check.runsGuest(inst, o.takeImage())
 }
 
 func (o *operation) offline() error {

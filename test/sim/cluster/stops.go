@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -182,7 +183,7 @@ func (k *checker) noteReady(from *node, data []byte) {
 }
 
 // withdraws checks a host that is about to stop a group because of an assignment.
-func (k *checker) withdraws(g *group, epoch model.Epoch) {
+func (k *checker) withdraws(g *group, d *monitor.GroupDesired) {
 	n, objects := g.agent.node, g.agent.objects()
 	for _, inst := range n.instances {
 		inst.withdrawn = inst.withdrawn || inst.group == g.uid
@@ -195,9 +196,10 @@ func (k *checker) withdraws(g *group, epoch model.Epoch) {
 		return
 	}
 	a := snapshot.Assignment(object.Status.Assignment)
+	k.stopsGuest(g, d, a.Reason)
 	handsOver := a.Successor() != nil && a.Unproven[0].ID == n.id && n.settings.FunctionalLevel >= version.Level4
 	switch {
-	case handsOver && !k.causes.ready[epochKey(g.uid, epoch)]:
+	case handsOver && !k.causes.ready[epochKey(g.uid, d.Epoch)]:
 		k.c.Fail("S14: %s stops %s before its successor %s is ready", n.name, g.name, a.Target)
 	case !k.justifies(a.Reason, object, n):
 		k.c.Fail("S14: %s stops %s for the reason %s, which nothing justifies", n.name, g.name, a.Reason)

@@ -50,7 +50,7 @@ func (a *agent) wire() {
 		Membership: a, Lease: lease, Guardian: guardianLock{n}, Monitor: monitorOf{a}, Enroller: enroller, Assignments: &a.gate,
 		Observer: groupsObserver{a}, Objects: a.api.Reader, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: n.resetHost,
 		FenceLock: &threadLock{agent: a}, SendHandOver: a.sendHandOver, Linked: meshOf{a}.Linked, Unfenced: a.fencer.Unfenced,
-		Prepare: func(monitor.GroupDesired) {},
+		Prepare: func(monitor.GroupDesired) {}, SendMigration: a.sendMigration, Migrations: monitorOf{a},
 	})
 	groups.Reconciler = a.reconciler
 	a.after(surveyInterval, a.surveyDisks)
@@ -88,6 +88,7 @@ func (a *agent) groupReported(r monitor.GroupReport) {
 	a.publisher.GroupReported(r)
 	a.node.c.check.noteResetDue(a) // before this report can end it
 	a.stuck.Observe(&r)
+	a.reconciler.MigrationReported(&r)
 	if r.Gone || r.Running == 0 {
 		a.reconciler.WakeUp()
 	}
