@@ -321,7 +321,7 @@ type AllowedResourceTypes struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MaxLength=32
-	// +kubebuilder:validation:items:Enum="*";PhysicalDisk;LoopbackDisk;IPAddress;NetworkName;FileShare;GenericApplication;GenericService;OCF;Container;NetworkLoadBalancer;Custom;PostgreSQL;ReplicatedDisk
+	// +kubebuilder:validation:items:Enum="*";PhysicalDisk;LoopbackDisk;IPAddress;NetworkName;FileShare;GenericApplication;GenericService;OCF;Container;NetworkLoadBalancer;Custom;PostgreSQL;ReplicatedDisk;VirtualMachine
 	Types []string `json:"types"`
 	// containerNetworks are the network modes that containers may use. Empty allows all.
 	// +optional

@@ -583,6 +583,7 @@ spec:
                         - Custom
                         - PostgreSQL
                         - ReplicatedDisk
+                        - VirtualMachine
                         maxLength: 32
                         type: string
                       maxItems: 16

@@ -582,6 +582,7 @@ spec:
                         - Custom
                         - PostgreSQL
                         - ReplicatedDisk
+                        - VirtualMachine
                         maxLength: 32
                         type: string
                       maxItems: 16
