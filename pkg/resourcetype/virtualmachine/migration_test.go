@@ -72,6 +72,15 @@ func TestAnyOtherStartBoots(t *testing.T) {
 	}
 }
 
+func TestLostImageFailsTheStart(t *testing.T) {
+	_, target, err := copyGuest(t)
+	must(t, errors.Join(err, target.Terminate(t.Context(), target.inst)))
+	target.inst.Migrated = true
+	if err := target.Online(t.Context(), target.inst); !errors.Is(err, errNoQEMU) || target.fake.boots != 0 {
+		t.Errorf("Online returns %v after %d boots", err, target.fake.boots)
+	}
+}
+
 func TestSourceResumesBeforeTheRelease(t *testing.T) {
 	source, target, err := copyGuest(t)
 	must(t, err)

@@ -36,10 +36,11 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	mayResumeImage := inst.Migrated && r.Phase == received
 	continuesStart := (inst.Resumed || inst.Migrated) && r.hasRun()
 	keepsQEMU := (mayResumeImage || continuesStart) && !errors.Is(t.checkQEMU(r), errNoQEMU)
+	if !keepsQEMU && inst.Migrated {
+		// A boot needs the checkpoints, which the monitor restores only for an ordinary start.
+		return fmt.Errorf("the guest's memory is lost after its migration: %w", errNoQEMU)
+	}
 	if !keepsQEMU {
-		if inst.Migrated {
-			inst.Log.Error(errNoQEMU, "The migrated guest is gone; booting it instead")
-		}
 		if r, err = t.create(ctx, inst, m); err != nil {
 			return err
 		}
