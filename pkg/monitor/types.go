@@ -133,7 +133,7 @@ type GroupReport struct {
 	Group      resourcetype.Identity
 	Generation model.Generation
 	lifecycle.Report
-	Migration Migration `json:",omitzero"`
+	Migration Migration
 	// Gone says that the group was forgotten (see Forget) and nothing of it is left: this is its last report.
 	Gone bool
 }
