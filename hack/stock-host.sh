@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Usage: hack/stock-host.sh [pacemaker|servers|debian13|monitoring|recipes]
+# Usage: hack/stock-host.sh [pacemaker|servers|debian13|monitoring|recipes|machines]
 # Builds the Debian root file system that `quorate-lab up --systemd` boots, and links it as bin/stock-host. The first build takes about two
 # minutes; the result is kept in the tool cache. The lab adds each host's own configuration in an overlay (test/lab/internal/stockhost).
 # With "pacemaker" it builds a second one, bin/stock-host-pacemaker, which also has Pacemaker, corosync and the OCF agents.
@@ -7,6 +7,7 @@
 # With "debian13" it builds bin/stock-host-debian13: the same from Debian 13, with winbind and the file servers' clients.
 # With "monitoring" it builds bin/stock-host-monitoring, which is not booted, and has Postfix, Prometheus and Alertmanager.
 # With "recipes" it builds bin/stock-host-recipes, which has the servers of docs/recipes.
+# With "machines" it builds bin/stock-host-machines, which has libvirt, QEMU, OVMF, swtpm, containerd and Pacemaker.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/debian-root.sh"
 
@@ -44,12 +45,19 @@ case "${1:-}" in
     packages+=("${kept[@]}" mosquitto-clients libiscsi-bin acl)
     disabled+=(mariadb redis-server haproxy mosquitto tgt)
     ;;
+  machines)
+    name=stock-host-machines
+    packages+=(libvirt-daemon-system libvirt-clients qemu-system-x86 qemu-utils ovmf swtpm swtpm-tools)
+    packages+=(containerd runc busybox-static containernetworking-plugins iptables kmod)
+    packages+=(pacemaker pacemaker-cli-utils corosync resource-agents libxml2-utils) # for make bench-machines
+    disabled+=(pacemaker corosync)
+    ;;
   monitoring)
     name=stock-host-monitoring
     packages=(systemd nftables postfix prometheus prometheus-alertmanager)
     disabled=(prometheus)
     ;;
-  *) fail "unknown variant $1: use pacemaker, servers, debian13, monitoring, recipes, or no argument" ;;
+  *) fail "unknown variant $1: use pacemaker, servers, debian13, monitoring, recipes, machines, or no argument" ;;
 esac
 options=(
   --mode=root --variant=minbase --include="${packages[*]}"

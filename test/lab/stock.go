@@ -29,6 +29,8 @@ func completeSystemd(o *Options) error {
 	switch {
 	case !o.Systemd && (o.Package != "" || o.HostRoot != ""):
 		return errors.New("--package and --host-root need --systemd")
+	case !o.Systemd && o.Bridge:
+		return errors.New("--bridge needs --systemd")
 	case !o.Systemd:
 		return nil
 	case o.Kubelet && o.Package != "":

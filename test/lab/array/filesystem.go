@@ -180,7 +180,7 @@ func (*diskNode) Allocate(context.Context, fs.FileHandle, uint64, uint64, uint32
 // Getxattr answers [AttrState].
 func (n *diskNode) Getxattr(ctx context.Context, attr string, dest []byte) (uint32, syscall.Errno) {
 	if attr != AttrState {
-		return 0, syscall.ENODATA
+		return 0, syscall.EOPNOTSUPP // as in Setxattr; with ENODATA, libvirt would expect to store an attribute
 	}
 	if err := n.port.wait(ctx, n.number); err != nil {
 		return 0, errno(err)

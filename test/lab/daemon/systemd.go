@@ -50,7 +50,7 @@ func (d *Daemon) provision(h *hostState) error {
 	return errors.Join(
 		stockhost.Configure(system.Root, stockhost.Config{
 			Name: h.name, HostsFile: network.HostsFile(d.numbers(), protocol.API), Number: h.number, Client: clientNumber,
-			ResetButton: systemdResetButton,
+			ResetButton: systemdResetButton, Bridge: d.options.Bridge && h.node,
 		}),
 		d.configureKubernetes(h, system.Root),
 		os.MkdirAll(filepath.Join(own, "containerd"), 0o755),

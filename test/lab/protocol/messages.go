@@ -50,6 +50,8 @@ type Options struct {
 	Systemd bool `json:"systemd,omitempty"`
 	// HostRoot is that root file system; bin/stock-host of the checkout if empty. The nodes take several, separated by colons, in turn.
 	HostRoot string `json:"hostRoot,omitempty"`
+	// Bridge gives each systemd host the bridge br0, with the port lan0 and the host's addresses on that network.
+	Bridge bool `json:"bridge,omitempty"`
 	// Package is the agent's Debian package; if empty, one is built from the agent in BinDir.
 	Package string `json:"package,omitempty"`
 	// Packages is a directory that the nodes see as /opt/packages. Without Install, it makes them bare hosts: they boot systemd, and get neither

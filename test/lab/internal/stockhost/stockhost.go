@@ -33,6 +33,8 @@ type Config struct {
 	Number, Client int
 	// ResetButton replaces /proc/sysrq-trigger for an agent whose settings have no QUORATE_ARGS.
 	ResetButton string
+	// Bridge puts the host's addresses on the clients' network on a bridge.
+	Bridge bool
 }
 
 // MountRoot mounts a writable overlay of the image on dir. The image is never modified.
@@ -69,15 +71,26 @@ func Configure(root string, c Config) error {
 	}
 	files["etc/systemd/system.conf.d/lab.conf"] = "[Manager]\nDefaultEnvironment=QUORATE_ARGS=--sysrq-trigger=" + c.ResetButton + "\n"
 	files["etc/systemd/journald.conf.d/lab.conf"] = "[Journal]\nForwardToSyslog=yes\n"
-	files["etc/tmpfiles.d/lab.conf"] = "d /var/log/nginx\n" // the lab replaces /var/log
+	files["etc/tmpfiles.d/lab.conf"] = "d /var/log/nginx\nd /var/log/libvirt/qemu\n" // the lab replaces /var/log
 	for _, n := range network.Networks() {
 		files["etc/systemd/network/50-"+n.Interface()+".network"] = n.NetworkdFile(c.Number, c.Client)
+	}
+	if c.Bridge {
+		addBridge(files)
 	}
 	errs := []error{writeFiles(root, files)}
 	for _, unit := range masked {
 		errs = append(errs, os.Symlink(os.DevNull, filepath.Join(root, "etc/systemd/system", unit)))
 	}
 	return errors.Join(errs...)
+}
+
+// addBridge moves the configuration of lan0 to the bridge br0, and makes lan0 a port of that bridge.
+func addBridge(files map[string]string) {
+	const dir = "etc/systemd/network/"
+	files[dir+"50-br0.netdev"] = "[NetDev]\nName=br0\nKind=bridge\n"
+	files[dir+"50-br0.network"] = strings.Replace(files[dir+"50-lan0.network"], "Name=lan0", "Name=br0", 1)
+	files[dir+"50-lan0.network"] = "[Match]\nName=lan0\n\n[Network]\nBridge=br0\n"
 }
 
 func writeFiles(root string, files map[string]string) error {
