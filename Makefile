@@ -147,6 +147,11 @@ previous-kubernetes: controlplane
 stock-host-recipes: setup
 	@hack/stock-host.sh recipes
 
+.PHONY: stock-host-machines
+stock-host-machines: setup nfpm
+	@hack/setup.sh binutils:/usr/bin/as
+	@hack/stock-host.sh machines
+
 stock-host-debian13: setup nfpm
 	@hack/stock-host.sh debian13
 
@@ -174,6 +179,10 @@ test-replicated: ## All test-replicated suites.
 .PHONY: test-contract
 test-contract: ## All test-contract suites: one table of rules against every resource type.
 	@hack/test-full.sh $(filter-out test-contract-hosts,$(filter test-contract-%,$(SUITES)))
+
+.PHONY: test-machines
+test-machines: ## All test-machines suites: virtual machines through failovers and live migration.
+	@hack/test-full.sh $(filter test-machines-%,$(SUITES))
 
 .PHONY: test-standalone
 test-standalone: ## All test-standalone suites: clusters without an outside Kubernetes.
@@ -227,7 +236,7 @@ fuzz: ## Fuzz every parser of outside data for a while each (FUZZTIME=30s).
 ##@ Benchmarks (they use the source build of Kubernetes, so that results are comparable)
 
 .PHONY: bench
-bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-rejoin bench-standalone bench-kubernetes bench-ui bench-lint ## Run every benchmark.
+bench: bench-policy bench-quorum bench-failover bench-peers bench-mishaps bench-autonomy bench-resources bench-manager bench-nlb bench-shares bench-replicated bench-rejoin bench-standalone bench-kubernetes bench-machines bench-ui bench-lint ## Run every benchmark.
 
 .PHONY: bench-failover
 bench-failover: build source-controlplane ## Time failovers, moves and restarts in the lab, by phase (N=5 repetitions).
@@ -290,6 +299,11 @@ bench-alerts: setup build controlplane ## Measure the delay, number and cost of 
 bench-kubernetes: lab-helm stock-host ## Compare agents in pods with packaged ones, and the release of pods with plain Kubernetes (N=5).
 	@go build -o $(BIN)/bench-kubernetes ./test/bench/kubernetes
 	@$(SUDO) QUORATE_BIN=$(BIN) $(BIN)/bench-kubernetes -repetitions $(N) $(ARGS)
+
+.PHONY: bench-machines
+bench-machines: build source-controlplane stock-host-machines ## Time a virtual machine's failover, compared with Pacemaker, and its pause in a move (N=5, ARGS='-baseline DIR').
+	@go build -o $(BIN)/bench-machines ./test/bench/machines
+	@$(SUDO) QUORATE_BIN=$(BIN) $(BIN)/bench-machines -repetitions $(N) $(ARGS)
 
 .PHONY: bench-standalone
 bench-standalone: export QUORATE_TOOLS = source

@@ -153,6 +153,7 @@ named_packages() {
   local stage
   echo ./test/e2e
   echo ./test/e2e/contract
+  echo ./test/e2e/machines
   for stage in $(hack/suites.sh stages long); do
     if [[ :$stage == *:e2e:* ]]; then
       echo "./test/e2e/${stage#*e2e:}"
