@@ -211,7 +211,7 @@ func (g *group) online(
 	if err := g.prepare(ctx, inst, found); err != nil {
 		return err
 	}
-	err = t.Online(ctx, inst)
+	err = g.endMigratedStart(ctx, inst, t.Online(ctx, inst))
 	result.Stoppable = err == nil || proc.Detached(ctx)
 	if err == nil {
 		err = g.awaitProbe(ctx, t, inst)

@@ -41,6 +41,8 @@ const (
 	MigrationReleased   MigrationPhase = "Released"
 	MigrationDiscarding MigrationPhase = "Discarding"
 	MigrationDiscarded  MigrationPhase = "Discarded"
+	// MigrationRestarted means that the group has arrived, but its resource has lost its memory.
+	MigrationRestarted MigrationPhase = "Restarted"
 )
 
 // Migration is the latest live migration of a group on this host. The zero value means none.
@@ -83,20 +85,35 @@ func (g *group) admitImage(d *GroupDesired) error {
 
 // followAssignment ends the migrations that the new assignment leaves no place for. The group is locked.
 func (g *group) followAssignment(before *GroupDesired) {
-	if !g.committed() {
-		g.outgoing.abort(errors.New("the group's assignment has changed"))
-	}
-	returned := g.desired.Run && !before.Run
-	movedAgain := g.outgoing != nil && !g.desired.Run && g.desired.Epoch > g.outgoing.Image.Epoch
-	if g.outgoing != nil && (returned || movedAgain) && !g.committed() {
-		g.outgoing.Migration = Migration{}
+	if g.outgoing != nil && !g.committed() {
+		g.endOutgoing(before)
 	}
 	if before.Run && !g.holdsReleasedImage() {
 		g.incoming.discard("the resource is no longer wanted on this node")
 	}
-	if g.desired.Run && !g.incoming.exists() {
+	if in := g.incoming; g.desired.Run && in != nil && !in.exists() {
 		g.incoming = nil
+		if before.Epoch <= in.Image.Epoch { // no other assignment has come since its hand-over
+			g.noteRestart(in.Image, in.Failure)
+		}
 	}
+}
+
+// endOutgoing aborts the migration from this host. Its failure stays in the report until the group moves again.
+func (g *group) endOutgoing(before *GroupDesired) {
+	g.outgoing.abort(errors.New("the group's assignment has changed"))
+	returned := g.desired.Run && !before.Run
+	movedAgain := !g.desired.Run && g.desired.Epoch > g.outgoing.Image.Epoch
+	if returned || movedAgain {
+		g.outgoing.Migration = Migration{}
+	}
+}
+
+// noteRestart reports that the resource starts without its image, until the group leaves or migrates. The group is
+// locked.
+func (g *group) noteRestart(id runstate.ImageID, why string) {
+	g.refuseMigration(id, why)
+	g.outgoing.Phase = MigrationRestarted
 }
 
 // streamName binds a stream to one image, and to the parameters with which the resource runs.

@@ -17,7 +17,9 @@ import (
 // fakeGuest logs how it is started and stopped. host.data has "paused" while Send has paused it.
 type fakeGuest struct{ fakeType }
 
-func (f fakeGuest) Send(ctx context.Context, inst *resourcetype.Instance, _ resourcetype.OpenStream, progress func(int64, int64)) error {
+func (f fakeGuest) Send(
+	ctx context.Context, inst *resourcetype.Instance, _ resourcetype.OpenStream, progress func(int64, int64),
+) error {
 	progress(100, 40)
 	if f.host.hang(ctx, "Send") {
 		return ctx.Err()
@@ -166,7 +168,8 @@ func TestOrdinaryStopResumesTheGuestFirst(t *testing.T) {
 	r := b.eventually("released", isReleased)
 	calls := b.host.log()
 	resumed := slices.Index(calls, "Resume app")
-	if resumed < 0 || resumed > slices.Index(calls, "Offline app") || b.called("Kill app") || r.Migration.Phase == MigrationCommitted {
+	inOrder := resumed >= 0 && resumed < slices.Index(calls, "Offline app")
+	if !inOrder || b.called("Kill app") || r.Migration.Phase == MigrationCommitted {
 		t.Errorf("calls %v, migration %+v", calls, r.Migration)
 	}
 }
@@ -180,7 +183,8 @@ func TestMigrationDeadlines(t *testing.T) {
 			time.Sleep(time.Minute + time.Second)
 			synctest.Wait()
 			m := b.inPhase(MigrationAborted)
-			if !strings.Contains(m.Failure, want) || m.Total != 100 || !b.called("Resume app") || !isOnline(b.report()) {
+			runs := b.called("Resume app") && isOnline(b.report())
+			if !strings.Contains(m.Failure, want) || m.Total != 100 || !runs {
 				t.Errorf("got %+v, want %q and a resumed guest", m, want)
 			}
 		})
@@ -241,6 +245,43 @@ func TestImageWithoutReleaseIsDestroyed(t *testing.T) {
 	b.eventually("online", isOnline)
 	if _, boots := b.host.count("app"); boots != 1 || b.called("Continue app") || !b.called("Terminate app") {
 		t.Errorf("the guest did not boot: %v", b.host.log())
+	}
+}
+
+// restoreLog writes the calls of a checkpointer into the host's log.
+type restoreLog struct {
+	noCheckpoints
+	host *host
+}
+
+func (l restoreLog) Restore(_ context.Context, inst *resourcetype.Instance) error {
+	return l.host.call("Restore", inst)
+}
+
+func (l restoreLog) Adopted(inst *resourcetype.Instance, _ bool) error {
+	return l.host.call("Save", inst)
+}
+
+// The files of an image that has not resumed may be blank, and must not become the newest save.
+func TestCheckpointsAfterAMigration(t *testing.T) {
+	for failure, want := range map[error][]string{
+		nil:                      {"Continue app", "Save app"},
+		errors.New("it is gone"): {"Continue app", "Terminate app", "Restore app", "Online app"},
+	} {
+		b := guestBed(t)
+		b.checkpointer = restoreLog{host: b.host}
+		b.crash()
+		b.host.fail["Continue app"] = failure
+		b.receive()
+		b.apply(withGuest(3, true, testImage))
+		restarted := b.eventually("online", isOnline).Migration.Phase == MigrationRestarted
+		calls := slices.DeleteFunc(b.host.log(), func(call string) bool {
+			isCheck := strings.Contains(call, "Alive") || strings.Contains(call, "Maintain")
+			return !strings.HasSuffix(call, " app") || isCheck || call == "Receive app"
+		})
+		if !slices.Equal(calls, want) || restarted != (failure != nil) {
+			t.Errorf("failure %v: calls %v, want %v; restarted: %v", failure, calls, want, restarted)
+		}
 	}
 }
 

@@ -16,8 +16,9 @@ import (
 // receiveGrace is how long a cancelled Receive may take to return before its image is terminated all the same.
 const receiveGrace = 200 * time.Millisecond
 
-// incoming is a memory image on its target, until the resource starts from it. It has the resource's record in the run state, so the
-// guardian and the clean-up terminate it like a resource (O72). The group's lock guards it. exists and discard accept nil.
+// incoming is a memory image on its target, until the resource starts from it. It has the resource's record in the run
+// state, so the guardian and the clean-up terminate it like a resource (O72). The group's lock guards it. exists and
+// discard accept nil.
 type incoming struct {
 	Migration
 	record runstate.Resource
@@ -27,6 +28,11 @@ type incoming struct {
 
 // exists reports whether something of the image may be on the host.
 func (in *incoming) exists() bool { return in != nil && in.Phase != MigrationDiscarded }
+
+// isFor reports whether r is the resource of the image, and is wanted online.
+func (in *incoming) isFor(r ResourceDesired) bool {
+	return r.Resource.UID == in.Image.Resource && r.Online
+}
 
 func (in *incoming) discard(why string) {
 	if in.exists() && in.Phase != MigrationDiscarding {
@@ -42,17 +48,19 @@ func (g *group) holdsReleasedImage() bool {
 	return in != nil && in.Phase == MigrationReceived && g.desired.Run && g.desired.Image == in.Image
 }
 
-// admitReceived lets a group run only with an image that was released, or after the image is gone (O70). The group is locked.
+// admitReceived lets a group run only with an image that was released, or after the image is gone (O70). The group is
+// locked.
 func (g *group) admitReceived(d *GroupDesired) error {
 	in := g.incoming
 	if !in.exists() {
 		return nil
 	}
-	// A higher epoch continues the start. Another node can have had the group only after a withdrawal, which discards the image.
+	// A higher epoch continues the start. Another node can have had the group only after a withdrawal, which discards
+	// the image.
 	if g.holdsReleasedImage() {
 		d.Image = in.Image
 	}
-	wanted := slices.ContainsFunc(d.Resources, func(r ResourceDesired) bool { return r.Resource.UID == in.Image.Resource && r.Online })
+	wanted := slices.ContainsFunc(d.Resources, in.isFor)
 	if wanted && in.Phase == MigrationReceived && d.Image == in.Image {
 		return nil
 	}
@@ -61,8 +69,8 @@ func (g *group) admitReceived(d *GroupDesired) error {
 	return fmt.Errorf("group %s: waiting until a memory image is discarded", g.id)
 }
 
-// Receive begins to take a memory image for the group that d describes. It does nothing while the group has anything else on this
-// host. The group's reports show the outcome.
+// Receive begins to take a memory image for the group that d describes. It does nothing while the group has anything
+// else on this host. The group's reports show the outcome.
 func (m *Monitor) Receive(d GroupDesired, id runstate.ImageID) {
 	g, err := m.group(d.Group)
 	if err != nil {
@@ -88,7 +96,7 @@ func (m *Monitor) Receive(d GroupDesired, id runstate.ImageID) {
 
 // prepareReceive records the image and listens for its streams. It returns the call of the type. The group is locked.
 func (g *group) prepareReceive(in *incoming, d *GroupDesired) (func(context.Context) error, error) {
-	i := slices.IndexFunc(d.Resources, func(r ResourceDesired) bool { return r.Resource.UID == in.Image.Resource && r.Online })
+	i := slices.IndexFunc(d.Resources, in.isFor)
 	if i < 0 {
 		return nil, errors.New("the resource may not run on the node")
 	}
@@ -172,7 +180,8 @@ func (g *group) keepImage(ctx context.Context, in *incoming, receive func(contex
 	select {
 	case <-returned:
 	case <-time.After(receiveGrace):
-		// A Receive that hangs must not delay the end of its process. It can still start one, so the second call is needed.
+		// A Receive that hangs must not delay the end of its process. It can still start one, so the second call is
+		// needed.
 		g.terminateImage(in)
 		<-returned
 	}
@@ -197,7 +206,8 @@ func (g *group) endReceive(in *incoming, err error) {
 	in.Phase = MigrationReceived
 }
 
-// terminateImage tries until the image is gone, and reports whether it is. It leaves an image that is not to be discarded.
+// terminateImage tries until the image is gone, and reports whether it is. It leaves an image that is not to be
+// discarded.
 func (g *group) terminateImage(in *incoming) bool {
 	m := g.monitor
 	g.mu.Lock()
@@ -214,9 +224,10 @@ func (g *group) terminateImage(in *incoming) bool {
 // dropImage removes the record of a terminated image. The group is locked.
 func (g *group) dropImage(in *incoming) {
 	opts := &g.monitor.opts
-	opts.Log.Info("Discarded the memory image of a live migration", "resource", in.record.Resource.String(), "reason", in.Failure)
+	log := about(opts.Log, "resource", in.record.Resource.String())
+	log.Info("Discarded the memory image of a live migration", "reason", in.Failure)
 	if err := opts.Store.DeleteResource(in.Image.Resource); err != nil {
-		opts.Log.Error(err, "Failed to remove the run state record of a memory image", "resource", in.record.Resource.String())
+		log.Error(err, "Failed to remove the run state record of a memory image")
 	}
 	in.Phase = MigrationDiscarded
 }
@@ -224,7 +235,8 @@ func (g *group) dropImage(in *incoming) {
 // adoptImage takes over the previous agent's image, before anything else uses the group.
 func (g *group) adoptImage(record *runstate.Resource) {
 	ctx, cancel := context.WithCancel(g.monitor.ctx)
-	in := &incoming{Migration: Migration{Image: record.Image.ID, Phase: MigrationReceived}, record: *record, cancel: cancel}
+	received := Migration{Image: record.Image.ID, Phase: MigrationReceived}
+	in := &incoming{Migration: received, record: *record, cancel: cancel}
 	g.incoming = in
 	if !record.Image.Complete {
 		in.discard("the agent has restarted")
@@ -245,4 +257,22 @@ func (g *group) takeImage(r *resource) {
 	r.record.Data = in.record.Data
 	g.incoming = nil
 	in.cancel()
+	if !r.record.Migrated {
+		g.noteRestart(in.Image, "the resource was edited during its migration")
+	}
+}
+
+// endMigratedStart completes an Online that has ended with err. The checkpoint's files are saved only after an image
+// has resumed: until then they may be blank, and would replace the source's last save.
+func (g *group) endMigratedStart(ctx context.Context, inst *resourcetype.Instance, err error) error {
+	switch {
+	case !inst.Migrated:
+		return err
+	case err == nil:
+		return g.checkpointer().Adopted(inst, false)
+	case ctx.Err() == nil:
+		id := runstate.ImageID{Resource: inst.Resource.UID, Epoch: inst.Epoch, Target: inst.NodeName}
+		g.change(func() { g.noteRestart(id, "the memory image did not resume: "+err.Error()) })
+	}
+	return err
 }

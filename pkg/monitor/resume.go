@@ -58,8 +58,7 @@ func (g *group) markPrepared(uid string) error {
 // prepare does what must precede the Online of a type.
 func (g *group) prepare(ctx context.Context, inst *resourcetype.Instance, found handover) error {
 	if inst.Migrated {
-		// The image has brought the checkpoint's files, and has them open. They are saved from now on.
-		return errors.Join(awaitLease(ctx, inst), g.checkpointer().Adopted(inst, false))
+		return awaitLease(ctx, inst) // the image brings the checkpoint's files
 	}
 	if inst.Resumed {
 		if err := awaitLease(ctx, inst); err != nil || !found.promoting {

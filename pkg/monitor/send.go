@@ -26,7 +26,8 @@ const (
 type outgoing struct {
 	Migration
 	uid string
-	// stopSend ends the copy or the pause, after which the resource is resumed. stop ends the attempts to resume it, too.
+	// stopSend ends the copy or the pause, after which the resource is resumed. stop ends the attempts to resume it,
+	// too.
 	stopSend, stop context.CancelFunc
 	// done is closed when no call of the type is under way or will be made.
 	done       chan struct{}
@@ -80,13 +81,15 @@ func (g *group) limitCopy(o *outgoing, timeout time.Duration) {
 	time.AfterFunc(timeout, func() {
 		g.change(func() {
 			if o.Phase == MigrationSending {
-				o.abort(fmt.Errorf("the memory was not copied within %s; raise the migration's timeout, or try with less load", timeout))
+				const advice = "raise the migration's timeout, or try with less load"
+				o.abort(fmt.Errorf("the memory was not copied within %s; %s", timeout, advice))
 			}
 		})
 	})
 }
 
-// AbortMigration ends a migration on its source, or records why it could not begin. It has no effect after the withdrawal.
+// AbortMigration ends a migration on its source, or records why it could not begin. It has no effect after the
+// withdrawal.
 func (m *Monitor) AbortMigration(groupUID string, id runstate.ImageID, why string) {
 	m.withGroup(groupUID, func(g *group) {
 		switch {
@@ -132,7 +135,9 @@ func (g *group) beginOutgoing(r *resource, state Migration, work func(context.Co
 	previous.abort(errors.New("another migration has begun"))
 	ctx, stop := context.WithCancel(g.monitor.ctx)
 	sending, stopSend := context.WithCancel(ctx)
-	o := &outgoing{Migration: state, uid: r.record.Resource.UID, stopSend: stopSend, stop: stop, done: make(chan struct{})}
+	o := &outgoing{
+		Migration: state, uid: r.record.Resource.UID, stopSend: stopSend, stop: stop, done: make(chan struct{}),
+	}
 	g.outgoing = o
 	g.monitor.work.Go(func() {
 		defer close(o.done)
@@ -218,8 +223,8 @@ func (g *group) resumeSent(ctx context.Context, r *resource) {
 	}
 }
 
-// adoptOutgoing deals with a migration that the previous agent may have left. The resource resumes, unless it was withdrawn while
-// paused. The group is locked.
+// adoptOutgoing deals with a migration that the previous agent may have left. The resource resumes, unless it was
+// withdrawn while paused. The group is locked.
 func (g *group) adoptOutgoing(uid string) {
 	r := g.resources[uid]
 	if r == nil {
@@ -240,7 +245,8 @@ func (g *group) adoptOutgoing(uid string) {
 	g.beginOutgoing(r, failed, func(context.Context, *outgoing) {})
 }
 
-// yieldOutgoing ends the migration of a resource for which an op begins. The op first calls the result. The group is locked.
+// yieldOutgoing ends the migration of a resource for which an op begins. The op first calls the result. The group is
+// locked.
 func (g *group) yieldOutgoing(a lifecycle.Action, inst *resourcetype.Instance) (wait func(context.Context)) {
 	wait = func(context.Context) {}
 	if inst == nil {

@@ -145,7 +145,7 @@ func (p *planner) confirmHandOver(g *groupState, target *nodeState) {
 		d.Move = &MoveOutcome{Target: target.Name, Outcome: MoveDone}
 	}
 	d.Kind, d.Assignment, d.Note = Assign, a, p.whyNode(g, target, s)
-	noteRestart(g, &d)
+	p.noteRestart(g, &d)
 	p.decide(g, d)
 }
 

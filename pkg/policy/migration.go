@@ -10,12 +10,13 @@ import (
 const (
 	// migrationsPerNode limits the live migrations from and to one node (O74).
 	migrationsPerNode = 2
-	// migrationRetry is how long a drain or failback waits after a failed live migration. Each attempt slows the guest down.
+	// migrationRetry is how long a drain or failback waits after a failed live migration. Each attempt slows the guest
+	// down.
 	migrationRetry = time.Minute
 )
 
-// migrationObstacle says why a group cannot move without a restart that its guest does not allow, or is "" (O73). It mirrors the
-// conditions under which plannedWithdrawal names a successor.
+// migrationObstacle says why a group cannot move without a restart that its guest does not allow, or is "" (O73). It
+// mirrors the conditions under which plannedWithdrawal names a successor.
 func (p *planner) migrationObstacle(g *groupState) string {
 	if !g.MustMoveLive || p.forced(g) || !enforced(RuleOnlyLive) {
 		return ""
@@ -46,10 +47,12 @@ func (p *planner) awaitsMigration(g *groupState, target *nodeState, reason model
 	requested := reason == model.ReasonMove || g.Move != nil
 	if failed && !requested && !p.forced(g) && enforced(RuleMigrationRetry) {
 		p.lookAgain(due)
-		p.note(g.Key, model.ReasonMigrationFailed, migrationFailure(g, owner.ID)+"; it is tried again after "+migrationRetry.String())
+		why := migrationFailure(g, owner.ID) + "; it is tried again after " + migrationRetry.String()
+		p.note(g.Key, model.ReasonMigrationFailed, why)
 		return true
 	}
-	// A host that shuts down waits only for its own migrations. It would otherwise stop guests because of another host's.
+	// A host that shuts down waits only for its own migrations. It would otherwise stop guests because of another
+	// host's.
 	for _, n := range []*nodeState{owner, target} {
 		limited := n == owner || !owner.ShuttingDown
 		if limited && p.migrations(n) >= migrationsPerNode && enforced(RuleMigrationLimit) {
@@ -74,7 +77,8 @@ func (p *planner) migrations(n *nodeState) int {
 	count := n.migrationsBegun
 	for i := range p.groups {
 		g := &p.groups[i]
-		if g.MovesLive && handingOver(g.Group) && (g.Assignment.Unproven[0].ID == n.ID || g.Assignment.Target == n.Name) {
+		migrating := g.MovesLive && handingOver(g.Group)
+		if migrating && (g.Assignment.Unproven[0].ID == n.ID || g.Assignment.Target == n.Name) {
 			count++
 		}
 	}
@@ -100,20 +104,24 @@ func migrationFailure(g *groupState, source model.NodeID) string {
 }
 
 // noteRestart adds to the decision that ends a hand-over that the guest was restarted after a failed live migration.
-func noteRestart(g *groupState, d *Decision) {
-	source := g.Assignment.Unproven[0].ID
-	if reportedMigrationFailure(g, source) == "" {
+func (p *planner) noteRestart(g *groupState, d *Decision) {
+	var why string
+	switch source := g.Assignment.Unproven[0]; {
+	case g.MovesLive && !p.proven(g.Group, source):
+		why = source.Node + " was lost during the live migration, so the guest may have been restarted"
+	case reportedMigrationFailure(g, source.ID) != "":
+		why = migrationFailure(g, source.ID) + "; the guest was restarted"
+	default:
 		return
 	}
-	why := migrationFailure(g, source) + "; the guest was restarted"
 	d.Note += "; " + why
 	if d.Move != nil {
 		d.Move.Message = why
 	}
 }
 
-// awaitsMigrationEnd reports whether only the two hosts may end the hand-over. A cancellation would stop the guest, whether it is
-// still on the source or has just arrived on the target (O71).
+// awaitsMigrationEnd reports whether only the two hosts may end the hand-over. A cancellation would stop the guest,
+// whether it is still on the source or has just arrived on the target (O71).
 func (p *planner) awaitsMigrationEnd(g *groupState) bool {
 	former := g.Assignment.Unproven[0]
 	return g.MovesLive && p.alive(former) && !p.proven(g.Group, former) && enforced(RuleNoCancel)

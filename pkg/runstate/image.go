@@ -16,7 +16,8 @@ type ImageID struct {
 	To    model.Member `json:"to"`
 	// Target is the name of the node To.
 	Target string `json:"target"`
-	// Attempt is the source's time since boot when it began. A restarted agent copies the memory again, for the same hand-over.
+	// Attempt is the source's time since boot when it began. A restarted agent copies the memory again, for the same
+	// hand-over.
 	Attempt time.Duration `json:"attempt"`
 }
 

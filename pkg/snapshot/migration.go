@@ -14,8 +14,8 @@ func Migration(r *v1alpha1.Resource) (v1alpha1.MigrationPolicy, time.Duration) {
 	return m.Policy, m.Timeout
 }
 
-// addMigrationFacts says whether the group has a guest. MovesLive stays set while the guest's status passes through Offline at the
-// end of a migration, because policy must not cancel the hand-over then (O71).
+// addMigrationFacts says whether the group has a guest. MovesLive stays set while the guest's status passes through
+// Offline at the end of a migration, because policy must not cancel the hand-over then (O71).
 func addMigrationFacts(group *model.Group, resources []*v1alpha1.Resource) {
 	for _, r := range resources {
 		policy, _ := Migration(r)

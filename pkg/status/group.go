@@ -59,6 +59,7 @@ func Group(f *GroupFacts) *v1alpha1.ResourceGroupStatus {
 	st.ObservedGeneration = f.Group.Generation
 	setState(st, f)
 	foldReport(st, f)
+	foldRestart(st, f)
 	if !f.Note.Candidates.None() {
 		st.Candidates = candidates(f.Note.Candidates.All())
 	}

@@ -107,6 +107,19 @@ func foldReport(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 	phases.Total = span(length(phases.Detect) + length(phases.Decide) + length(phases.Fence) + length(phases.Online))
 }
 
+// foldRestart adds to a completed move that its guest has lost its memory. Only the new owner knows, after the move is recorded.
+func foldRestart(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
+	last, a := st.LastMove, st.Assignment
+	if last == nil || a == nil || f.Owner == nil || last.Outcome != v1alpha1.MoveCompleted {
+		return
+	}
+	report := snapshot.AgentReport(f.Owner, f.Group.Identity())
+	arrived := report != nil && report.Epoch == a.Epoch && last.Epoch == a.Epoch && last.To == a.Node
+	if arrived && report.MigrationFailure != "" && last.Message == "" {
+		last.Message = bounded("the live migration failed, and " + report.MigrationFailure)
+	}
+}
+
 func span(d time.Duration) *metav1.Duration {
 	return &metav1.Duration{Duration: d.Truncate(time.Microsecond)}
 }

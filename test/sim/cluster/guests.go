@@ -16,7 +16,8 @@ import (
 // migrationTimeout is the guests' spec.virtualMachine.migration.timeout.
 const migrationTimeout = 2 * time.Second
 
-const guestDomain = `<domain type='qemu'><name>guest%d</name><uuid>6f1f3c52-0c6e-4a5e-9d3b-%012d</uuid><memory unit='MiB'>256</memory>
+const guestDomain = `<domain type='qemu'><name>guest%d</name><uuid>6f1f3c52-0c6e-4a5e-9d3b-%012d</uuid>
+<memory unit='MiB'>256</memory>
 <os><type arch='x86_64' machine='pc-i440fx-7.2'>hvm</type></os><cpu mode='custom'><model>qemu64</model></cpu></domain>`
 
 func guestParameters(i int, policy v1alpha1.MigrationPolicy) v1alpha1.ResourceParameters {
@@ -60,8 +61,8 @@ func (k *checker) runsGuest(inst *instance, from *image) {
 	k.guests.runs[inst.resource]++
 }
 
-// stopsGuest checks a planned move that is about to stop a running guest. That needs a complete image at the target (O71), or a
-// policy that allows a restart (O73).
+// stopsGuest checks a planned move that is about to stop a running guest. That needs a complete image at the target
+// (O71), or a policy that allows a restart (O73).
 func (k *checker) stopsGuest(g *group, d *monitor.GroupDesired, reason model.Reason) {
 	n := g.agent.node
 	if !d.Image.IsZero() {
@@ -73,7 +74,7 @@ func (k *checker) stopsGuest(g *group, d *monitor.GroupDesired, reason model.Rea
 	planned := reason == model.ReasonMove || reason == model.ReasonDrain || reason == model.ReasonFailback
 	for _, inst := range n.all() {
 		if planned && inst.group == g.uid && k.guestPolicy(g.name, inst.resource) == v1alpha1.MigrationLive {
-			k.c.Fail("O73: %s shuts %s down for the reason %s, although it may only move live", n.name, inst.name, reason)
+			k.c.Fail("O73: %s shuts %s down for a %s, although it may only move live", n.name, inst.name, reason)
 		}
 	}
 }

@@ -82,6 +82,10 @@ func (g *group) followAssignment(ran bool) {
 	if (ran || g.desired.Run) && !g.holdsReleasedImage() {
 		g.discard("the group was assigned without the release")
 	}
+	if g.desired.Run && g.migration.Phase == monitor.MigrationDiscarded {
+		g.migration.Phase = monitor.MigrationRestarted
+		return
+	}
 	if g.desired.Run && !ran || !g.desired.Run && !g.committed() && g.desired.Epoch > g.migration.Image.Epoch {
 		g.migration = monitor.Migration{}
 	}
@@ -108,7 +112,8 @@ func (g *group) abortAfter(d time.Duration, phase monitor.MigrationPhase, why st
 	})
 }
 
-// copyMemory sends one round after the other to the agent that was listening at the start, and pauses the guest for the last.
+// copyMemory sends one round after the other to the agent that was listening at the start, and pauses the guest for the
+// last.
 func (g *group) copyMemory(id runstate.ImageID, receiver *agent, rounds int) {
 	n, c := g.agent.node, g.agent.node.c
 	target := c.nodes[id.To.ID-1]
@@ -126,7 +131,8 @@ func (g *group) copyMemory(id runstate.ImageID, receiver *agent, rounds int) {
 		default:
 			guest.pausedAt = c.Now()
 			run := c.check.guests.runs[id.Resource]
-			receiver.after(c.Between(time.Millisecond, 20*time.Millisecond), func() { receiver.completeImage(g.uid, img, run) })
+			loading := c.Between(time.Millisecond, 20*time.Millisecond)
+			receiver.after(loading, func() { receiver.completeImage(g.uid, img, run) })
 			g.migration.Phase = monitor.MigrationSent
 			g.abortAfter(monitor.MigrationPauseLimit, monitor.MigrationSent, "the target did not confirm the image")
 		}

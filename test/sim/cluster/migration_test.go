@@ -22,7 +22,8 @@ func (s *stage) boots() int {
 
 func (s *stage) awaitPhase(n *node, phase monitor.MigrationPhase) {
 	s.await(string(phase)+" on "+n.name, func() bool {
-		return n.agent != nil && slices.ContainsFunc(n.agent.sorted(), func(g *group) bool { return g.report.Migration.Phase == phase })
+		reports := func(g *group) bool { return g.report.Migration.Phase == phase }
+		return n.agent != nil && slices.ContainsFunc(n.agent.sorted(), reports)
 	})
 }
 
@@ -43,7 +44,9 @@ func (s *stage) requireGuest(n *node, boots int, rule string) {
 // requireNoBoot requires the guest to have kept its memory, unless a host was lost or the release could not pass.
 func (s *stage) requireNoBoot(since time.Duration) {
 	excused := slices.ContainsFunc(s.nodes, func(n *node) bool {
-		return n.agent == nil || n.frozen || n.meshBlocked || n.boot > 1 || n.lease.Generation > 1 || n.lapsedAt > since
+		gone := n.agent == nil || n.frozen || !n.agent.snapshot.Acting
+		wasGone := n.boot > 1 || n.lease.Generation > 1 || n.lapsedAt > since
+		return gone || wasGone || n.meshBlocked
 	})
 	s.require(excused || s.boots() == 1, "O71", "the guest has booted although no host was lost")
 }
@@ -138,6 +141,13 @@ var migrations = map[string]scenario{
 		s.n(3).migrationsLost = false
 		s.requireGuest(s.n(2), 1, "O70")
 	}),
+	"release lost": handOverScenario(liveGuest, func(s *stage) {
+		s.migrateUntil(s.n(3), monitor.MigrationCommitted)
+		s.n(3).migrationsLost = true
+		s.requireGuest(s.n(2), 2, "O70")
+		s.pass(time.Second)
+		s.requireMoveMessage("the guest was restarted")
+	}),
 	"resumed and assigned": handOverScenario(restartingGuest, func(s *stage) {
 		s.resumeUnnoticed()
 		s.n(3).dialing = true // the ordinary release is lost, too
@@ -153,6 +163,7 @@ var migrations = map[string]scenario{
 		s.migrateUntil(s.n(3), monitor.MigrationSent)
 		s.inject("powerout", s.n(3))
 		s.requireGuest(s.n(2), 2, "O70")
+		s.requireMoveMessage("restarted")
 	}),
 	"target's agent hangs": handOverScenario(liveGuest, func(s *stage) {
 		s.migrateUntil(s.n(3), monitor.MigrationSending)

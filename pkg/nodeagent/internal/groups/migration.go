@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/pkg/runstate"
 )
 
-// MigrationChannel is the mesh channel of live migrations (docs/design/migration.md). Another message format needs another name.
+// MigrationChannel is the mesh channel of live migrations (docs/design/migration.md). Another message format needs
+// another name.
 const MigrationChannel = "migration"
 
 // Migrations carries out live migrations. See monitor.Monitor.
@@ -46,7 +47,9 @@ type migrationMessage struct {
 }
 
 func (m migrationMessage) handOver() handOver {
-	return handOver{Namespace: m.Namespace, Name: m.Name, UID: m.UID, Epoch: m.Image.Epoch, From: m.Image.From, To: m.Image.To}
+	return handOver{
+		Namespace: m.Namespace, Name: m.Name, UID: m.UID, Epoch: m.Image.Epoch, From: m.Image.From, To: m.Image.To,
+	}
 }
 
 // says reports whether the message is that step of that image.
@@ -100,11 +103,17 @@ func (in *inbox) takeMigration(key kube.Key, uid string) migrationMessage {
 	return m
 }
 
+func messageAbout(r *monitor.GroupReport, id runstate.ImageID) migrationMessage {
+	return migrationMessage{Namespace: r.Group.Namespace, Name: r.Group.Name, UID: r.Group.UID, Image: id}
+}
+
 // tell sends a step of a migration to its other host.
-func (rec *Reconciler) tell(to model.NodeID, group *monitor.GroupReport, id runstate.ImageID, step migrationStep, reason string) {
-	m := migrationMessage{
-		Namespace: group.Group.Namespace, Name: group.Group.Name, UID: group.Group.UID, Image: id, Step: step, Reason: reason,
-	}
+func (rec *Reconciler) tell(
+	to model.NodeID, r *monitor.GroupReport, id runstate.ImageID, step migrationStep, reason string,
+) {
+	m := messageAbout(r, id)
+	m.Step = step
+	m.Reason = reason
 	if data, err := json.Marshal(m); err == nil && rec.cfg.SendMigration != nil {
 		rec.cfg.SendMigration(to, m.UID, data)
 	}

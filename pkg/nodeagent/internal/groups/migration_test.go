@@ -45,7 +45,9 @@ func sourceBench(t *testing.T, phase monitor.MigrationPhase) *bench {
 		Report: lifecycle.Report{
 			Running: 5, Floor: 5, Resources: []lifecycle.ResourceReport{{UID: "r1", State: model.ResourceOnline}},
 		},
-		Migration: monitor.Migration{Image: runstate.ImageID{Resource: "r1", Epoch: 6, From: h.From, To: h.To}, Phase: phase},
+		Migration: monitor.Migration{
+			Image: runstate.ImageID{Resource: "r1", Epoch: 6, From: h.From, To: h.To}, Phase: phase,
+		},
 	}}
 	return b
 }
@@ -96,7 +98,8 @@ func FuzzMigrationMessage(f *testing.F) {
 		rec := New(Config{})
 		rec.ReceiveMigration(sender, "", []byte(text))
 		for key, m := range rec.inbox.migrations {
-			if m.Image.From.ID != sender && m.Image.To.ID != sender || key != (kube.Key{Namespace: m.Namespace, Name: m.Name}) {
+			stranger := m.Image.From.ID != sender && m.Image.To.ID != sender
+			if stranger || key != (kube.Key{Namespace: m.Namespace, Name: m.Name}) {
 				t.Errorf("took %+v from a third node, or for another group", m)
 			}
 		}

@@ -28,7 +28,7 @@ func guestOf(w *apicache.Reader, report *monitor.GroupReport) *guest {
 	resources, _ := w.Resources(keyOf(report)) // reading from the cache fails only for a damaged object
 	for _, r := range resources {
 		policy, timeout := snapshot.Migration(r)
-		i := slices.IndexFunc(report.Resources, func(running lifecycle.ResourceReport) bool { return running.UID == r.Identity() })
+		i := slices.IndexFunc(report.Resources, func(o lifecycle.ResourceReport) bool { return o.UID == r.Identity() })
 		if policy == v1alpha1.MigrationRestart || i < 0 {
 			continue
 		}
@@ -42,8 +42,8 @@ func guestOf(w *apicache.Reader, report *monitor.GroupReport) *guest {
 	return nil
 }
 
-// asSource is asFormerOwner with a live migration before the stop. The guest stops only with its image at the target, or if it may
-// be restarted (O71, O73).
+// asSource is asFormerOwner with a live migration before the stop. The guest stops only with its image at the target,
+// or if it may be restarted (O71, O73).
 func (rec *Reconciler) asSource(
 	w *apicache.Reader, h *openHandOver, withdrawal *v1alpha1.Assignment, s *state.Snapshot, ready bool,
 ) *v1alpha1.Assignment {
@@ -80,7 +80,9 @@ func (rec *Reconciler) asSource(
 
 // offer has the target prepare, and begins the copy when it listens.
 func (rec *Reconciler) offer(h *openHandOver, target string, report *monitor.GroupReport, guest *guest, ready bool) {
-	id := runstate.ImageID{Resource: guest.uid, Epoch: h.Epoch, From: h.From, To: h.To, Target: target, Attempt: h.began}
+	id := runstate.ImageID{
+		Resource: guest.uid, Epoch: h.Epoch, From: h.From, To: h.To, Target: target, Attempt: h.began,
+	}
 	overdue := rec.cfg.Clock.Now() >= h.began+readyTimeout
 	switch {
 	case h.heard.says(stepReceiving, id) && guest.online && !overdue:
@@ -90,7 +92,7 @@ func (rec *Reconciler) offer(h *openHandOver, target string, report *monitor.Gro
 	case overdue && !guest.online:
 		rec.cfg.Migrations.AbortMigration(h.UID, id, "the resource is still starting; move it when it is Online")
 	case overdue:
-		why := fmt.Sprintf("%s did not get ready within %s; check its agent and the connection to it", target, readyTimeout)
+		why := fmt.Sprintf("%s did not get ready within %s; check its agent and its network", target, readyTimeout)
 		rec.cfg.Migrations.AbortMigration(h.UID, id, why)
 	case ready && guest.online:
 		rec.tell(h.To.ID, report, id, stepOffered, "")
@@ -109,9 +111,11 @@ func (rec *Reconciler) followSend(
 	case targetLost(h, s):
 		rec.cfg.Migrations.AbortMigration(h.UID, id, withdrawal.Target+" has left the view")
 	case migration.Phase == monitor.MigrationSent && confirmed && rec.cfg.Linked()[h.To.ID]:
-		// The monitor refuses this withdrawal if the guest has resumed meanwhile. Its report then says which of the two happened.
+		// The monitor refuses this withdrawal if the guest has resumed meanwhile. Its report then says which of the two
+		// happened.
 		h.image = id
-		delete(rec.loop.blocked, model.GroupKey{Namespace: h.Namespace, Name: h.Name}) // its dependents keep their provider
+		// During a shutdown it need not wait for its dependents, which keep their provider.
+		delete(rec.loop.blocked, model.GroupKey{Namespace: h.Namespace, Name: h.Name})
 		rec.beginOutage(h)
 		return withdrawal
 	}
@@ -136,7 +140,8 @@ func (rec *Reconciler) abortMigration(report *monitor.GroupReport, why string) {
 	}
 }
 
-// release tells the successor that the group has stopped. It names the image only if the guest has not run since that was sent (O70).
+// release tells the successor that the group has stopped. It names the image only if the guest has not run since that
+// was sent (O70).
 func (rec *Reconciler) release(h *openHandOver) {
 	report := rec.reportOf(h.key(), h.UID)
 	m := report.Migration
@@ -147,8 +152,8 @@ func (rec *Reconciler) release(h *openHandOver) {
 	rec.send(h.To.ID, h.handOver)
 }
 
-// answerLate answers a target that still asks about an image although the hand-over has ended here. Policy can record the move before
-// the release has arrived.
+// answerLate answers a target that still asks about an image although the hand-over has ended here. Policy can record
+// the move before the release has arrived.
 func (rec *Reconciler) answerLate(report *monitor.GroupReport, asked migrationMessage) {
 	m := report.Migration
 	if !asked.says(stepReceived, m.Image) {

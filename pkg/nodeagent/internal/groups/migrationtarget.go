@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/pkg/runstate"
 )
 
-// lateReleaseTimeout is how long a target with a complete image waits for the release after policy has recorded the move.
+// lateReleaseTimeout is how long a target with a complete image waits for the release after policy has recorded the
+// move.
 const lateReleaseTimeout = 5 * time.Second
 
 func keyOf(r *monitor.GroupReport) kube.Key {
@@ -26,7 +27,8 @@ func unreleased(m monitor.Migration) bool {
 
 // asTarget is asSuccessor with the target's part of a live migration.
 func (rec *Reconciler) asTarget(
-	w *apicache.Reader, g *v1alpha1.ResourceGroup, h *openHandOver, withdrawal *v1alpha1.Assignment, s *state.Snapshot, released bool,
+	w *apicache.Reader, g *v1alpha1.ResourceGroup, h *openHandOver, withdrawal *v1alpha1.Assignment,
+	s *state.Snapshot, released bool,
 ) *v1alpha1.Assignment {
 	if h.heard.Step == stepReleased {
 		h.image = h.heard.Image
@@ -56,7 +58,9 @@ func (rec *Reconciler) asTarget(
 }
 
 // receive has the monitor take the image for the assignment that the hand-over reserves.
-func (rec *Reconciler) receive(w *apicache.Reader, g *v1alpha1.ResourceGroup, withdrawal *v1alpha1.Assignment, id runstate.ImageID) {
+func (rec *Reconciler) receive(
+	w *apicache.Reader, g *v1alpha1.ResourceGroup, withdrawal *v1alpha1.Assignment, id runstate.ImageID,
+) {
 	around, err := rec.contextOf(w, g)
 	if err != nil || around == nil || around.unaccepted(g) != "" {
 		return // the source gives up after readyTimeout
@@ -82,7 +86,8 @@ func (rec *Reconciler) tellSource(h *openHandOver, report *monitor.GroupReport) 
 	}
 }
 
-// lateHandOver returns the hand-over of a complete image if a is the assignment that it has reserved, or else the zero value.
+// lateHandOver returns the hand-over of a complete image if a is the assignment that it has reserved, or else the zero
+// value.
 func lateHandOver(report *monitor.GroupReport, a *v1alpha1.Assignment) handOver {
 	id := report.Migration.Image
 	if a == nil || a.Node == "" || report.Migration.Phase != monitor.MigrationReceived {
@@ -92,12 +97,14 @@ func lateHandOver(report *monitor.GroupReport, a *v1alpha1.Assignment) handOver 
 	if owner != id.To || model.Epoch(a.Epoch) != id.Epoch+1 && enforced(ruleOwnRelease) {
 		return handOver{}
 	}
-	return migrationMessage{Namespace: report.Group.Namespace, Name: report.Group.Name, UID: report.Group.UID, Image: id}.handOver()
+	return messageAbout(report, id).handOver()
 }
 
-// awaitLateRelease delays the reserved assignment until the source has released the image. The assignment alone does not show whether
-// the guest has run on the source since the copy, so without an answer the guest boots (O70).
-func (rec *Reconciler) awaitLateRelease(h *openHandOver, report *monitor.GroupReport, a *v1alpha1.Assignment) *v1alpha1.Assignment {
+// awaitLateRelease delays the reserved assignment until the source has released the image. The assignment alone does
+// not show whether the guest has run on the source since the copy, so without an answer the guest boots (O70).
+func (rec *Reconciler) awaitLateRelease(
+	h *openHandOver, report *monitor.GroupReport, a *v1alpha1.Assignment,
+) *v1alpha1.Assignment {
 	id := report.Migration.Image
 	now := rec.cfg.Clock.Now()
 	if h.recordedAt == 0 {

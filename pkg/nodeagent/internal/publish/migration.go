@@ -10,15 +10,20 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
-// migrationFailure is why the group's last live migration from this node failed, or "".
+// migrationFailure is why the group's last live migration from or to this node failed, or "".
 func migrationFailure(m *monitor.Migration) string {
-	if m.Phase != monitor.MigrationAborted {
+	switch m.Phase {
+	case monitor.MigrationAborted:
+		return state.Truncate(m.Failure, state.MaxProblemText)
+	case monitor.MigrationRestarted:
+		return state.Truncate("the guest was restarted: "+m.Failure, state.MaxProblemText)
+	default:
 		return ""
 	}
-	return state.Truncate(m.Failure, state.MaxProblemText)
 }
 
-// migrationStatus computes status.migration of a resource on its source. It is nil on the target, and after the release.
+// migrationStatus computes status.migration of a resource. The target shows only a migration that has ended in a
+// restart.
 func migrationStatus(report *monitor.GroupReport, uid string, boot time.Time) *v1alpha1.MigrationStatus {
 	m := &report.Migration
 	if m.Image.Resource != uid || report.Running == 0 {
@@ -35,6 +40,9 @@ func migrationStatus(report *monitor.GroupReport, uid string, boot time.Time) *v
 		status.Phase = v1alpha1.MigrationSwitching
 	case monitor.MigrationAborted:
 		status.Phase = v1alpha1.MigrationFailed
+	case monitor.MigrationRestarted:
+		status.Phase = v1alpha1.MigrationFailed
+		status.StartTime = nil // it is on the source's clock
 	default:
 		return nil
 	}

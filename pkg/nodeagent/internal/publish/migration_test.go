@@ -15,7 +15,8 @@ func TestMigrationStatus(t *testing.T) {
 		monitor.MigrationAborted: v1alpha1.MigrationFailed, monitor.MigrationReleased: "",
 	} {
 		report := monitor.GroupReport{Migration: monitor.Migration{
-			Image: runstate.ImageID{Resource: "guest", Target: "node-b"}, Phase: phase, Failure: "why", Total: 9, Remaining: 4,
+			Image: runstate.ImageID{Resource: "guest", Target: "node-b"}, Phase: phase,
+			Failure: "why", Total: 9, Remaining: 4,
 		}}
 		report.Running = 1
 		if migrationStatus(&report, "disk", time.Time{}) != nil {
@@ -28,8 +29,8 @@ func TestMigrationStatus(t *testing.T) {
 			}
 			continue
 		}
-		hasCause := got.Message == "why"
-		if got.Phase != want || got.Target != "node-b" || got.RemainingBytes != 4 || hasCause != (want == v1alpha1.MigrationFailed) {
+		explains := (got.Message == "why") == (want == v1alpha1.MigrationFailed)
+		if got.Phase != want || got.Target != "node-b" || got.RemainingBytes != 4 || !explains {
 			t.Errorf("%s: got %+v", phase, got)
 		}
 	}
