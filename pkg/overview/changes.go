@@ -23,7 +23,11 @@ func Changes(before, after *Overview) []string {
 		return "qnode/" + n.Name, text
 	})...)
 	list = append(list, differences(before.Groups, after.Groups, func(g *Group) (string, string) {
-		return "rg/" + g.Name + " -n " + g.Namespace, g.State + " on " + cmp.Or(g.Node, "no node")
+		text := g.State + " on " + cmp.Or(g.Node, "no node")
+		if g.Migration != "" {
+			text += " (" + g.Migration + ")"
+		}
+		return "rg/" + g.Name + " -n " + g.Namespace, text
 	})...)
 	for i := range after.Findings {
 		if f := &after.Findings[i]; !slices.ContainsFunc(before.Findings, f.same) {

@@ -100,6 +100,8 @@ type Group struct {
 	LastFailover *metav1.Time `json:"lastFailover,omitempty"`
 	Reason       string       `json:"reason,omitempty"`
 	Epoch        int64        `json:"epoch,omitempty"`
+	// Migration describes the live migration of the group's virtual machine, or the failure of the last one.
+	Migration string `json:"migration,omitempty"`
 	// Takeover is set by AddTakeovers for a group that has an owner.
 	Takeover *Takeover `json:"takeover,omitempty"`
 }
@@ -159,6 +161,7 @@ func Of(o *snapshot.Objects, opts Options) *Overview {
 	}
 	v.Findings, v.Replicated = append(v.Findings, findings(o, opts.Now)...), replicatedOf(o)
 	v.applySilence(o, opts)
+	v.addMigrations(o)
 	v.Health = v.judge(o)
 	return v
 }

@@ -65,6 +65,7 @@ func (v *Overview) Write(w io.Writer, s Style) error {
 	v.writeNodes(&b, s)
 	b.WriteByte('\n')
 	v.writeGroups(&b, s)
+	v.writeMigrations(&b, s)
 	v.writeInstances(&b, s)
 	_, err := io.WriteString(w, b.String())
 	return err

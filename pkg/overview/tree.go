@@ -156,6 +156,9 @@ func messageOf(r *v1alpha1.Resource) string {
 	if r.Spec.DesiredState == v1alpha1.DesiredOffline && r.Status.State != v1alpha1.ResourceOnline {
 		return cmp.Or(r.Status.Message, "offline, as desiredState requests")
 	}
+	if r.Status.Migration != nil {
+		return strings.TrimPrefix(r.Status.Message+"; "+DescribeMigration(r.Status.Migration), "; ")
+	}
 	return ownersMessage(r)
 }
 

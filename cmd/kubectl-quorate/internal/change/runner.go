@@ -63,7 +63,7 @@ func (s *runner) command(c *cobra.Command, most int, build func(o *snapshot.Obje
 	} else {
 		f.BoolVar(&s.wait, "wait", true, "wait until the change has taken effect")
 	}
-	f.DurationVar(&s.timeout, "timeout", cmp.Or(s.timeout, 2*time.Minute), "maximum time to wait")
+	f.DurationVar(&s.timeout, "timeout", cmp.Or(s.timeout, 2*time.Minute), "maximum time to wait; the default grows by the timeouts of virtual machines")
 	s.output.AddFlag(c)
 	_ = c.RegisterFlagCompletionFunc("dry-run", cobra.FixedCompletions([]string{cli.DryRunClient, cli.DryRunServer}, cobra.ShellCompDirectiveNoFileComp))
 	return c
@@ -105,6 +105,9 @@ func (s *runner) run(c *cobra.Command, build func(*snapshot.Objects) (*operation
 	}
 	if err != nil {
 		return cli.BadInput(err)
+	}
+	if !c.Flags().Changed("timeout") {
+		s.timeout += r.MachineTime(objects)
 	}
 	r.RequireFresh(s.Fresh, objects)
 	for _, warning := range r.GitOpsWarnings() {

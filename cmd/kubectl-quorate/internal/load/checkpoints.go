@@ -54,6 +54,9 @@ func (g *Lister) unsavedResources(ctx context.Context, clusters []*snapshot.Obje
 		return nil, fmt.Errorf("listing Resources: %w", err)
 	}
 	return slices.DeleteFunc(list.Items, func(r v1alpha1.Resource) bool {
+		if r.Status.Migration != nil {
+			return false
+		}
 		if snapshot.IsControlPlane(&r) { // its spec says whether the API is pinned
 			return false
 		}

@@ -51,6 +51,7 @@ func (r *Plan) simulate(o *snapshot.Objects, now time.Time, live bool) error {
 	r.findBlocked(world)
 	r.findSideEffects()
 	r.findUnsavedFiles(o)
+	r.followMigrations(o)
 	if r.idle != nil && len(r.Follows.Actions) == 0 && len(r.Waits) == 0 {
 		r.Note = r.idle()
 	}

@@ -114,6 +114,9 @@ type impact struct {
 	// downtime describes each loss of service. The operator must accept these.
 	downtime []string
 	warnings []string
+	// machines are the virtual machines that move, and machineTime is how long they may take.
+	machines    []*v1alpha1.Resource
+	machineTime time.Duration
 }
 
 // impactOf predicts the drain and the absence of a node.
@@ -127,6 +130,8 @@ func impactOf(o *snapshot.Objects, n *v1alpha1.Node, now time.Time) (impact, err
 		causes[group] = cmp.Or(causes[group], why.Message, why.Reason)
 	}
 	result := impact{interrupted: slices.Sorted(maps.Keys(causes)), downtime: blockedCommits(o, n.Name)}
+	result.machines = plan.MovedMachines(o)
+	result.machineTime = plan.MachineTime(o)
 	for _, group := range result.interrupted {
 		if g := findGroup(o, group); g != nil && snapshot.IsControlPlane(g) {
 			result.warnings = append(result.warnings, "the API server cannot leave "+n.Name+", and is unavailable while that host is down")

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/whatif"
 )
 
 const help = `Patches the hosts one at a time. For each host it checks the cluster, drains the node, runs COMMAND on
@@ -66,7 +67,7 @@ func Commands(env *cli.Env) []*cobra.Command {
 	f.StringSliceVar(&o.nodes, "nodes", nil, "only these nodes, in this order, but with the API server's host last (default: all, by name)")
 	f.StringSliceVar(&o.ignore, "ignore", nil, "do not require these to be healthy: NODE, NAMESPACE/GROUP or witness")
 	f.BoolVar(&o.allowDowntime, "allow-downtime", false, "go on even if a group or quorum depends on a host")
-	f.DurationVar(&o.timeout, "timeout", 30*time.Minute, "maximum time for each wait; the command itself has no limit")
+	f.DurationVar(&o.timeout, "timeout", 30*time.Minute, "maximum time for each wait, plus the timeouts of virtual machines in a drain; the command itself has no limit")
 	f.DurationVar(&o.settle, "settle", 10*time.Second, "how long the cluster must stay healthy after each drain, command and resume")
 	f.BoolVar(&o.resume, "continue", false, "continue the roll that has stopped")
 	f.BoolVar(&o.abort, "abort", false, "discard the roll that has stopped, without resuming its host")
@@ -238,6 +239,9 @@ func (o *options) preview(c *cobra.Command, objects *snapshot.Objects, nodes []s
 		}
 		for _, warning := range slices.Concat(cost.downtime, cost.warnings) {
 			c.Println("  Warning:", printable.Line(warning))
+		}
+		for _, machine := range cost.machines {
+			c.Printf("  %s: %s\n", groupKey(machine), whatif.DescribeMove(machine, n.Spec.ForceDrain))
 		}
 	}
 	c.Println()

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -105,6 +106,8 @@ func (r *roller) drain(ctx context.Context, t *turn) (*snapshot.Objects, error) 
 	if err := r.setAvailability(ctx, t.Node, v1alpha1.AvailabilityDrained); err != nil {
 		return nil, err
 	}
+	defer func(usual time.Duration) { r.timeout = usual }(r.timeout)
+	r.timeout += cost.machineTime
 	return r.await(ctx, t.Node+" is not drained", r.settle, func(o *snapshot.Objects) []string {
 		return append(undrained(o, t), r.problems(o, t)...)
 	})
@@ -115,6 +118,13 @@ func undrained(o *snapshot.Objects, t *turn) []string {
 		return []string{"another user or a GitOps tool has reverted the drain of " + t.Node}
 	}
 	var left []string
+	// The first problem is logged whenever it changes, so the progress of migrations comes before the groups.
+	for _, r := range o.Resources {
+		g := o.Group(snapshot.GroupKeyOf(r))
+		if r.Status.Migration != nil && g != nil && snapshot.Holds(g, t.Node) && !slices.Contains(t.Interrupted, key(g)) {
+			left = append(left, key(g)+": "+overview.DescribeMigration(r.Status.Migration))
+		}
+	}
 	for _, g := range o.Groups {
 		if snapshot.Holds(g, t.Node) && !slices.Contains(t.Interrupted, key(g)) {
 			left = append(left, key(g)+" is still on "+t.Node)

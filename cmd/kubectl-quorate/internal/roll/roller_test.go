@@ -137,6 +137,12 @@ func TestWaits(t *testing.T) {
 		}
 		s.roll(options{reboot: true}, "", first, second)
 	})
+	play(t, "for a migration that is longer than the timeout", func(s *scene) {
+		machine := s.addMachine()
+		machine.Status.Migration = &v1alpha1.MigrationStatus{Phase: v1alpha1.MigrationFailed, Target: third, Message: "too slow"}
+		s.groupStuck = true
+		s.roll(options{}, "after 10m0s:\n  demo/group-00000: live migration to node-03 failed: too slow")
+	})
 	play(t, "for a replica", func(s *scene) {
 		s.command = func(n *v1alpha1.Node) error {
 			db := s.addDatabase()
@@ -146,6 +152,21 @@ func TestWaits(t *testing.T) {
 		}
 		s.roll(options{}, "", first, second)
 	})
+}
+
+func (s *scene) addMachine() *v1alpha1.Resource {
+	s.Cluster.Status.FunctionalLevel = 4
+	s.Cluster.Spec.AllowedResourceTypes[0].Types = []string{"*"}
+	for _, n := range s.Nodes {
+		n.Status.Agent.FunctionalLevel = 4
+	}
+	machine := s.Resources[2]
+	machine.Spec.Type = v1alpha1.TypeVirtualMachine
+	machine.Spec.ResourceParameters = v1alpha1.ResourceParameters{VirtualMachine: &v1alpha1.VirtualMachine{
+		Domain: `<domain type="kvm"><name>erp</name><uuid>0f1e2d3c-4b5a-4978-8796-a5b4c3d2e1f0</uuid>` +
+			`<os><type machine="pc-q35-7.2">hvm</type></os></domain>`,
+	}}
+	return machine
 }
 
 func (s *scene) addDatabase() *v1alpha1.Resource {

@@ -155,7 +155,7 @@ func (a *Actions) apply(r *web.Request, p *Preview) (func(context.Context, io.Wr
 			return fmt.Errorf("the request is stored, but its outcome is unknown: %w", err)
 		}
 		plan.RequireFresh(fresh, objects)
-		return plan.Await(ctx, a.api, out, awaitTimeout)
+		return plan.Await(ctx, a.api, out, awaitTimeout+plan.MachineTime(objects))
 	}, err
 }
 

@@ -68,6 +68,19 @@ func simulateSamples(t *testing.T, samples []string, events ...string) *feed.Sta
 	return state
 }
 
+func TestMigrationIsShown(t *testing.T) {
+	const want = "live migration to node-c: 50% of 256 MiB copied"
+	objects := simulate(t).Objects
+	r := objects.Resources[0]
+	r.Status.Migration = &v1alpha1.MigrationStatus{
+		Phase: v1alpha1.MigrationCopying, Target: "node-c", TotalBytes: 256 << 20, RemainingBytes: 128 << 20,
+	}
+	b := browse(t, &feed.State{Objects: objects, Simulated: true})
+	for _, path := range []string{"/groups", "/groups/demo/" + r.Spec.GroupName, "/resources/demo/" + r.Name} {
+		b.Get(path).Want(t, http.StatusOK, want)
+	}
+}
+
 func browse(t *testing.T, state *feed.State) *webtest.Browser {
 	server := web.New(web.Options{Source: webtest.NewSource(state)})
 	Register(server, noToolbars{})

@@ -1,0 +1,68 @@
+package whatif
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/snapshot"
+)
+
+// Machines returns the virtual machines that are meant to run, by the namespace/name of their groups.
+func Machines(o *snapshot.Objects) map[string][]*v1alpha1.Resource {
+	machines := map[string][]*v1alpha1.Resource{}
+	for _, written := range o.Resources {
+		if written.Spec.VirtualMachine == nil {
+			continue
+		}
+		if r := snapshot.InEffect(written); r.Spec.VirtualMachine != nil && !desiredOffline(r) {
+			group := snapshot.GroupKeyOf(r).String()
+			machines[group] = append(machines[group], r)
+		}
+	}
+	return machines
+}
+
+// IsPlannedMove reports whether the group's old node hands it to another one.
+func (a *Action) IsPlannedMove() bool {
+	planned := (a.Action == Move || a.Action == Failback) && a.Reason != string(model.ReasonPreempted)
+	return planned && a.From != "" && a.To != "" && a.From != a.To
+}
+
+// DescribeMove says what a planned move does to a virtual machine. A forced move cannot leave it where it is (O73).
+func DescribeMove(machine *v1alpha1.Resource, forced bool) string {
+	subject := "virtual machine " + machine.Name
+	policy := typespec.MigrationOf(&machine.Spec).Policy
+	if forced && policy == v1alpha1.MigrationLive {
+		policy = v1alpha1.MigrationLiveOrRestart
+	}
+	switch policy {
+	case v1alpha1.MigrationLive:
+		return subject + " migrates live, and stays where it is if that fails"
+	case v1alpha1.MigrationLiveOrRestart:
+		return subject + " migrates live, and restarts on the target if that fails"
+	default:
+		return subject + " shuts down and restarts on the target"
+	}
+}
+
+// noteMachines adds to each planned move what it does to the group's virtual machines.
+func (w *World) noteMachines(actions []Action) {
+	if !slices.ContainsFunc(actions, func(a Action) bool { return a.IsPlannedMove() }) {
+		return
+	}
+	machines := Machines(w.objects)
+	for i := range actions {
+		a := &actions[i]
+		if !a.IsPlannedMove() {
+			continue
+		}
+		from := w.objects.Node(a.From)
+		forced := from != nil && from.Spec.ForceDrain
+		for _, machine := range machines[a.Group] {
+			a.Message = strings.TrimPrefix(a.Message+"; "+DescribeMove(machine, forced), "; ")
+		}
+	}
+}
