@@ -100,6 +100,7 @@ func TestExamplesOnTheDemo(t *testing.T) {
 // TestWizardExamplesOnANewCluster uses the cluster wizard's defaults, with the demo's networks. LUNs replace the demo's backing files.
 func TestWizardExamplesOnANewCluster(t *testing.T) {
 	t.Setenv("KUBECONFIG", "/nonexistent")
+	t.Chdir("../../config/samples")
 	cluster := tempFile(t, dryRun(t, "create cluster new --client-network 10.77.2.0/24 --heartbeat-network 10.77.1.0/24 "+
 		"--node node-a=10.77.2.11 --node node-b=10.77.2.12 --allow-namespace default -o yaml"))
 	shop := tempFile(t, dryRun(t, "create virtual-server shop --address 10.77.2.101 --disk /dev/disk/by-id/wwn-0x1 -o yaml", cluster))

@@ -125,9 +125,10 @@ var Group = newTable([]Definition{{
 		"--replicated-disk DEVICE)",
 }, {
 	Code: "AdoptionUnfinished", Severity: Warning, Urgency: Transient,
-	Meaning: "`create service` has not finished [taking over a service](../how-to/packages.md#if-the-command-fails).",
-	Risk:    "the service may be stopped or unmonitored, and may not fail over",
-	Advice:  "unless that command is still running, repeat it on the same host before you follow other advice",
+	Meaning: "`create service` has not finished [taking over a service](../how-to/packages.md#if-the-command-fails), " +
+		"or `create vm` [a guest](../resources/virtual-machines.md#if-the-adoption-fails).",
+	Risk:   "the service may be stopped or unmonitored, and may not fail over",
+	Advice: "unless that command is still running, repeat it on the same host before you follow other advice",
 }, {
 	Code: "GroupsFailedOver", Severity: Warning,
 	Meaning: "Only in notifications: groups have failed over.",

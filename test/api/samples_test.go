@@ -52,6 +52,7 @@ func TestSamplesAreAccepted(t *testing.T) {
 		"redis":      {"samples/redis-ocf.yaml", "demo"},
 		"pg box":     {"samples/postgresql-container.yaml", "demo"},
 		"pg backup":  {"samples/postgresql-backup.yaml", "demo"},
+		"machine":    {"samples/virtual-machine/erp.yaml", "demo"},
 		"pg copies":  {"samples/postgresql-replicated.yaml", "demo"},
 	}
 	named := map[string]bool{"samples/README.md": true}

@@ -218,7 +218,7 @@ func (a *Adoption) awaitHere(ctx context.Context) error {
 
 // bringBack moves the group to this host. A reboot may have started the unit here, and that copy blocks a move.
 func (a *Adoption) bringBack(ctx context.Context, g *v1alpha1.ResourceGroup) error {
-	if a.Phase != checking {
+	if a.Phase != checking && a.Unit != "" {
 		if err := a.host.stop(ctx, a.Unit); err != nil {
 			return err
 		}

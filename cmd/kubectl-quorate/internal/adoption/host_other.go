@@ -4,3 +4,5 @@ package adoption
 
 // thisHost returns nil, because only Linux machines are hosts of a cluster.
 func thisHost() host { return nil }
+
+func thisHypervisor() hypervisor { return nil }

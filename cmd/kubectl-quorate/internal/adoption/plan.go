@@ -1,4 +1,4 @@
-// Package adoption moves a service that runs on this host into a new group, with its data and configuration.
+// Package adoption moves a service or a virtual machine that runs on this host into a new group, with its data and configuration.
 // docs/design/standalone.md describes the steps, and why each can be interrupted.
 package adoption
 
@@ -32,6 +32,8 @@ const (
 	checking phase = "Checking"
 	// copying means that the disk was empty, so all that is on it now is our copy.
 	copying phase = "Copying"
+	// undefining means that a guest's disks are complete, unless libvirt still has its definition.
+	undefining phase = "Undefining"
 	// starting means that the original is set aside, and that the group may have run.
 	starting phase = "Starting"
 )
@@ -43,6 +45,8 @@ type record struct {
 	Unit  string `json:"unit"`
 	// Directory has the data. It is empty if only configuration files are taken over.
 	Directory string `json:"directory,omitempty"`
+	// Domain is the name of a virtual machine in libvirt. Unit and Directory are then empty.
+	Domain string `json:"domain,omitempty"`
 	// Command is a digest of the command's values.
 	Command string `json:"command"`
 	// Preferred are the preferred owners that the group has in the end.
@@ -182,7 +186,7 @@ func Resume(o *snapshot.Objects, g *v1alpha1.ResourceGroup, command string) (*Ad
 	a := &Adoption{host: thisHost(), group: snapshot.Key(g), uid: g.Identity()}
 	err := json.Unmarshal([]byte(g.Annotations[annotation]), &a.record)
 	switch {
-	case err != nil, !slices.Contains([]phase{checking, copying, starting}, a.Phase):
+	case err != nil, !slices.Contains([]phase{checking, copying, undefining, starting}, a.Phase):
 		return nil, fmt.Errorf("the annotation %s of group %s is damaged, or from a newer version", annotation, a.group)
 	case a.host == nil || a.Node != localNode(o) || os.Geteuid() != 0:
 		return nil, fmt.Errorf("the creation of %s is unfinished: repeat the command as root on %s", a.group, a.Node)

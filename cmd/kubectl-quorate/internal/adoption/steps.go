@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
@@ -21,31 +23,52 @@ func (a *Adoption) removeStaging() {
 	}
 }
 
+// procedure has the steps that differ between a service and a virtual machine.
+type procedure interface {
+	// stage edits the new objects, so that their group starts without the workload.
+	stage(objects []client.Object)
+	// check finds all reasons to refuse while the workload still runs. It returns the next phase.
+	check(ctx context.Context) (phase, error)
+	finish(ctx context.Context, from phase) error
+}
+
 // Run creates the plan's objects, and returns when the service runs in its group.
 func (a *Adoption) Run(ctx context.Context, s Session, plan *operation.Plan) error {
+	return a.run(ctx, s, plan, a)
+}
+
+func (a *Adoption) run(ctx context.Context, s Session, plan *operation.Plan, steps procedure) error {
 	a.Session = s
 	unlock, err := a.host.lock(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	a.stage(plan.Created())
+	steps.stage(plan.Created())
 	if err := plan.Apply(ctx, a.API); err != nil {
 		return err
 	}
 	a.uid = string(plan.Created()[0].GetUID())
-	next, err := a.check(ctx)
+	next, err := steps.check(ctx)
 	if err != nil {
 		if undoErr := a.removeGroup(ctx); undoErr != nil {
 			return errors.Join(err, undoErr)
 		}
-		return cli.BadInput(fmt.Errorf("%w\nThe service and its data are unchanged, and the group is removed again", err))
+		workload := "service"
+		if a.Domain != "" {
+			workload = "guest"
+		}
+		return cli.BadInput(fmt.Errorf("%w\nThe %s and its data are unchanged, and the group is removed again", err, workload))
 	}
-	return a.finish(ctx, next)
+	return steps.finish(ctx, next)
 }
 
 // Continue completes an interrupted adoption. One that had changed nothing is removed instead, and is not done.
 func (a *Adoption) Continue(ctx context.Context, s Session) (done bool, err error) {
+	return a.resume(ctx, s, a)
+}
+
+func (a *Adoption) resume(ctx context.Context, s Session, steps procedure) (done bool, err error) {
 	a.Session = s
 	unlock, err := a.host.lock(ctx)
 	if err != nil {
@@ -56,7 +79,7 @@ func (a *Adoption) Continue(ctx context.Context, s Session) (done bool, err erro
 	if a.Phase == checking {
 		return false, a.removeGroup(ctx)
 	}
-	return true, a.finish(ctx, a.Phase)
+	return true, steps.finish(ctx, a.Phase)
 }
 
 // check finds all reasons to refuse while the service still runs. It returns the next phase.
@@ -88,12 +111,16 @@ func (a *Adoption) finish(ctx context.Context, from phase) (err error) {
 	if err == nil {
 		err = a.enter(ctx, starting, a.start)
 	}
+	return explainFailure(ctx, err, manual.URL+"how-to/packages.md#if-the-command-fails")
+}
+
+// explainFailure tells the user how to go on after a phase has failed.
+func explainFailure(ctx context.Context, err error, page string) error {
 	if err != nil && ctx.Err() != nil {
 		return errors.New("interrupted; no data is lost: repeat the command to finish")
 	}
 	if err != nil {
-		return fmt.Errorf("%w\nNo data is lost. Remove the cause and repeat the command, or see %s",
-			err, manual.URL+"how-to/packages.md#if-the-command-fails")
+		return fmt.Errorf("%w\nNo data is lost. Remove the cause and repeat the command, or see %s", err, page)
 	}
 	return nil
 }
@@ -172,6 +199,11 @@ func (a *Adoption) start(ctx context.Context) error {
 	if err := a.addProbe(ctx); err != nil {
 		return err
 	}
+	return a.conclude(ctx)
+}
+
+// conclude removes the record, and lets the group go where the user prefers it.
+func (a *Adoption) conclude(ctx context.Context) error {
 	a.say("%s is Online.", a.group)
 	return a.editGroup(ctx, func(g *v1alpha1.ResourceGroup) {
 		delete(g.Annotations, annotation)

@@ -93,6 +93,7 @@ var valid = map[string]string{
 	"replicated-disk": "replicated-disk name=x namespace=demo replica-nodes=node-a,node-b disk=" + localDisk,
 	"fencing":         "fencing name=node-a driver=fence_ipmilan",
 	"ocf":             "ocf name=x namespace=demo agent=heartbeat/Dummy",
+	"vm":              "vm name=x namespace=demo disk=/array/disk-3.img 'domain=" + smallDomain + "'",
 }
 
 // change returns the valid form of a wizard with some values replaced.

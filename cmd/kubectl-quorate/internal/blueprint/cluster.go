@@ -73,7 +73,7 @@ func allowFields() []Field {
 		Name: "allow-type", Label: "Resource types", Type: Words, When: withNamespace, paths: []string{entry + "types"}, required: always,
 		Hint: "The resource types that these namespaces may use. The default is every type that a wizard creates.",
 		fallback: fixed("PhysicalDisk, LoopbackDisk, ReplicatedDisk, IPAddress, NetworkName, FileShare, GenericApplication, GenericService, " +
-			"Container, NetworkLoadBalancer, PostgreSQL, OCF"),
+			"Container, NetworkLoadBalancer, PostgreSQL, OCF, VirtualMachine"),
 	}, {
 		Name: "allow-device", Label: "Devices", Type: Words, When: withNamespace, paths: []string{entry + "devices"},
 		Hint: "Patterns for the devices and backing files that disks may use.", fallback: fixed("/dev/disk/by-id/wwn-*, /dev/disk/by-partlabel/quorate-*"),

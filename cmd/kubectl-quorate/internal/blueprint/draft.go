@@ -14,12 +14,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/domainxml"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/nearest"
 )
 
 // MaxValue is the size of the largest value of a field, in bytes.
 const MaxValue = 16 << 10
+
+// MaxDocument is that size for a field of type Document.
+const MaxDocument = domainxml.MaxSize
 
 // draft collects a Result while a wizard builds it.
 type draft struct {
@@ -57,10 +61,14 @@ func (d *draft) prepare(text string, commands ...string) {
 // checkText refuses values that are too long or are not text, and reports whether all are acceptable.
 func (d *draft) checkText() bool {
 	for field := range d.Fields() {
+		limit := MaxValue
+		if field.Type == Document {
+			limit = MaxDocument
+		}
 		switch value := strings.Join(d.values[field.Name], "\n"); {
 		case !d.Applies(field):
-		case len(value) > MaxValue:
-			d.fail(field.Name, "the value has %d bytes, and the limit is %d", len(value), MaxValue)
+		case len(value) > limit:
+			d.fail(field.Name, "the value has %d bytes, and the limit is %d", len(value), limit)
 		case !utf8.ValidString(value) || strings.ContainsFunc(value, unprintable):
 			d.fail(field.Name, "the value contains a control character or invalid UTF-8: remove it")
 		}

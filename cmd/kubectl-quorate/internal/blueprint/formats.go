@@ -48,9 +48,13 @@ func explainPattern(field *Field, message string) string {
 var kernelName = regexp.MustCompile(`^/dev/((sd|vd|xvd|hd)[a-z]|nvme\d|dm-\d)`)
 
 func (d *draft) warnOfUnstableDevices() {
-	for _, field := range []string{"disk", "witness-disk"} {
-		if device := d.get(field); kernelName.MatchString(device) {
-			d.warn(field, "%s may be another disk on another host or after a reboot: use a name below /dev/disk", device)
+	const advice = "%s may be another disk on another host or after a reboot: use a name below /dev/disk"
+	for _, device := range d.Devices() {
+		if kernelName.MatchString(device) {
+			d.warn("disk", advice, device)
 		}
+	}
+	if device := d.get("witness-disk"); kernelName.MatchString(device) {
+		d.warn("witness-disk", advice, device)
 	}
 }

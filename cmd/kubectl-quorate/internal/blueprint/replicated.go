@@ -109,7 +109,14 @@ func (d *draft) addReplicatedDisk() {
 		Device: d.get("disk"), FSType: d.get("fs-type"), MountPath: d.get("mount-path"), Options: d.words("mount-options"),
 		Minor: d.number("drbd-minor", d.get("drbd-minor"), 0, maxDRBDMinor), Port: d.port("drbd-port", d.get("drbd-port")),
 	}
-	r := d.addResource("disk", v1alpha1.TypeReplicatedDisk, v1alpha1.ResourceParameters{ReplicatedDisk: disk})
+	d.addReplicas("disk", disk)
+	d.prepare("Install DRBD's tools on both hosts, and open TCP port "+d.get("drbd-port")+" between them.", "apt install drbd-utils")
+	d.prepare("Quorate formats " + disk.Device + " on both hosts if it is blank. The group can fail over once the first copy is complete.")
+}
+
+// addReplicas adds a ReplicatedDisk on the form's two nodes.
+func (d *draft) addReplicas(suffix string, disk *v1alpha1.ReplicatedDisk) *v1alpha1.Resource {
+	r := d.addResource(suffix, v1alpha1.TypeReplicatedDisk, v1alpha1.ResourceParameters{ReplicatedDisk: disk})
 	r.Spec.PossibleOwners = d.replicaNodes()
 	if len(r.Spec.PossibleOwners) != 2 {
 		d.fail("replica-nodes", "a replicated disk needs exactly two nodes")
@@ -117,6 +124,5 @@ func (d *draft) addReplicatedDisk() {
 	if d.unusedDisk(disk.Device) != nil {
 		d.fail("disk", "several hosts share this disk: give each host a local device, or use it as a %s", physical)
 	}
-	d.prepare("Install DRBD's tools on both hosts, and open TCP port "+d.get("drbd-port")+" between them.", "apt install drbd-utils")
-	d.prepare("Quorate formats " + disk.Device + " on both hosts if it is blank. The group can fail over once the first copy is complete.")
+	return r
 }

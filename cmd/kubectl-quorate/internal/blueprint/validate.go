@@ -134,7 +134,9 @@ func (d *draft) allowList() string {
 func (d *draft) refuseTypes(types []string) {
 	namespace, list := d.namespace(), strings.Join(types, ", ")
 	entry := fmt.Sprintf("name: %.63s, namespaces: [%s], types: [%s]", namespace+"-"+d.name(), namespace, list)
-	if slices.Contains(types, d.diskType()) {
+	if d.Kind == MachineKind {
+		entry += d.machineLimits()
+	} else if slices.Contains(types, d.diskType()) {
 		entry += fmt.Sprintf(", devices: [%q], mountRoots: [%q], requiredMountOptions: [nosuid, nodev]", d.get("disk"), path.Dir(d.get("mount-path")))
 	}
 	if dir := d.get("data-dir"); dir != "" {

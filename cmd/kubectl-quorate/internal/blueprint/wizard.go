@@ -50,6 +50,8 @@ const (
 	Lines Type = "lines"
 	// Command is a program and its arguments, quoted as in a shell. Nothing in it is expanded.
 	Command Type = "command"
+	// Document is a long text. The command line reads it from a file.
+	Document Type = "document"
 )
 
 // Fields that the command line sets with an argument or a global flag.
@@ -101,7 +103,7 @@ func All() []*Wizard { return wizards }
 var wizards = []*Wizard{
 	clusterWizard(), nodeWizard(), quorumWizard(), fencingWizard(),
 	virtualServerWizard(), applicationWizard(), serviceWizard(), containerWizard(), fileShareWizard(), balancerWizard(),
-	postgreSQLWizard(), replicatedDiskWizard(), ocfWizard(),
+	postgreSQLWizard(), replicatedDiskWizard(), ocfWizard(), machineWizard(),
 }
 
 // Find returns the wizard of a kind, or nil.

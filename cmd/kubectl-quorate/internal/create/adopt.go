@@ -20,18 +20,22 @@ import (
 )
 
 // planAdoption finds out whether the new service has data or configuration on this host that it must start with.
-func (o *options) planAdoption(c *cobra.Command, objects *snapshot.Objects, plan *operation.Plan) (err error) {
+func (o *options) planAdoption(c *cobra.Command, objects *snapshot.Objects, plan *operation.Plan) error {
+	if o.guest != nil && o.Live() {
+		return o.planMachineAdoption(c, objects, plan)
+	}
 	if o.wizard.Kind != "service" || !o.Live() {
 		return nil
 	}
-	o.adoption, err = adoption.Plan(c.Context(), objects, plan.Created(), o.digest())
-	if o.adoption == nil {
+	service, err := adoption.Plan(c.Context(), objects, plan.Created(), o.digest())
+	if service == nil {
 		return err
 	}
 	if !o.wait {
 		return errors.New("flag --wait=false: the command has to stay until it has taken over this host's files")
 	}
-	o.alsoDoes += o.adoption.Describe()
+	o.adoption = service
+	o.alsoDoes += service.Describe()
 	return nil
 }
 
@@ -39,7 +43,8 @@ func (o *options) planAdoption(c *cobra.Command, objects *snapshot.Objects, plan
 func (o *options) digest() string {
 	sum := sha256.New()
 	for field := range o.wizard.Fields() {
-		mayChange := field.Name == blueprint.NamespaceField || strings.HasPrefix(field.Name, "health-")
+		mayChange := field.Name == blueprint.NamespaceField || strings.HasPrefix(field.Name, "health-") ||
+			field.Type == blueprint.Document // libvirt no longer has an adopted domain's
 		if values := o.values[field.Name]; len(values) > 0 && !mayChange {
 			_, _ = fmt.Fprintf(sum, "%s=%q", field.Name, values)
 		}
@@ -57,7 +62,7 @@ func (o *options) session(c *cobra.Command, api client.Client) adoption.Session 
 
 // unfinishedAdoption returns the group that an interrupted run of this command has left, or nil.
 func (o *options) unfinishedAdoption(objects *snapshot.Objects) *v1alpha1.ResourceGroup {
-	if o.wizard.Kind != "service" || o.dryRun != "" {
+	if o.wizard.Kind != "service" && o.adopt == "" || o.dryRun != "" {
 		return nil
 	}
 	for _, g := range objects.Groups {
@@ -70,30 +75,40 @@ func (o *options) unfinishedAdoption(objects *snapshot.Objects) *v1alpha1.Resour
 }
 
 func (o *options) resumeAdoption(c *cobra.Command, objects *snapshot.Objects, g *v1alpha1.ResourceGroup) error {
+	resume := o.resumeService
+	if o.adopt != "" {
+		resume = o.resumeMachine
+	}
+	if done, err := resume(c, objects, g); done || err != nil {
+		return err
+	}
+	objects, err := o.readCluster(c)
+	if err != nil {
+		return err
+	}
+	return o.create(c, objects)
+}
+
+// resumeService continues an interrupted adoption, and reports whether that has completed it.
+func (o *options) resumeService(c *cobra.Command, objects *snapshot.Objects, g *v1alpha1.ResourceGroup) (bool, error) {
 	unfinished, err := adoption.Resume(objects, g, o.digest())
 	if err != nil {
-		return cli.BadInput(err)
+		return false, cli.BadInput(err)
 	}
 	// Others may edit the group, so its record alone must not choose what root stops and copies.
 	form := o.fill(objects)
 	unit, directory := form.Service()
 	if !unfinished.Concerns(unit, directory) {
-		return cli.BadInput(fmt.Errorf("the unfinished creation of %s is for another unit or directory", g.Name))
+		return false, cli.BadInput(fmt.Errorf("the unfinished creation of %s is for another unit or directory", g.Name))
 	}
 	var problems []blueprint.Problem
 	unfinished.Health, problems = form.ServiceHealth()
 	if err := inputErrors(form, &blueprint.Result{Errors: problems}); err != nil {
-		return cli.BadInput(err)
+		return false, cli.BadInput(err)
 	}
 	api, err := o.Client()
 	if err != nil {
-		return err
+		return false, err
 	}
-	if done, err := unfinished.Continue(c.Context(), o.session(c, api)); done || err != nil {
-		return err
-	}
-	if objects, err = o.readCluster(c); err != nil {
-		return err
-	}
-	return o.create(c, objects)
+	return unfinished.Continue(c.Context(), o.session(c, api))
 }

@@ -40,6 +40,8 @@ type options struct {
 	dryRun        string
 	yes, wait     bool
 	timeout, hold time.Duration
+	// adopt names the libvirt domain to take over.
+	adopt string
 	hostSteps
 }
 
@@ -86,6 +88,9 @@ func kindCommand(env *cli.Env, w *blueprint.Wizard) *cobra.Command {
 		if field.Name != blueprint.NameField && field.Name != blueprint.NamespaceField {
 			o.addFlag(c, field)
 		}
+	}
+	if w.Kind == blueprint.MachineKind {
+		f.StringVar(&o.adopt, "adopt", "", wrap(adoptHelp))
 	}
 	o.AddFlags(f)
 	f.BoolVarP(&o.yes, "yes", "y", false, "skip confirmation, even if the change stops or moves other groups or resources")
@@ -136,7 +141,7 @@ func (o *options) readArguments(c *cobra.Command, args []string) error {
 }
 
 func (o *options) checkFlags() error {
-	if err := errors.Join(cli.CheckDryRun(o.dryRun), cli.CheckTimeout(o.timeout), o.output.Check()); err != nil {
+	if err := errors.Join(cli.CheckDryRun(o.dryRun), cli.CheckTimeout(o.timeout), o.output.Check(), o.checkAdoptFlags()); err != nil {
 		return err
 	}
 	if o.hold < 0 {

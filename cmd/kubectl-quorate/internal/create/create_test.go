@@ -55,6 +55,7 @@ var golden = map[string]string{
 	"replicated-disk": "replicated-disk files -n demo --disk /dev/disk/by-id/wwn-0x9 --replica-nodes node-a,node-b",
 	"fencing":         "fencing node-a --driver fence_ipmilan --parameter ip=10.77.3.111 --secret bmc",
 	"ocf":             "ocf trial -n demo --agent heartbeat/Dummy --parameter state=/run/trial --address 10.77.2.156",
+	"vm":              "vm erp -n demo --domain " + sampleDomain + " --disk /array/disk-6.img --disk-size 1Gi --network lan",
 	"balancer-add":    "load-balancer pages -n demo --group pages --address 10.77.2.131 --ports 80",
 }
 

@@ -22,7 +22,10 @@ type fieldFlag struct {
 func (f fieldFlag) String() string { return strings.Join(f.values[f.field.Name], ",") }
 
 func (f fieldFlag) Type() string {
-	return cmp.Or(map[blueprint.Type]string{blueprint.Switch: "bool", blueprint.Words: "stringSlice", blueprint.Lines: "stringArray"}[f.field.Type], "string")
+	names := map[blueprint.Type]string{
+		blueprint.Switch: "bool", blueprint.Words: "stringSlice", blueprint.Lines: "stringArray", blueprint.Document: "file",
+	}
+	return cmp.Or(names[f.field.Type], "string")
 }
 
 func (f fieldFlag) Set(value string) error {
@@ -52,6 +55,9 @@ func (o *options) addFlag(c *cobra.Command, field *blueprint.Field) {
 		flag.NoOptDefVal = "true"
 		return
 	}
+	if field.Type == blueprint.Document {
+		return // the shell completes the names of files
+	}
 	_ = c.RegisterFlagCompletionFunc(field.Name, func(c *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		return o.complete(c, field, typed), cobra.ShellCompDirectiveNoFileComp
 	})
@@ -70,6 +76,8 @@ func describe(w *blueprint.Wizard, field *blueprint.Field) string {
 	switch {
 	case field.Type == blueprint.Lines:
 		parts = append(parts, "Repeatable.")
+	case field.Type == blueprint.Document:
+		parts = append(parts, "Give a file, or - for standard input.")
 	case field.When != nil:
 		parts = append(parts, "Applies only "+field.When.Text+".")
 	}

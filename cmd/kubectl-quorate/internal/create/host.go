@@ -33,7 +33,14 @@ type hostSteps struct {
 	// extended names the Cluster whose limits have to admit the new objects, or is empty.
 	extended  string
 	passwords []string
-	adoption  *adoption.Adoption
+	// guest is the domain that --adopt names.
+	guest    *adoption.Guest
+	adoption adopter
+}
+
+// adopter creates the plan's objects, and moves a service or a guest of this host into them.
+type adopter interface {
+	Run(ctx context.Context, s adoption.Session, plan *operation.Plan) error
 }
 
 // build is Form.Build. For root on a standalone cluster, it takes over the preparations that need no decision.

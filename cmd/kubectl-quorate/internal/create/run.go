@@ -37,6 +37,9 @@ func (o *options) run(c *cobra.Command, args []string) error {
 }
 
 func (o *options) create(c *cobra.Command, objects *snapshot.Objects) error {
+	if err := o.readDomain(c); err != nil {
+		return cli.BadInput(err)
+	}
 	form, result := o.build(objects)
 	if err := inputErrors(form, result); err != nil {
 		if result.NotAllowed && o.Live() {
@@ -50,6 +53,9 @@ func (o *options) create(c *cobra.Command, objects *snapshot.Objects) error {
 	}
 	if err := plan.Predict(objects, o.Now(), o.Live()); err != nil {
 		return cli.BadInput(err)
+	}
+	if o.guest != nil && o.guest.IsRunning() {
+		plan.Unexpected = append(plan.Unexpected, "the guest "+o.adopt+" is shut down once")
 	}
 	plan.RequireFresh(o.Fresh, objects)
 	for _, warning := range plan.GitOpsWarnings() {

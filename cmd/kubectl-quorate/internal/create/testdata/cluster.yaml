@@ -38,6 +38,7 @@ spec:
     - NetworkLoadBalancer
     - PostgreSQL
     - OCF
+    - VirtualMachine
   autonomy: Enabled
   heartbeat:
     keySecretRef:

@@ -1,0 +1,41 @@
+package domainxml
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"io"
+	"math/rand/v2"
+	"strings"
+)
+
+// Seeded returns the input for Pin that makes it choose the same values whenever the words are the same.
+func Seeded(words ...string) io.Reader {
+	return rand.NewChaCha8(sha256.Sum256([]byte(strings.Join(words, "\x00"))))
+}
+
+// DiskFormat returns the format of a disk's image, such as raw or qcow2.
+func (d *Domain) DiskFormat(target string) string {
+	for _, e := range d.devices("disk") {
+		if diskOf(e).Target == target {
+			return cmp.Or(attribute(e, "driver", "type"), "raw")
+		}
+	}
+	return ""
+}
+
+// DetachImages makes each writable disk raw, and removes the path of its image. It keeps what Load has to refuse.
+func (d *Domain) DetachImages() {
+	for _, e := range d.devices("disk") {
+		if disk := diskOf(e); disk.ReadOnly || !disk.Local {
+			continue
+		}
+		child(e, "driver").CreateAttr("type", "raw")
+		removeChildren(e, "backingStore")
+		if e.FindElement("source/encryption") == nil && e.FindElement("source/slices") == nil {
+			removeChildren(e, "source")
+		}
+	}
+}
+
+// HasConsolePassword reports whether the document contains the password of a VNC or SPICE console.
+func (d *Domain) HasConsolePassword() bool { return len(d.devices("graphics[@passwd]")) > 0 }
