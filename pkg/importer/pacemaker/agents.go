@@ -64,6 +64,8 @@ func (im *importer) convertOne(u *unit, p *primitive) {
 		im.filesystem(u, p)
 	case p.is("LVM-activate", "LVM"):
 		im.volumeGroup(u, p)
+	case p.is("VirtualDomain"):
+		im.virtualDomain(u, p)
 	case p.is("anything"):
 		im.program(p)
 	case p.class == "ocf":

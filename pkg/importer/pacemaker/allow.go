@@ -45,9 +45,21 @@ func (im *importer) allow(spec *v1alpha1.ClusterSpec) {
 				entry.MountRoots = append(entry.MountRoots, root)
 			}
 		}
+		entry.CheckpointRoots = im.checkpointRoots()
 		typespec.ShareMountRoots(im.result.Cluster, entry.MountRoots...)
 		spec.AllowedResourceTypes = append(spec.AllowedResourceTypes, entry)
 	}
+}
+
+// checkpointRoots are the directories with the firmware state of the virtual machines.
+func (im *importer) checkpointRoots() []string {
+	roots := map[string]bool{}
+	for _, r := range im.result.Resources {
+		for _, checkpoint := range r.Spec.Checkpoints {
+			roots[path.Dir(checkpoint.Path)] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(roots))
 }
 
 // writeNetworks writes the networks as they have become by now: addresses of groups have had their say in them.

@@ -72,7 +72,11 @@ func (im *importer) makeGroup(u *unit) {
 				r.Spec.PossibleOwners = im.ownerNames(u.allowed(im.c.nodes))
 			}
 			im.restart(p)
-			im.result.Resources = append(im.result.Resources, r)
+			for _, disk := range p.disks {
+				disk.Spec.GroupName = g.Name
+				disk.Spec.DesiredState = r.Spec.DesiredState
+			}
+			im.result.Resources = append(append(im.result.Resources, p.disks...), r)
 		}
 		im.result.Origins[p.at.id()] = cmp.Or(p.into, p).made
 		im.settlePrimitive(p)
@@ -82,7 +86,7 @@ func (im *importer) makeGroup(u *unit) {
 
 // explanations say what is lost with some meta-attributes.
 var explanations = map[string]string{
-	"allow-migrate":   "Quorate has no live migration: it stops the resource, and starts it on the other node",
+	"allow-migrate":   "only a VirtualMachine migrates live: Quorate stops this resource, and starts it on the other node",
 	"multiple-active": "Quorate refuses to start a service that already runs, and does not search other nodes for it",
 	"critical":        "a resource that keeps failing moves its whole group; restart.policy: RestartNoFailover prevents that",
 	"requires":        "every resource needs quorum, and proof that its previous owner has stopped",

@@ -31,6 +31,9 @@ type Options struct {
 	Offline bool
 	// Existing says that the cluster exists already, so the report does not say how to set it up.
 	Existing bool
+	// ReadDomain returns the domain XML that the parameter config of a VirtualDomain names. If it is nil, those
+	// resources keep their OCF agent.
+	ReadDomain func(config string) ([]byte, error)
 }
 
 // Result is what an import makes.

@@ -46,7 +46,10 @@ func (o *operation) take(name string) {
 // operations carries over the intervals, timeouts and failure policies of a primitive's operations. The sweep reports the others.
 func (im *importer) operations(p *primitive) {
 	r := p.made
-	if r == nil || !slices.Contains([]v1alpha1.ResourceType{v1alpha1.TypeOCF, v1alpha1.TypeGenericService, v1alpha1.TypeGenericApplication}, r.Spec.Type) {
+	timed := []v1alpha1.ResourceType{
+		v1alpha1.TypeOCF, v1alpha1.TypeGenericService, v1alpha1.TypeGenericApplication, v1alpha1.TypeVirtualMachine,
+	}
+	if r == nil || !slices.Contains(timed, r.Spec.Type) {
 		im.builtInOperations(p)
 		return
 	}

@@ -65,7 +65,9 @@ type primitive struct {
 
 	fate fate
 	made *v1alpha1.Resource
-	into *primitive // what a folded primitive is part of
+	// disks are the further Resources that a virtual machine needs.
+	disks []*v1alpha1.Resource
+	into  *primitive // what a folded primitive is part of
 	// stopped is the CIB's wish, and held is the import's decision to keep the primitive Offline.
 	stopped, held bool
 	// needs are the primitives of the same unit that start first.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -68,7 +70,7 @@ func (o *importOptions) print(c *cobra.Command, objects []runtime.Object, report
 
 func importPacemakerCommand(env *cli.Env) *cobra.Command {
 	o := &importOptions{Source: load.Source{Env: env}}
-	var corosync string
+	var corosync, domains string
 	c := &cobra.Command{
 		Use:   "pacemaker CIB",
 		Short: "Convert a Pacemaker CIB to manifests and report what has no equivalent",
@@ -84,16 +86,20 @@ the Cluster, and -n the namespace of the groups and resources.` + existingHelp,
   kubectl quorate import pacemaker cib.xml --report
   kubectl quorate import pacemaker cib.xml --address alpha=10.20.0.11/24 --address beta=10.20.0.12/24 -n shop -o json`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error { return o.importPacemaker(c, args[0], corosync) },
+		RunE: func(c *cobra.Command, args []string) error { return o.importPacemaker(c, args[0], corosync, domains) },
 	}
 	o.addFlags(c)
 	c.Flags().StringVar(&corosync, "corosync", "", "path of the cluster's corosync.conf")
+	c.Flags().StringVar(&domains, "domains", "", "directory with the XML files of the VirtualDomain resources, to import them as VirtualMachines")
 	return c
 }
 
-const maxCorosyncBytes = 2 << 20
+const (
+	maxCorosyncBytes = 2 << 20
+	maxDomainBytes   = 1 << 20
+)
 
-func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync string) error {
+func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync, domains string) error {
 	if err := o.output.Check(); err != nil {
 		return err
 	}
@@ -108,6 +114,15 @@ func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync string)
 	if corosync != "" {
 		if options.Corosync, err = files.Read(corosync, maxCorosyncBytes); err != nil {
 			return fmt.Errorf("reading corosync's configuration: %w", err)
+		}
+	}
+	if domains != "" {
+		if _, err := os.ReadDir(domains); err != nil {
+			return fmt.Errorf("flag --domains: %w", err)
+		}
+		options.ReadDomain = func(config string) ([]byte, error) {
+			// Only the last element counts, so that the CIB cannot name a file outside the directory.
+			return files.Read(domains+string(filepath.Separator)+filepath.Base(config), maxDomainBytes)
 		}
 	}
 	cib, err := files.Read(file, importer.MaxBytes)
