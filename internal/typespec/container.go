@@ -19,8 +19,14 @@ var container = Type{
 	describe: func(s *v1alpha1.ResourceSpec, d *Description) {
 		p := s.Container
 		d.Summary = p.Image
+		if root := p.RootMount(); root != nil {
+			d.Summary = MountDirectory(*root)
+		}
 		d.OwnNetwork = p.Network != v1alpha1.ContainerNetworkHost
 		d.AddressField = "spec.container.address"
+		if len(p.NodeAddresses) > 0 {
+			d.AddressField = "spec.container.nodeAddresses"
+		}
 		d.Variables = p.Env
 		d.Stop = s.Container.Stop
 		d.Limits = p.Limits
@@ -50,9 +56,15 @@ var container = Type{
 		d.gate(version.Level2, "spec.container.dropCapabilities", len(p.DropCapabilities) > 0)
 		d.gate(version.Level2, "spec.container.clusterSupport", p.ClusterSupport)
 		d.gate(version.Level2, "spec.container.sharedDisks", len(p.SharedDisks) > 0)
+		d.gate(version.Level4, "spec.container.mounts[].path /", p.RootMount() != nil)
+		d.gate(version.Level4, "spec.container.init", p.Init)
+		d.gate(version.Level4, "spec.container.workingDir", p.WorkingDir != "")
+		d.gate(version.Level4, "spec.container.nodeAddresses", len(p.NodeAddresses) > 0)
 	},
 	needs: func(s *v1alpha1.ResourceSpec, p *v1alpha1.AgentProblem) bool {
 		// The agent reports the full name of the image, with its registry and tag.
-		return p.Reason == v1alpha1.ProblemContainerd || p.Reason == v1alpha1.ProblemMissingImage && strings.Contains(p.Object, s.Container.Image)
+		image := s.Container.Image
+		lacksImage := p.Reason == v1alpha1.ProblemMissingImage && image != "" && strings.Contains(p.Object, image)
+		return p.Reason == v1alpha1.ProblemContainerd || lacksImage
 	},
 }

@@ -46,6 +46,6 @@ func (i *Instance) Grace(ctx context.Context, stop *v1alpha1.Stop, usual unix.Si
 		return ctx, cancel, signal
 	}
 	ctx, cancel := context.WithTimeout(ctx, stop.Timeout.Duration)
-	i.GoesOn(ctx, "waiting up to %s for it to exit after %s", stop.Timeout.Duration, unix.SignalName(signal))
+	i.GoesOn(ctx, "waiting up to %s for it to exit after %s", stop.Timeout.Duration, signalName(signal))
 	return ctx, cancel, signal
 }

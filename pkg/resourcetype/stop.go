@@ -40,7 +40,7 @@ func (s GracefulStop) Await(ctx context.Context, inst *Instance, target Stoppabl
 		graceful, cancel = context.WithDeadline(graceful, deadline.Add(s.SignalledAt-sinceBoot()))
 		defer cancel()
 	}
-	inst.Report("waiting for it to exit after %s", unix.SignalName(signal))
+	inst.Report("waiting for it to exit after %s", signalName(signal))
 	// Many programs take a second signal as the order to exit without saving.
 	if !signalled {
 		if err := target.Signal(signal); err != nil {
@@ -54,6 +54,9 @@ func (s GracefulStop) Await(ctx context.Context, inst *Instance, target Stoppabl
 	}
 	return nil
 }
+
+// signalName also names real-time signals.
+func signalName(signal unix.Signal) string { return cmp.Or(unix.SignalName(signal), signal.String()) }
 
 func sinceBoot() time.Duration {
 	var now unix.Timespec

@@ -1,6 +1,8 @@
 package sharefilter
 
 import (
+	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/google/nftables"
@@ -10,8 +12,8 @@ import (
 	"github.com/quorate/quorate/pkg/balance"
 )
 
-// containers hands on what containers of this node answer. Their answers go back through this host, so they see its address as the client's:
-// on the clients' own network they would otherwise answer from an address that no client has asked. The kernel translates the packets of
+// containers hands on what containers of this node answer. Their answers must go back through this host: on the clients' own network they
+// would otherwise answer from an address that no client has asked. The kernel translates the packets of
 // connections that are here only as long as there are such chains, so they stay when nothing is handed on any more.
 func (b *builder) containers(h *balance.Holding) {
 	if len(b.cfg.Containers) == 0 {
@@ -24,7 +26,8 @@ func (b *builder) containers(h *balance.Holding) {
 	nat.at = nftables.ChainHookOutput
 	b.base("nat-own", nat, toContainers)
 	nat.at, nat.priority = nftables.ChainHookPostrouting, *nftables.ChainPriorityNATSource-10
-	b.base("nat-out", nat, all(toOriginal(b.ip), tracked(expr.CtKeySTATUS, statusDNAT), []expr.Any{&expr.Masq{}}))
+	asHost := all(toOriginal(b.ip), tracked(expr.CtKeySTATUS, statusDNAT), []expr.Any{&expr.Masq{}})
+	b.base("nat-out", nat, append(b.keepClientAddress(), asHost)...)
 
 	if h == nil || !slices.ContainsFunc(h.Containers, func(c string) bool { return c != "" }) {
 		b.chain("containers", verdict(expr.VerdictAccept))
@@ -37,6 +40,21 @@ func (b *builder) containers(h *balance.Holding) {
 	}
 	b.chain("containers", append(rules, goTo("to-rest"))...)
 	b.handOn("to-rest", h, rest(h))
+}
+
+// keepClientAddress exempts the containers in the address's own subnet from masquerading. They are Bridged, and route
+// their replies through this host themselves. That fails only if the client is the container, or the shared address.
+func (b *builder) keepClientAddress() (rules []rule) {
+	notFrom := func(ip []byte) []expr.Any {
+		return all(load(expr.PayloadBaseNetworkHeader, b.source, uint32(len(ip))), compare(expr.CmpOpNeq, ip...))
+	}
+	for _, address := range slices.SortedFunc(maps.Values(b.cfg.Containers), netip.Addr.Compare) {
+		if ip := address.AsSlice(); b.cfg.Address.Contains(address) {
+			to := field(expr.PayloadBaseNetworkHeader, b.target, ip...)
+			rules = append(rules, all(to, notFrom(ip), notFrom(b.ip), verdict(expr.VerdictAccept)))
+		}
+	}
+	return rules
 }
 
 // handOn is the chain that sends the packets of a rule to their containers; what is the host's own it leaves as it is.

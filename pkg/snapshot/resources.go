@@ -33,8 +33,8 @@ func disksOf(resources []*v1alpha1.Resource) []string {
 func imagesOf(resources []*v1alpha1.Resource) []string {
 	var images []string
 	for _, r := range resources {
-		if r.Spec.Container != nil && !slices.Contains(images, r.Spec.Container.Image) && !imageIsOptional(r, resources) {
-			images = append(images, r.Spec.Container.Image)
+		if image := imageOf(r); image != "" && !slices.Contains(images, image) && !imageIsOptional(r, resources) {
+			images = append(images, image)
 		}
 	}
 	return images

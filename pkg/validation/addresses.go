@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -63,37 +64,71 @@ func addressesTwice(s *scope) []Finding {
 	own := "Cluster " + s.Name
 	taken := ownAddresses(s, own)
 	var found []Finding
-	for _, r := range s.byClaim(s.Resources, s.claimedAddress) {
-		prefix, err := netip.ParsePrefix(s.publicAddress(r))
-		if err != nil || s.groups[snapshot.GroupKeyOf(r)] == nil {
+	for _, r := range s.byAddressClaim() {
+		if s.groups[snapshot.GroupKeyOf(r)] == nil {
 			continue
 		}
-		if user, used := taken[prefix.Addr()]; used && (user != own || !snapshot.IsCore(r, s.Name)) {
-			found = append(found, aboutResource(r, s.describe(r).AddressField, v1alpha1.ResourceReasonAddressInUse,
-				fmt.Sprintf("%s is the address of %s", prefix.Addr(), user)))
-			continue
+		for _, address := range s.publicAddresses(r) {
+			if user, used := taken[address]; used && (user != own || !snapshot.IsCore(r, s.Name)) {
+				found = append(found, aboutResource(r, s.describe(r).AddressField, v1alpha1.ResourceReasonAddressInUse,
+					fmt.Sprintf("%s is the address of %s", address, user)))
+				break
+			}
+			taken[address] = cmp.Or(taken[address], "Resource "+r.Namespace+"/"+r.Name)
 		}
-		taken[prefix.Addr()] = cmp.Or(taken[prefix.Addr()], "Resource "+r.Namespace+"/"+r.Name)
 	}
 	return found
 }
 
-// publicAddress is the resource's address on a network between the hosts, with its prefix length; empty if it has none.
-func (s *scope) publicAddress(r *v1alpha1.Resource) string {
-	if c := r.Spec.Container; c != nil && !isPrivate(r) {
-		return c.Address
-	}
-	return s.describe(r).VirtualIP
-}
-
-// claimedAddress is publicAddress in canonical form, without the prefix length.
-func (s *scope) claimedAddress(r *v1alpha1.Resource) string {
-	if address := s.publicAddress(r); address != "" {
-		if prefix, err := netip.ParsePrefix(address); err == nil {
-			return prefix.Addr().String()
+// byAddressClaim is byClaim for addresses, of which a container may have several.
+func (s *scope) byAddressClaim() (users []*v1alpha1.Resource) {
+	first, rank := map[netip.Addr]*v1alpha1.Resource{}, map[*v1alpha1.Resource]claim{}
+	for _, r := range s.Resources {
+		addresses := s.publicAddresses(r)
+		if len(addresses) > 0 {
+			users = append(users, r)
+		}
+		for _, address := range addresses {
+			if rival := first[address]; rival != nil {
+				rank[rival], rank[r] = s.claimOf(rival, s.claimedAddress), s.claimOf(r, s.claimedAddress)
+			} else {
+				first[address] = r
+			}
 		}
 	}
-	return ""
+	if len(rank) > 0 {
+		sortByRank(users, rank)
+	}
+	return users
+}
+
+// publicAddresses are the resource's addresses on networks between the hosts. Other rules report malformed ones.
+func (s *scope) publicAddresses(r *v1alpha1.Resource) (addresses []netip.Addr) {
+	add := func(address string) {
+		if address == "" {
+			return
+		}
+		if prefix, err := netip.ParsePrefix(address); err == nil {
+			addresses = append(addresses, prefix.Addr())
+		}
+	}
+	add(s.describe(r).VirtualIP)
+	if c := r.Spec.Container; c != nil && !isPrivate(r) {
+		add(c.Address)
+		for _, entry := range c.NodeAddresses {
+			add(entry.Address)
+		}
+	}
+	return addresses
+}
+
+// claimedAddress is publicAddresses as one text.
+func (s *scope) claimedAddress(r *v1alpha1.Resource) string {
+	var texts []string
+	for _, address := range s.publicAddresses(r) {
+		texts = append(texts, address.String())
+	}
+	return strings.Join(texts, " ")
 }
 
 // ownAddresses are those of the nodes and of the cluster itself, with whose they are.

@@ -1,7 +1,6 @@
 package validation
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -99,10 +98,8 @@ func (s *scope) balancedContainers(r *v1alpha1.Resource, b *v1alpha1.NetworkLoad
 			return aboutResource(r, field, s.lacking(r),
 				fmt.Sprintf("group %s has no Resource %q of type Container", r.Spec.GroupName, name)).
 				missing("Resource", name), true
-		case c.Spec.Container.Network != v1alpha1.ContainerNetworkPrivate:
-			return aboutResource(r, field, v1alpha1.ReasonInvalid,
-				fmt.Sprintf("container %s has network %s: the balancer forwards only to containers with network Private", name,
-					cmp.Or(c.Spec.Container.Network, v1alpha1.ContainerNetworkHost))), true
+		case memberFault(b, name, c.Spec.Container) != "":
+			return aboutResource(r, field, v1alpha1.ReasonInvalid, memberFault(b, name, c.Spec.Container)), true
 		case !s.reaches(r, func(p *v1alpha1.Resource) bool { return p.Name == name }):
 			return aboutResource(r, field, s.lacking(r),
 				fmt.Sprintf("the balancer must depend on the container, alone or as one of several: add {name: %s} or {anyOf: [...]} to spec.dependsOn", name)), true

@@ -16,14 +16,14 @@ func containers(s *scope) []Finding {
 		if c == nil {
 			return Finding{}, false
 		}
-		if field, why := clusterNodeFault(r); why != "" {
+		g := s.groups[snapshot.GroupKeyOf(r)]
+		if field, why := containerFault(r, g); why != "" {
 			return aboutResource(r, field, v1alpha1.ReasonInvalid, why), true
 		}
-		g := s.groups[snapshot.GroupKeyOf(r)]
 		if g != nil && snapshot.Balanced(g) && c.Address != "" && !isPrivate(r) {
 			return aboutResource(r, "spec.container.address", v1alpha1.ResourceReasonNotShareable,
 				fmt.Sprintf("a Bridged container cannot be in group %s, which has mode LoadBalanced and runs on every eligible node: its address "+
-					"can be on only one host at a time; use network Private to give it an address behind each host", g.Name)), true
+					"can be on only one host at a time; use network Private to give it an address behind each host, or nodeAddresses", g.Name)), true
 		}
 		for i, m := range c.Mounts {
 			if f, bad := s.mountOf(r, fmt.Sprintf("spec.container.mounts[%d].disk", i), m.Disk); bad && m.HostPath == "" {
@@ -33,6 +33,17 @@ func containers(s *scope) []Finding {
 		return Finding{}, false
 	})
 	return append(s.note(found), sharedDiskConflicts(s)...)
+}
+
+// containerFault returns the first field that contradicts the container's other fields or its group, and why.
+func containerFault(r *v1alpha1.Resource, g *v1alpha1.ResourceGroup) (field, why string) {
+	if field, why = serverFault(r.Spec.Container); why != "" {
+		return field, why
+	}
+	if field, why = nodeAddressFault(r, g); why != "" {
+		return field, why
+	}
+	return clusterNodeFault(r)
 }
 
 func (s *scope) mountOf(r *v1alpha1.Resource, field, name string) (Finding, bool) {

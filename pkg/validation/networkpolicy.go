@@ -54,29 +54,28 @@ func (s *scope) addressRestriction(r *v1alpha1.Resource, e *v1alpha1.AllowedReso
 	case a.SourceRoutes != nil && a.SourceRoutes.OutgoingTo != "":
 		return "spec.ipAddress.sourceRoutes.outgoingTo", confined
 	}
-	if used := s.occupiedRange(r); used.IsValid() && !slices.ContainsFunc(e.AddressRanges, func(cidr string) bool {
-		allowed, err := netip.ParsePrefix(cidr)
-		return err == nil && allowed.Bits() <= used.Bits() && allowed.Contains(used.Addr())
-	}) {
-		return s.describe(r).AddressField, fmt.Sprintf("does not allow %s: stay within its addressRanges %v", used, e.AddressRanges)
+	for _, used := range s.occupiedRanges(r) {
+		if !slices.ContainsFunc(e.AddressRanges, func(cidr string) bool {
+			allowed, err := netip.ParsePrefix(cidr)
+			return err == nil && allowed.Bits() <= used.Bits() && allowed.Contains(used.Addr())
+		}) {
+			return s.describe(r).AddressField, fmt.Sprintf("does not allow %s: stay within its addressRanges %v", used, e.AddressRanges)
+		}
 	}
 	return "", ""
 }
 
-// occupiedRange is a resource's address, or the whole subnet of a Private container. It is invalid for a resource without an address.
-func (s *scope) occupiedRange(r *v1alpha1.Resource) netip.Prefix {
-	address := s.describe(r).VirtualIP
-	if c := r.Spec.Container; c != nil {
-		address = c.Address
-	}
-	if address == "" {
-		return netip.Prefix{}
-	}
-	prefix, _ := netip.ParsePrefix(address) // other rules report a malformed address
+// occupiedRanges are a resource's addresses, or the whole subnet of a Private container.
+func (s *scope) occupiedRanges(r *v1alpha1.Resource) (ranges []netip.Prefix) {
 	if isPrivate(r) {
-		return prefix.Masked()
+		if prefix, err := netip.ParsePrefix(r.Spec.Container.Address); err == nil { // other rules report a malformed one
+			ranges = append(ranges, prefix.Masked())
+		}
 	}
-	return netip.PrefixFrom(prefix.Addr(), prefix.Addr().BitLen())
+	for _, address := range s.publicAddresses(r) {
+		ranges = append(ranges, netip.PrefixFrom(address, address.BitLen()))
+	}
+	return ranges
 }
 
 // gatewaysTaken warns of the address of a network's gateway. Under addressRanges it refuses a new claim of one; a resource that was
@@ -94,12 +93,16 @@ func gatewaysTaken(s *scope) []Finding {
 		return nil
 	}
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		used := s.occupiedRange(r)
-		network, taken := gateways[used.Addr()]
-		if !taken || s.groups[snapshot.GroupKeyOf(r)] == nil ||
-			s.anyEntry(r, func(e v1alpha1.AllowedResourceTypes) bool { return slices.Contains(e.AddressRanges, used.String()) }) {
+		ranges := s.occupiedRanges(r)
+		at := slices.IndexFunc(ranges, func(used netip.Prefix) bool {
+			_, taken := gateways[used.Addr()]
+			return taken && !s.anyEntry(r, func(e v1alpha1.AllowedResourceTypes) bool { return slices.Contains(e.AddressRanges, used.String()) })
+		})
+		if at < 0 || s.groups[snapshot.GroupKeyOf(r)] == nil {
 			return Finding{}, false
 		}
+		used := ranges[at]
+		network := gateways[used.Addr()]
 		f := aboutResource(r, s.describe(r).AddressField, v1alpha1.ResourceReasonAddressInUse, fmt.Sprintf(
 			"%s is a gateway of network %q: choose another address or, if this group is the router, list %s in addressRanges of the Cluster's "+
 				"spec.allowedResourceTypes", used.Addr(), network, used))

@@ -30,6 +30,8 @@ func TestSamplesAreAccepted(t *testing.T) {
 		"wins":       {"samples/wins.yaml", "demo"},
 		"writers":    {"samples/shared-writers.yaml", "demo"},
 		"nlb mixed":  {"samples/balancer-mixed.yaml", "demo"},
+		"nlb direct": {"samples/balancer-bridged.yaml", "demo"},
+		"server":     {"samples/system-container.yaml", "demo"},
 		"name":       {"samples/network-name.yaml", "demo"},
 		"balanced":   {"samples/load-balanced.yaml", "demo"},
 		"balancer":   {"samples/balancer.yaml", "demo"},

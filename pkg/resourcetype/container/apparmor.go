@@ -29,23 +29,33 @@ const appArmorRules = `profile ` + appArmorName + ` flags=(attach_disconnected,m
 }
 `
 
+// initAppArmor turns those rules into the profile for init systems, which may write below /sys/fs/cgroup.
+var initAppArmor = []string{
+	appArmorName, "quorate-init",
+	"deny /sys/** wklx,", "deny /sys/{[^f]*,f[^s]*,fs/[^c]*,fs/c[^g]*,fs/cg[^r]*}/** wklx,",
+}
+
 // appArmorProfile returns the profile for containers, or "" on a host without AppArmor. It keeps a loaded profile of
 // that name, which may be the administrator's.
-func appArmorProfile(ctx context.Context) (string, error) {
+func appArmorProfile(ctx context.Context, hasInit bool) (string, error) {
 	if !apparmor.HostSupports() {
 		return "", nil
 	}
-	loaded, _ := os.ReadFile("/sys/kernel/security/apparmor/profiles")
-	if strings.Contains("\n"+string(loaded), "\n"+appArmorName+" (") {
-		return appArmorName, nil
+	name, rules := appArmorName, appArmorRules
+	if hasInit {
+		forInit := strings.NewReplacer(initAppArmor...)
+		name, rules = forInit.Replace(name), forInit.Replace(rules)
 	}
-	rules := appArmorRules
+	loaded, _ := os.ReadFile("/sys/kernel/security/apparmor/profiles")
+	if strings.Contains("\n"+string(loaded), "\n"+name+" (") {
+		return name, nil
+	}
 	if _, err := os.Stat("/etc/apparmor.d/abi/3.0"); err == nil {
 		rules = "abi <abi/3.0>,\n" + rules // with a later one, network excludes Unix sockets
 	}
 	load := proc.Command{Path: "/sbin/apparmor_parser", Args: []string{"--replace", "--skip-cache"}, Stdin: []byte(rules)}
 	if _, err := proc.Output(ctx, load); err != nil {
-		return "", fmt.Errorf("loading the AppArmor profile %s: %w", appArmorName, err)
+		return "", fmt.Errorf("loading the AppArmor profile %s: %w", name, err)
 	}
-	return appArmorName, nil
+	return name, nil
 }

@@ -35,6 +35,8 @@ type cable struct {
 	// link is the name of the host's end.
 	link string
 	mac  net.HardwareAddr
+	// member is set for a Bridged container that runs on several nodes at once, and so may serve a balancer.
+	member bool
 }
 
 // linkName and hardwareAddress are made from the resource's UID: the address is the same on every node, so that a group that moves
@@ -58,6 +60,9 @@ func planCable(ctx context.Context, uid string, p *v1alpha1.Container) (*cable, 
 	var err error
 	if c.address, err = netip.ParsePrefix(p.Address); err != nil {
 		return nil, fmt.Errorf("container.address: %w", err)
+	}
+	if c.member = len(p.NodeAddresses) > 0; c.member {
+		c.mac = hardwareAddress(uid + " " + c.address.Addr().String())
 	}
 	if c.bridge, err = findBridge(p.Bridge, c.address); err != nil {
 		return nil, resourcetype.Unmet(model.PreconditionNetwork, err)
@@ -160,7 +165,17 @@ func (c *cable) connect(ctx context.Context, runDir string, pid int) (err error)
 		return fmt.Errorf("entering the container's network: %w", err)
 	}
 	defer handle.Close()
-	return c.configure(handle)
+	if err := c.configure(handle); err != nil || !c.member {
+		return err
+	}
+	link, err := handle.LinkByName(inside)
+	if err == nil {
+		err = c.returnThroughHost(handle, link, int(ns))
+	}
+	if err != nil {
+		return fmt.Errorf("routing the container's replies through the host: %w", err)
+	}
+	return nil
 }
 
 // plug lays the cable from the bridge into the process's network namespace, and returns the host's end. Both ends go when the namespace does.
@@ -170,6 +185,10 @@ func (c *cable) plug(pid int) (netlink.Link, error) {
 	}
 	attrs := netlink.NewLinkAttrs()
 	attrs.Name, attrs.MTU, attrs.MasterIndex = c.link, c.bridge.Attrs().MTU, c.bridge.Attrs().Index
+	if c.member {
+		// A bridge without a fixed MAC address takes the lowest of its ports, which must not be this one.
+		attrs.HardwareAddr = append(net.HardwareAddr{0xfe}, c.mac[1:]...)
+	}
 	veth := &netlink.Veth{LinkAttrs: attrs, PeerName: inside, PeerHardwareAddr: c.mac, PeerNamespace: netlink.NsPid(pid), PeerMTU: uint32(attrs.MTU)}
 	if err := netlink.LinkAdd(veth); err != nil {
 		return nil, fmt.Errorf("connecting the container to %s: %w", c.bridge.Attrs().Name, err)

@@ -70,9 +70,7 @@ func (n *clusterNode) apply(ctx context.Context, client oci.Client, c *container
 		}
 	}
 	s.Process.Env = append(s.Process.Env, containerinit.Marker)
-	s.Mounts = append(s.Mounts, specs.Mount{
-		Destination: cgroup.Hierarchies, Source: n.cgroup, Type: "bind", Options: []string{"bind", "rprivate", "nosuid", "nodev", "noexec", "rw"},
-	})
+	s.Mounts = append(s.Mounts, ownCgroupMount(n.cgroup))
 	if cgroup.Unified() { // otherwise the runtime may root the namespace elsewhere
 		s.Linux.Namespaces = append(s.Linux.Namespaces, specs.LinuxNamespace{Type: specs.CgroupNamespace})
 	}

@@ -19,10 +19,10 @@ func (s *start) confine(ctx context.Context) (err error) {
 	if s.plan.node != nil {
 		return nil
 	}
-	if s.plan.confinement.seLinux, err = seLinuxLabelsFor(s.inst.Resource.Namespace, s.plan.mounts); err != nil {
+	if s.plan.confinement.seLinux, err = seLinuxLabelsFor(s.inst.Resource.Namespace, s.plan.mounts, s.plan.init); err != nil {
 		s.inst.Log.Error(err, "The container starts without an SELinux label")
 	}
-	s.plan.confinement.appArmor, err = appArmorProfile(ctx)
+	s.plan.confinement.appArmor, err = appArmorProfile(ctx, s.plan.init)
 	return err
 }
 

@@ -123,30 +123,24 @@ func (d *daemon) Prepare(ctx context.Context, p *plan) (*prepared, error) {
 		return nil, err
 	}
 	defer func() { _ = done(context.WithoutCancel(ctx)) }()
-	image, err := client.GetImage(ctx, p.image)
-	if errdefs.IsNotFound(err) {
-		return nil, fmt.Errorf("%w: %s", errNoImage, p.image)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if unpacked, err := image.IsUnpacked(ctx, ""); err != nil || !unpacked {
-		if err := image.Unpack(ctx, ""); err != nil {
-			return nil, fmt.Errorf("unpacking the image %s: %w", p.image, err)
-		}
-	}
 	made := &prepared{}
-	name, err := containerd.GetOCIStopSignal(ctx, image, "SIGTERM")
-	if err != nil {
-		return nil, fmt.Errorf("reading the image %s: %w", p.image, err)
+	opts := []containerd.NewContainerOpts{containerd.WithContainerLabels(p.labels)}
+	var image containerd.Image
+	if p.image != "" {
+		if image, made.stopSignal, err = unpackedImage(ctx, client, p.image); err != nil {
+			return nil, err
+		}
+		opts = append(opts, containerd.WithImage(image), containerd.WithNewSnapshot(p.id, image))
 	}
-	made.stopSignal = unix.SignalNum(name)
+	if p.init {
+		made.stopSignal = haltSignal
+	}
 	spec, err := specOf(p, image)
 	if err != nil {
 		return nil, err
 	}
-	box, err := client.NewContainer(ctx, p.id, containerd.WithImage(image), containerd.WithNewSnapshot(p.id, image),
-		containerd.WithContainerLabels(p.labels), containerd.WithNewSpec(append(spec, d.withOpenFiles(p.openFiles))...))
+	opts = append(opts, containerd.WithNewSpec(append(spec, d.withOpenFiles(p.openFiles))...))
+	box, err := client.NewContainer(ctx, p.id, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -162,6 +156,27 @@ func (d *daemon) Prepare(ctx context.Context, p *plan) (*prepared, error) {
 	}
 	made.pid = int(task.Pid())
 	return made, nil
+}
+
+// unpackedImage returns an image that is ready for a snapshot, and its stop signal.
+func unpackedImage(ctx context.Context, client *containerd.Client, ref string) (containerd.Image, unix.Signal, error) {
+	image, err := client.GetImage(ctx, ref)
+	if errdefs.IsNotFound(err) {
+		return nil, 0, fmt.Errorf("%w: %s", errNoImage, ref)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	if unpacked, err := image.IsUnpacked(ctx, ""); err != nil || !unpacked {
+		if err := image.Unpack(ctx, ""); err != nil {
+			return nil, 0, fmt.Errorf("unpacking the image %s: %w", ref, err)
+		}
+	}
+	name, err := containerd.GetOCIStopSignal(ctx, image, "SIGTERM")
+	if err != nil {
+		return nil, 0, fmt.Errorf("reading the image %s: %w", ref, err)
+	}
+	return image, unix.SignalNum(name), nil
 }
 
 // appendTo has the shim append stdout and stderr to an existing file. With cio.LogFile, the shim uses one descriptor for both and

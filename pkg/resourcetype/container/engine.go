@@ -63,8 +63,9 @@ type prepared struct {
 
 // plan is all that an engine needs to know to make a container.
 type plan struct {
-	id, image  string
+	id, image  string // image is empty if a mount holds the root file system
 	user       string // empty for the image's own
+	workingDir string // empty for the image's own
 	labels     map[string]string
 	command    []string
 	env        []string
@@ -82,6 +83,9 @@ type plan struct {
 	// log is the file that gets the output.
 	log         string
 	confinement confinement
+	// init is set for an init system, which manages hostCgroup: the full path of cgroup on the host.
+	init       bool
+	hostCgroup string
 	// node is nil without clusterSupport.
 	node *clusterNode
 }

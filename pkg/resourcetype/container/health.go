@@ -52,6 +52,11 @@ func (t *Type) check(ctx context.Context, inst *resourcetype.Instance, which fun
 			return err
 		}
 	}
+	if r.HostMAC != "" {
+		if err := checkReturnPath(r); err != nil {
+			return err
+		}
+	}
 	if r.Private.IsValid() {
 		t.keepSometimes(ctx, inst)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/containerd/containerd/v2/core/containers"
 	"github.com/containerd/containerd/v2/core/mount"
 	"github.com/containerd/containerd/v2/pkg/oci"
-	"github.com/containerd/continuity/fs"
 	"github.com/moby/sys/user"
 )
 
@@ -23,25 +22,26 @@ const usualPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:
 // every method of every type: 10 MB that each host would have in memory (TestAgentIsSmall).
 func fromImage(image containerd.Image, p *plan) oci.SpecOpts {
 	return func(ctx context.Context, client oci.Client, c *containers.Container, s *oci.Spec) error {
-		described, err := image.Spec(ctx)
+		config, err := configOf(ctx, image)
 		if err != nil {
 			return fmt.Errorf("reading the image %s: %w", p.image, err)
 		}
-		config := described.Config
-		if s.Process.Env = config.Env; len(config.Env) == 0 {
+		if s.Process.Env = config.env; len(config.env) == 0 {
 			s.Process.Env = []string{usualPath}
 		}
-		s.Process.Cwd = cmp.Or(config.WorkingDir, "/")
+		s.Process.Cwd = cmp.Or(p.workingDir, config.workingDir, "/")
 		if s.Process.Args = p.command; len(p.command) == 0 {
-			s.Process.Args = slices.Concat(config.Entrypoint, config.Cmd)
+			s.Process.Args = config.command
 		}
-		who, err := userOf(ctx, client, c, cmp.Or(p.user, config.User))
+		who, err := userOf(ctx, client, c, p, config.user)
 		switch {
 		case err == nil:
 		case p.user != "":
 			return fmt.Errorf("container.user %q: %w; use numeric IDs (UID:GID) if the image does not define the name", p.user, err)
+		case image == nil:
+			return err
 		default:
-			return fmt.Errorf("the user %q of the image %s: %w; set another user in container.user", config.User, p.image, err)
+			return fmt.Errorf("the user %q of the image %s: %w; set another user in container.user", config.user, p.image, err)
 		}
 		s.Process.User.UID, s.Process.User.GID = uint32(who.Uid), uint32(who.Gid) //nolint:gosec // the library allows no others
 		s.Process.User.AdditionalGids = []uint32{s.Process.User.GID}
@@ -57,23 +57,35 @@ func fromImage(image containerd.Image, p *plan) oci.SpecOpts {
 	}
 }
 
-// userOf finds a user, given as in a Dockerfile's USER, among those of the container's own file system; empty is root.
-func userOf(ctx context.Context, client oci.Client, c *containers.Container, spec string) (who *user.ExecUser, err error) {
+// userOf finds the plan's user, or else the image's, in the container's own file system.
+func userOf(ctx context.Context, client oci.Client, c *containers.Container, p *plan, ofImage string) (*user.ExecUser, error) {
+	if root := p.root(); root != nil {
+		return userIn(root.source, p.user)
+	}
 	mounts, err := client.SnapshotService(c.Snapshotter).Mounts(ctx, c.SnapshotKey)
 	if err != nil {
 		return nil, err
 	}
+	var who *user.ExecUser
 	err = mount.WithReadonlyTempMount(ctx, mounts, func(root string) error {
-		users, err := fs.RootPath(root, "/etc/passwd")
-		if err != nil {
-			return err
-		}
-		groups, err := fs.RootPath(root, "/etc/group")
-		if err != nil {
-			return err
-		}
-		who, err = user.GetExecUserPath(spec, nil, users, groups)
+		who, err = userIn(root, cmp.Or(p.user, ofImage))
 		return err
 	})
 	return who, err
+}
+
+// imageConfig is what an image says about its process.
+type imageConfig struct {
+	env, command     []string
+	user, workingDir string
+}
+
+// configOf reads an image's configuration. A container without an image has the defaults of a server.
+func configOf(ctx context.Context, image containerd.Image) (imageConfig, error) {
+	if image == nil {
+		return imageConfig{command: []string{defaultInit}}, nil
+	}
+	described, err := image.Spec(ctx)
+	c := described.Config
+	return imageConfig{env: c.Env, command: slices.Concat(c.Entrypoint, c.Cmd), user: c.User, workingDir: c.WorkingDir}, err
 }

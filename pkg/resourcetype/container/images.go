@@ -147,7 +147,7 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonInvalidSpec, Message: err.Error()}}
 	}
 	ref, err := imageName(p.Image)
-	if err != nil {
+	if err != nil && p.Image != "" {
 		return []resourcetype.Problem{{Reason: resourcetype.ReasonInvalidSpec, Object: p.Image, Message: err.Error()}}
 	}
 	if p.Network == v1alpha1.ContainerNetworkPrivate {
@@ -161,6 +161,9 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 		}}
 	}
 	t.tidySometimes()
+	if p.Image == "" {
+		return nil
+	}
 	image := t.image(ctx, ref, p)
 	if image.State == v1alpha1.ImagePresent {
 		return nil

@@ -85,6 +85,11 @@ func rootOf(inst *resourcetype.Instance, m v1alpha1.ContainerMount) (string, err
 
 // useSubPath opens the mount's subPath, and creates it if it has never been in use.
 func useSubPath(inst *resourcetype.Instance, root datadir.Root, m v1alpha1.ContainerMount) (*os.File, error) {
+	if m.Path == "/" {
+		if err := requireRoot(root, m.SubPath); err != nil {
+			return nil, resourcetype.Confine(err) // the next host has the same disk
+		}
+	}
 	if inst.HasUsed(typespec.MountDirectory(m)) {
 		if err := root.Require(m.SubPath); err != nil {
 			return nil, err

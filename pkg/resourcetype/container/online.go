@@ -101,22 +101,16 @@ func (t *Type) answers(ctx context.Context) error {
 
 // prepare finds all that the container needs, and makes nothing but missing directories.
 func (s *start) prepare(ctx context.Context) (err error) {
-	image, err := imageName(s.p.Image)
+	image, err := s.ensureImage(ctx)
 	if err != nil {
-		return fmt.Errorf("%s: %w", s.inst.Resource, err)
-	}
-	if err := s.t.images.ensure(ctx, s.inst, image, s.p); err != nil {
-		return resourcetype.Unmet(model.PreconditionImage, err)
+		return err
 	}
 	limits, err := limitsOf(s.p)
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.inst.Resource, err)
 	}
-	if hasAddress(s.p) {
-		if s.cable, err = planCable(ctx, s.inst.Resource.UID, s.p); err != nil {
-			return fmt.Errorf("%s: %w", s.inst.Resource, err)
-		}
-		s.record.Link, s.record.Private = s.cable.link, s.cable.host
+	if err := s.planNetwork(ctx); err != nil {
+		return fmt.Errorf("%s: %w", s.inst.Resource, err)
 	}
 	if s.mounts, err = sources(s.inst, s.p); err != nil {
 		return err
@@ -129,6 +123,7 @@ func (s *start) prepare(ctx context.Context) (err error) {
 	s.plan = plan{
 		id: s.record.ID, image: image, labels: labelsOf(s.inst), user: s.p.User, command: s.p.Command, env: env, devices: s.p.Devices,
 		ownNetwork: s.cable != nil, cgroup: runtimePath(s.cg.Path()), limits: limits, log: outlog.Path(s.inst),
+		workingDir: s.p.WorkingDir, init: s.p.Init, hostCgroup: s.cg.Path(),
 	}
 	if l := s.p.Limits; l != nil && l.OpenFiles != nil {
 		s.plan.openFiles = uint64(*l.OpenFiles)
@@ -148,6 +143,39 @@ func (s *start) prepare(ctx context.Context) (err error) {
 		s.plan.mounts = append(s.plan.mounts, m.bind)
 	}
 	s.plan.mounts = append(s.plan.mounts, socketMounts(s.inst)...)
+	return nil
+}
+
+// ensureImage returns the full name of the container's image once the host has it, or "" if it needs none.
+func (s *start) ensureImage(ctx context.Context) (string, error) {
+	if s.p.Image == "" {
+		return "", nil
+	}
+	image, err := imageName(s.p.Image)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", s.inst.Resource, err)
+	}
+	if err := s.t.images.ensure(ctx, s.inst, image, s.p); err != nil {
+		return "", resourcetype.Unmet(model.PreconditionImage, err)
+	}
+	return image, nil
+}
+
+// planNetwork plans the cable of a container that has its own address.
+func (s *start) planNetwork(ctx context.Context) (err error) {
+	if !hasAddress(s.p) {
+		return nil
+	}
+	if s.p.Address = s.p.AddressOn(s.inst.NodeName); s.p.Address == "" {
+		return fmt.Errorf("container.nodeAddresses has no entry for %s", s.inst.NodeName)
+	}
+	if s.cable, err = planCable(ctx, s.inst.Resource.UID, s.p); err != nil {
+		return err
+	}
+	s.record.Link, s.record.Private = s.cable.link, s.cable.host
+	if s.cable.member {
+		s.record.HostMAC = s.cable.hostMAC().String()
+	}
 	return nil
 }
 
@@ -204,6 +232,11 @@ func (s *start) run(ctx context.Context) error {
 
 // place does what must be true before anything of the image runs.
 func (s *start) place(ctx context.Context, pid int) error {
+	if s.p.Init {
+		if err := checkCgroupNamespace(s.cg, pid); err != nil {
+			return err
+		}
+	}
 	if err := enclose(s.cg, pid); err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func params(spec json.RawMessage) (*v1alpha1.Container, error) {
 	}
 	p := s.Container
 	switch {
-	case p == nil || p.Image == "":
+	case p == nil || p.Image == "" && p.RootMount() == nil:
 		return nil, errors.New("the spec has no container.image")
 	case p.ClusterSupport && !hasAddress(p):
 		return nil, errors.New("container.clusterSupport needs network Bridged or Private")
@@ -83,6 +83,8 @@ type record struct {
 	Link string `json:"link,omitempty"`
 	// Private is the host's address in the network of a Private container.
 	Private netip.Prefix `json:"private,omitzero"`
+	// HostMAC is the MAC address through which a container with nodeAddresses answers a balancer's clients.
+	HostMAC string `json:"hostMAC,omitempty"`
 }
 
 // recorded returns the instance's record, with the id and the control group that it has or would be given.

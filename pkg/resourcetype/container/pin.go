@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -22,7 +23,7 @@ const pinsDir = "/run/quorate-mounts"
 
 // create has the engine create the container with pinned directories.
 func (s *start) create(ctx context.Context) (made *prepared, err error) {
-	defer func() { err = errors.Join(err, unpin(s.record.ID)) }()
+	defer func() { err = errors.Join(err, s.releasePins()) }()
 	for i, m := range s.mounts {
 		if info, err := m.dir.Stat(); err == nil && !info.IsDir() {
 			continue // a shared device, whose path the Cluster allows
@@ -39,6 +40,18 @@ func (s *start) create(ctx context.Context) (made *prepared, err error) {
 	return s.t.engine.Prepare(ctx, &s.plan)
 }
 
+// releasePins removes the pins. An empty directory stays in the place of a root file system until the container ends,
+// because runc changes to that path before it runs a health check in the container.
+func (s *start) releasePins() error {
+	if err := unpin(s.record.ID); err != nil {
+		return err
+	}
+	if root := s.plan.root(); root != nil && strings.HasPrefix(root.source, pinsDir+"/") {
+		return os.MkdirAll(root.source, 0o700)
+	}
+	return nil
+}
+
 func pin(dir *os.File, point string) error {
 	if err := os.MkdirAll(point, 0o700); err != nil {
 		return err
@@ -52,7 +65,7 @@ func pin(dir *os.File, point string) error {
 // unpin removes a container's pins. Removing a mount point also detaches its copies in other mount namespaces.
 func unpin(id string) error {
 	dir := filepath.Join(pinsDir, id)
-	points, _ := os.ReadDir(dir) // it exists only during a start
+	points, _ := os.ReadDir(dir) // it usually exists only during a start
 	for _, entry := range points {
 		point := filepath.Join(dir, entry.Name())
 		_ = unix.Unmount(point, unix.MNT_DETACH) // if the mount stays, Rmdir fails

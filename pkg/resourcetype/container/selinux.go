@@ -16,7 +16,7 @@ type seLinuxLabels struct{ process, files string }
 
 // seLinuxLabelsFor returns the policy's labels for containers, or an error if they would lock the container out of a
 // mount. It never relabels data: that could outlast a failover, and lock other services out.
-func seLinuxLabelsFor(namespace string, mounts []bind) (seLinuxLabels, error) {
+func seLinuxLabelsFor(namespace string, mounts []bind, hasInit bool) (seLinuxLabels, error) {
 	if !selinux.GetEnabled() {
 		return seLinuxLabels{}, nil
 	}
@@ -25,6 +25,9 @@ func seLinuxLabelsFor(namespace string, mounts []bind) (seLinuxLabels, error) {
 		return seLinuxLabels{}, err
 	}
 	selinux.ReleaseLabel(process)
+	if hasInit {
+		process = strings.Replace(process, ":container_t:", ":container_init_t:", 1) // it may write to its cgroups
+	}
 	level := levelOf(namespace)
 	labels := seLinuxLabels{process: atLevel(process, level), files: atLevel(files, level)}
 	if err := selinux.SecurityCheckContext(labels.process); err != nil {

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -27,25 +28,26 @@ func specOf(p *plan, image containerd.Image) ([]oci.SpecOpts, error) {
 	if p.node != nil {
 		opts = append(opts, p.node.apply)
 	}
+	if p.init {
+		opts = append(opts, withInit(p.hostCgroup))
+	}
+	hostName := p.hostName
+	if root := p.root(); root != nil {
+		opts = append(opts, withRoot(*root))
+		hostName = cmp.Or(hostName, hostNameIn(root.source))
+	}
 	opts = append(opts, resources(p.limits), seccomp.WithDefaultProfile(), oci.WithMounts(bindMounts(p.mounts)))
-	if p.hostName != "" {
-		opts = append(opts, oci.WithHostname(p.hostName))
+	if hostName != "" {
+		opts = append(opts, oci.WithHostname(hostName))
 	}
 	if !p.ownNetwork {
 		opts = append(opts, oci.WithHostNamespace(specs.NetworkNamespace))
 	}
-	resolvers := resolverFile
-	if p.ownNetwork {
-		resolvers = reachable(resolverFile, upstreamFile)
+	files, err := hostFiles(p)
+	if err != nil {
+		return nil, err
 	}
-	for file, use := range map[string]oci.SpecOpts{"/etc/hosts": oci.WithHostHostsFile, resolvers: withResolvers(resolvers)} {
-		_, err := os.Stat(file)
-		if err == nil {
-			opts = append(opts, use)
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
-	}
+	opts = append(opts, oci.WithMounts(files))
 	for _, device := range p.devices {
 		opts = append(opts, oci.WithDevices(device, device, "rwm"))
 	}
@@ -55,9 +57,32 @@ func specOf(p *plan, image containerd.Image) ([]oci.SpecOpts, error) {
 	return opts, nil
 }
 
-// withResolvers has the container ask the name servers that a file of the host names.
-func withResolvers(file string) oci.SpecOpts {
-	return oci.WithMounts([]specs.Mount{{Destination: resolverFile, Type: "bind", Source: file, Options: []string{"rbind", "ro"}}})
+// hostFiles are the mounts that give the container the host's name resolution.
+func hostFiles(p *plan) (mounts []specs.Mount, err error) {
+	resolvers := resolverFile
+	if p.ownNetwork {
+		resolvers = reachable(resolverFile, upstreamFile)
+	}
+	for target, source := range map[string]string{"/etc/hosts": "/etc/hosts", resolverFile: resolvers} {
+		_, err := os.Stat(source)
+		if errors.Is(err, fs.ErrNotExist) || p.keepsOwn(target) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		mounts = append(mounts, specs.Mount{Destination: target, Type: "bind", Source: source, Options: []string{"rbind", "ro"}})
+	}
+	return mounts, nil
+}
+
+// withRoot names the root file system by its path. The runtime then mounts it only in the container's namespace, so
+// the disk is free as soon as the container's processes are gone, even while containerd is down.
+func withRoot(root bind) oci.SpecOpts {
+	return func(_ context.Context, _ oci.Client, _ *containers.Container, s *oci.Spec) error {
+		s.Root = &specs.Root{Path: root.source, Readonly: root.readOnly}
+		return nil
+	}
 }
 
 // reachable is the file with name servers that can be asked from another network than the host's: not the first one, if those listen on the host's
@@ -83,6 +108,9 @@ func reachable(file, upstream string) string {
 func bindMounts(all []bind) []specs.Mount {
 	var mounts []specs.Mount
 	for _, b := range all {
+		if b.isRoot() {
+			continue
+		}
 		rw := "rw"
 		if b.readOnly {
 			rw = "ro"

@@ -112,7 +112,7 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 	defer t.hold(r.ID)()
 	var stop *v1alpha1.Stop
 	if p, err := params(inst.Spec); err == nil {
-		stop = p.Stop
+		stop = stopOf(p)
 	}
 	if process, err := hold(r); err == nil {
 		defer process.Close()

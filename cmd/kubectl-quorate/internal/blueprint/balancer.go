@@ -87,7 +87,7 @@ func buildBalancer(d *draft) {
 		needs = []*v1alpha1.Resource{first(d.members)}
 	} else {
 		for _, r := range d.membersOf(v1alpha1.TypeGenericApplication, v1alpha1.TypeGenericService, v1alpha1.TypeContainer, v1alpha1.TypeOCF, v1alpha1.TypeCustom) {
-			if c := r.Spec.Container; c != nil && c.Network == v1alpha1.ContainerNetworkPrivate {
+			if c := r.Spec.Container; c != nil && (c.Network == v1alpha1.ContainerNetworkPrivate || len(c.NodeAddresses) > 0) {
 				balancer.Containers = append(balancer.Containers, r.Name)
 			} else {
 				needs = append(needs, r)

@@ -139,7 +139,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		Type:     string(r.Spec.Type), Spec: spec,
 		Online: r.Spec.DesiredState != v1alpha1.DesiredOffline && r.DeletionTimestamp == nil && mayRunOn(r, s.node.Name),
 		Timing: snapshot.Timing(r, s.cluster), NetworkName: snapshot.NetworkNameOf(r, s.resources),
-		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources),
+		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources, s.node.Name),
 		Checkpoints: s.checkpoints[r.Identity()], Provisioned: r.Status.Provisioned,
 	}
 	out.Unsupported = snapshot.Unsupported(r, s.node)
@@ -212,8 +212,8 @@ func diskPathsOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) map[string]stri
 	return disks
 }
 
-// containersOf are the addresses of the containers that a balancer names, by their names.
-func containersOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) map[string]netip.Addr {
+// containersOf are the addresses of the containers that a balancer names on a node, by their names.
+func containersOf(r *v1alpha1.Resource, all []*v1alpha1.Resource, node string) map[string]netip.Addr {
 	if r.Spec.NetworkLoadBalancer == nil {
 		return nil
 	}
@@ -222,7 +222,7 @@ func containersOf(r *v1alpha1.Resource, all []*v1alpha1.Resource) map[string]net
 		if other.Spec.Container == nil || !slices.Contains(r.Spec.NetworkLoadBalancer.Containers, other.Name) {
 			continue
 		}
-		if prefix, err := netip.ParsePrefix(other.Spec.Container.Address); err == nil {
+		if prefix, err := netip.ParsePrefix(other.Spec.Container.AddressOn(node)); err == nil {
 			if found == nil {
 				found = map[string]netip.Addr{}
 			}
