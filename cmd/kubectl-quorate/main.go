@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/adopt"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/alerts"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/change"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/check"
@@ -44,6 +45,7 @@ func command(name string, env *cli.Env) *cobra.Command {
 		inspect.Commands(env), check.Commands(env), support.Commands(env),
 		change.Commands(env), quorum.Commands(env), regroup.Commands(env), pacemaker.Commands(env), recovery.Commands(env),
 		create.Commands(env), remove.Commands(env), rehearse.Commands(env), roll.Commands(env), console.Commands(env),
+		adopt.Commands(env),
 	)...)
 	root.AddCommand(balancerCommand(env), alerts.Command(env))
 	return root

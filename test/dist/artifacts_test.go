@@ -157,6 +157,7 @@ var packages = []struct {
 		"l /usr/lib/quorate/kubectl -> controlplane",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-agent.service",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-shutdown.service",
+		"-rw-r--r-- /usr/lib/systemd/system/quorate-adopt@.service",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-save.service",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-save.timer",
 		"-rw-r--r-- /etc/default/quorate-agent",
