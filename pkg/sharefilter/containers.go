@@ -42,9 +42,12 @@ func (b *builder) containers(h *balance.Holding) {
 	b.handOn("to-rest", h, rest(h))
 }
 
-// keepClientAddress exempts the containers in the address's own subnet from masquerading. They are Bridged, and route
-// their replies through this host themselves. That fails only if the client is the container, or the shared address.
+// keepClientAddress exempts the containers that Config.KeepClientAddress describes from masquerading. Their replies
+// still need it if the client is the container itself, or has the shared address.
 func (b *builder) keepClientAddress() (rules []rule) {
+	if !b.cfg.KeepClientAddress {
+		return nil
+	}
 	notFrom := func(ip []byte) []expr.Any {
 		return all(load(expr.PayloadBaseNetworkHeader, b.source, uint32(len(ip))), compare(expr.CmpOpNeq, ip...))
 	}

@@ -13,7 +13,7 @@
 // tracking is on for them, too, if nothing else had it on.
 //
 // Containers with an address of their own get what is theirs by address translation, and so do their answers go back: they see this host's
-// address as the client's, unless they are in the address's own subnet. The host must forward packets for that.
+// address as the client's, except with Config.KeepClientAddress. The host must forward packets for that.
 //
 // Limits. On an interface that is a bridge, frames to the address are broadcast to its ports. If the host filters what its bridges forward
 // (net.bridge.bridge-nf-call-iptables, which Kubernetes asks for), containers and guests on that bridge, as clients, reach this host only. Two

@@ -32,6 +32,9 @@ type Config struct {
 	Mode Mode
 	// Containers are the addresses of the containers of this host that may answer, by their names in balance.Holding.
 	Containers map[string]netip.Addr
+	// KeepClientAddress says that the containers in Address's subnet route their replies through this host, and so
+	// can be shown their clients' addresses.
+	KeepClientAddress bool `json:",omitempty"`
 	// ListedLast gives an IPv4 address global scope. Linux lists host scope first, and a kubelet takes the first address.
 	ListedLast bool `json:",omitempty"`
 }

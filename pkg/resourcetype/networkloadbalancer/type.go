@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -159,6 +161,8 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	r := record{Offer: offer, Config: sharefilter.Config{
 		ID: inst.Resource.UID, Address: address, Link: link, Mode: sharefilter.Mode(b.Mode), Containers: inst.Containers,
 		ListedLast: t.ListLast != nil && t.ListLast(),
+		// Only Bridged containers are in the balancer's subnet, and the agent routes their replies through the host.
+		KeepClientAddress: slices.ContainsFunc(slices.Collect(maps.Values(inst.Containers)), address.Contains),
 	}}
 	filter, err := t.filter(r.Config)
 	if err != nil {
