@@ -222,7 +222,7 @@ func (a *agent) step(st membership.Status) {
 	if st.Excluded && !a.snapshot.Excluded {
 		a.node.c.check.excludes(a.node)
 	}
-	if !st.Keeping && len(a.node.instances) > 0 {
+	if !st.Keeping && len(a.node.instances)+len(a.node.images) > 0 {
 		a.node.lapsedAt = a.node.c.Now()
 	}
 	a.snapshot = &agentsim.Snapshot{Status: st, Settings: a.node.settings, Installed: a.node.wall(st.ViewSince)}

@@ -17,6 +17,7 @@ var inScope = map[string][]string{
 	"failover":      {"O11 no guardian"},
 	"partition":     {"O1 Offline", "O3", "O4 no", "O13 no preemption", "O22", "S4", "J12 no step-in, no managers"},
 	"move":          {"O49 the release", "O49 no wait for the release"},
+	"migration":     {"O72 the guardian"},
 	"replay":        {"J8 the journal is", "R17 a full"},
 	"busy-failover": {"R17 a member"},
 	"busy-outage":   {"S14 an exclusion"},
