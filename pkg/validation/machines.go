@@ -53,6 +53,10 @@ func (s *scope) machineFault(r *v1alpha1.Resource) (Finding, bool) {
 			return aboutResource(r, "spec.checkpoints", v1alpha1.ReasonInvalid, message), true
 		}
 	}
+	if r.Spec.SeparateMonitor {
+		message := "a virtual machine is monitored by the agent, which renews the lease of its ports: remove the field"
+		return aboutResource(r, "spec.separateMonitor", v1alpha1.ResourceReasonTypeNotSupported, message), true
+	}
 	return Finding{}, false
 }
 

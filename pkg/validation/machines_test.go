@@ -49,6 +49,9 @@ func TestMachines(t *testing.T) {
 		`Resource "shop-disk" is not a raw disk`: func(o *snapshot.Objects, _ *v1alpha1.VirtualMachine) {
 			o.Resources[0].Spec.LoopbackDisk.MountPath = "/srv/quorate/shop"
 		},
+		"spec.separateMonitor": func(o *snapshot.Objects, _ *v1alpha1.VirtualMachine) {
+			o.Resources[2].Spec.SeparateMonitor = true
+		},
 		"must depend on the disk": func(o *snapshot.Objects, _ *v1alpha1.VirtualMachine) {
 			o.Resources[2].Spec.DependsOn = []v1alpha1.Dependency{{AnyOf: []string{"shop-disk", "shop-ip"}}}
 		},

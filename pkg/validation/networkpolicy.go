@@ -115,10 +115,10 @@ func gatewaysTaken(s *scope) []Finding {
 // residentAddresses warns that separateMonitor does nothing for guarded addresses and network names.
 func residentAddresses(s *scope) []Finding {
 	return s.eachResource(func(r *v1alpha1.Resource) (Finding, bool) {
-		if !r.Spec.SeparateMonitor || s.describe(r).VirtualIP == "" && r.Spec.NetworkName == nil && r.Spec.VirtualMachine == nil {
+		if !r.Spec.SeparateMonitor || s.describe(r).VirtualIP == "" && r.Spec.NetworkName == nil {
 			return Finding{}, false
 		}
 		return warn(aboutResource(r, "spec.separateMonitor", v1alpha1.ResourceReasonTypeNotSupported,
-			"names, addresses and virtual machines always run in the agent, which renews them: remove the field")), true
+			"names and addresses always run in the agent, which renews them: remove the field")), true
 	})
 }
