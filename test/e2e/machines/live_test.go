@@ -48,7 +48,10 @@ func TestLiveMoveOfTwoGuestsWithSeveralDisks(t *testing.T) {
 // drain drains a node until the test ends.
 func drain(c *e2etest.Test, node string) {
 	c.Helper()
-	c.Defer(func(c *e2etest.Test) { c.Kubectl("quorate", "resume", node) })
+	c.Defer(func(c *e2etest.Test) {
+		c.RepairLab() // resume waits until the node is up
+		c.Kubectl("quorate", "resume", node)
+	})
 	c.Log(c.Kubectl("quorate", "drain", node))
 }
 
@@ -151,8 +154,8 @@ func TestLivePowerCuts(t *testing.T) {
 		{"copied", copied, onTarget},
 		{"finished", finished, onTarget},
 		{"released", released, nil},
-		{"reserved", reserved, nil},
-		{"confirming", confirming, onSource},
+		{"reserved", reserved, onSource},
+		{"resumed", resumed, onSource},
 	} {
 		for i, victim := range []func(*migration) string{onSource, onTarget} {
 			passed := m.Step(s.name+"/"+[]string{"source", "target"}[i], func(c *e2etest.Test) {

@@ -236,5 +236,6 @@ func TestMissingBridgeIsNamed(t *testing.T) {
 func TestUnfitCPUIsNamed(t *testing.T) {
 	vm := newCounter()
 	vm.Spec().Domain = strings.Replace(vm.Spec().Domain, "qemu64", "Skylake-Server", 1)
+	vm.Spec().ShutdownTimeout = &metav1.Duration{Duration: time.Second} // its disk is blank
 	create(bed.Begin(t), vm).awaitOutput("status -o wide", target, "Skylake-Server")
 }

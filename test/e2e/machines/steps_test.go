@@ -17,7 +17,7 @@ const (
 	performReply = "305 1"
 	finishReply  = "306 1"
 	resumeCall   = "28 0"
-	confirmCall  = "307 0"
+	resumeReply  = "28 1"
 )
 
 // proxy is a libvirtproxy on a host. The host sees dir as /var/log/proxy.
@@ -97,11 +97,11 @@ func atMessage(host func(*migration) string, message string) step {
 }
 
 var (
-	prepared   = atMessage(onTarget, prepareReply)
-	copied     = atMessage(onSource, performReply)
-	finished   = atMessage(onTarget, finishReply)
-	reserved   = atMessage(onTarget, resumeCall)
-	confirming = atMessage(onSource, confirmCall)
+	prepared = atMessage(onTarget, prepareReply)
+	copied   = atMessage(onSource, performReply)
+	finished = atMessage(onTarget, finishReply)
+	reserved = atMessage(onTarget, resumeCall)
+	resumed  = atMessage(onTarget, resumeReply)
 )
 
 // throttle limits the migrations of the guest's present QEMU to 1 MiB/s.
