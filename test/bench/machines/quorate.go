@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/internal/machineguest"
+	"github.com/quorate/quorate/test/internal/machinelab"
+	"github.com/quorate/quorate/test/lab"
+	"github.com/quorate/quorate/test/observe"
+)
+
+// writeCluster copies the cluster of the tests to a directory, with the default heartbeat.
+func writeCluster(dir string) error {
+	threshold := regexp.MustCompile(`(?m)^ +threshold: .*\n`)
+	for _, path := range []string{"test/e2e/machines/testdata/00-cluster.yaml", "config/samples/demo/10-nodes.yaml"} {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(dir, filepath.Base(path)), threshold.ReplaceAll(text, nil), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func measureQuorate(ctx context.Context) (failover time.Duration, err error) {
+	options := machinelab.Options("")
+	options.Managers = 1 // on a host that keeps its power, like Pacemaker's designated controller
+	if options.Manifests, err = os.MkdirTemp("", "cluster"); err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(options.Manifests)
+	if err := writeCluster(options.Manifests); err != nil {
+		return 0, err
+	}
+	err = onLab(ctx, options, func(l *lab.Lab) (err error) {
+		q := &quorate{}
+		if q.guest, err = newGuest(l); err != nil {
+			return err
+		}
+		defer q.listener.Close()
+		if err := q.create(ctx); err != nil {
+			return err
+		}
+		if err := q.migrations(ctx); err != nil {
+			return err
+		}
+		failover, err = q.failovers(ctx, "Quorate", func() error { return q.moveTo(ctx, source) })
+		return err
+	})
+	return failover, err
+}
+
+type quorate struct {
+	*guest
+	api *observe.Cluster
+}
+
+func (q *quorate) create(ctx context.Context) (err error) {
+	if q.api, err = observe.New(q.lab.Kubeconfig(), "demo"); err != nil {
+		return err
+	}
+	if err := q.api.WaitNodes(ctx, patience, v1alpha1.NodeUp, source, target); err != nil {
+		return err
+	}
+	for _, object := range q.Objects() {
+		if err := q.api.Create(ctx, object); err != nil {
+			return err
+		}
+	}
+	return q.api.WaitOnline(ctx, patience, q.Name, source)
+}
+
+// moveTo returns when the guest writes on the host.
+func (q *quorate) moveTo(ctx context.Context, host string) error {
+	if err := q.api.WaitNodes(ctx, patience, v1alpha1.NodeUp, host); err != nil {
+		return err
+	}
+	if _, err := q.await(ctx, machineguest.Wrote, time.Now().Add(settle)); err != nil {
+		return err
+	}
+	if err := q.api.Move(ctx, patience, q.Name, host); err != nil {
+		return err
+	}
+	_, err := q.await(ctx, machineguest.Wrote, time.Now())
+	return err
+}
+
+func (q *quorate) migrations(ctx context.Context) error {
+	var pauses []time.Duration
+	for i := range 2 * *repetitions {
+		began := time.Now().Add(settle)
+		if err := q.moveTo(ctx, []string{target, source}[i%2]); err != nil {
+			return err
+		}
+		pauses = append(pauses, machineguest.LongestSilence(q.reports(), began))
+	}
+	if summary, err := machineguest.Check(q.reports()); err != nil || summary.Boots != 1 {
+		return errors.Join(fmt.Errorf("the guest has booted %d times", summary.Boots), err)
+	}
+	printTimes("Quorate, pause in a live migration, with up to 55ms of the guest's own sleep (budget: 500ms)", pauses)
+	return nil
+}
