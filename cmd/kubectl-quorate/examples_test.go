@@ -97,6 +97,15 @@ func TestExamplesOnTheDemo(t *testing.T) {
 	}
 }
 
+// Manifests have no status, and so no functional level.
+func TestSampleMachineMigratesInAPreview(t *testing.T) {
+	t.Setenv("KUBECONFIG", "/nonexistent")
+	t.Chdir("../../config/samples")
+	if out := dryRun(t, "move erp node-c -n demo", "demo", "virtual-machine"); !strings.Contains(out, "migrates live") {
+		t.Errorf("got:\n%s", out)
+	}
+}
+
 // TestWizardExamplesOnANewCluster uses the cluster wizard's defaults, with the demo's networks. LUNs replace the demo's backing files.
 func TestWizardExamplesOnANewCluster(t *testing.T) {
 	t.Setenv("KUBECONFIG", "/nonexistent")

@@ -26,7 +26,8 @@ func DescribeMigration(m *v1alpha1.MigrationStatus) string {
 		return subject + ": starting"
 	}
 	copied := max(0, m.TotalBytes-m.RemainingBytes)
-	return fmt.Sprintf("%s: %d%% of %d MiB copied", subject, int(100*float64(copied)/float64(m.TotalBytes)), m.TotalBytes>>20)
+	percent := int(100 * float64(copied) / float64(m.TotalBytes))
+	return fmt.Sprintf("%s: %d%% of %d MiB copied", subject, percent, m.TotalBytes>>20)
 }
 
 // addMigrations describes the live migrations in the rows of their groups.

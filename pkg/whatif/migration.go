@@ -66,3 +66,15 @@ func (w *World) noteMachines(actions []Action) {
 		}
 	}
 }
+
+// assumeLevel gives a cluster that exists only as manifests the functional level that it would get. Without one, no
+// virtual machine could move live.
+func (w *World) assumeLevel() {
+	o := w.objects
+	if o.Cluster == nil || o.Cluster.Status.FunctionalLevel != 0 || len(Machines(o)) == 0 {
+		return
+	}
+	level := o.FunctionalLevel()
+	o.Cluster = o.Cluster.DeepCopy()
+	o.Cluster.Status.FunctionalLevel = level
+}

@@ -94,6 +94,7 @@ func New(opts Options) *World {
 		keepCore(w.objects, nil)
 	}
 	w.objects.Sort()
+	w.assumeLevel()
 	w.nameObjects()
 	w.accept()
 	published, reporter := w.objects.Published()

@@ -68,7 +68,8 @@ func (im *importer) virtualDomain(u *unit, p *primitive) {
 		im.report.add(Todo, p.at, "remove it from the domain, or limit who may read Resources",
 			"the manifest of %s contains the password of the guest's console", p.id)
 	}
-	im.report.add(Todo, p.at, "after Pacemaker has stopped it, run virsh undefine --keep-nvram --keep-tpm on each host that lists it",
+	im.report.add(Todo, p.at,
+		"after Pacemaker has stopped it, run virsh undefine --keep-nvram --keep-tpm on each host that lists it",
 		"libvirt must have no definition of its own for the domain %s", g.domain.Name())
 }
 
@@ -155,7 +156,8 @@ func rawVolume(u *unit, device string) *primitive {
 func (g *guest) listInterfaces() error {
 	for _, port := range g.domain.Interfaces() {
 		if port.Network != "" {
-			return fmt.Errorf("its interface %s is on libvirt's network %s, not on a bridge", plain(port.MAC), plain(port.Network))
+			return fmt.Errorf("its interface %s is on libvirt's network %s, not on a bridge",
+				plain(port.MAC), plain(port.Network))
 		}
 		if !bridgeName.MatchString(port.Bridge) {
 			return fmt.Errorf("its interface %s is on the invalid bridge %s", plain(port.MAC), plain(port.Bridge))
@@ -186,7 +188,8 @@ func (im *importer) machineDisks(p *primitive, g *guest) {
 		p.disks = append(p.disks, r)
 		p.made.Spec.DependsOn = append(p.made.Spec.DependsOn, v1alpha1.Dependency{Name: r.Name})
 		g.spec.Disks[at].Resource = r.Name
-		im.report.add(Todo, p.at, "check that it supports persistent reservations, and use its name in /dev/disk/by-id"+allowDevice,
+		im.report.add(Todo, p.at,
+			"check that it supports persistent reservations, and use its name in /dev/disk/by-id"+allowDevice,
 			"the disk %s of %s became the PhysicalDisk %s, which reserves %s", disk.Target, p.id, r.Name, disk.Source)
 	}
 }
@@ -214,7 +217,8 @@ func (im *importer) machineMigration(u *unit, p *primitive, g *guest) {
 	}
 	for _, op := range p.operations {
 		if name := op.get("name"); name == "migrate_to" || name == "migrate_from" {
-			im.report.add(Note, op, "", "%s: only the timeout of migrate_to applies, as migration.timeout of a live migration", quote(op))
+			im.report.add(Note, op, "",
+				"%s: only the timeout of migrate_to applies, as migration.timeout of a live migration", quote(op))
 		}
 	}
 }

@@ -115,7 +115,7 @@ func (m *Machine) finish(ctx context.Context, from phase) error {
 // takeOver ends with the data on the group's disks, and without libvirt's definition.
 //
 // Removing the definition commits the copy. Until then the guest may have run on its images again, so every attempt
-// copies all of them. Afterwards the disks may have newer data, so nothing is copied even if the domain is defined again.
+// copies all of them. Afterwards the disks may have newer data, so nothing is copied, even for a new definition.
 func (m *Machine) takeOver(ctx context.Context, from phase) error {
 	state, err := m.hypervisor.state(ctx, m.Domain)
 	switch {

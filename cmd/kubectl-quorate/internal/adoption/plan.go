@@ -1,4 +1,4 @@
-// Package adoption moves a service or a virtual machine that runs on this host into a new group, with its data and configuration.
+// Package adoption moves a service or a virtual machine of this host into a new group, with its data and configuration.
 // docs/design/standalone.md describes the steps, and why each can be interrupted.
 package adoption
 

@@ -58,7 +58,8 @@ func (a *Adoption) run(ctx context.Context, s Session, plan *operation.Plan, ste
 		if a.Domain != "" {
 			workload = "guest"
 		}
-		return cli.BadInput(fmt.Errorf("%w\nThe %s and its data are unchanged, and the group is removed again", err, workload))
+		const outcome = "%w\nThe %s and its data are unchanged, and the group is removed again"
+		return cli.BadInput(fmt.Errorf(outcome, err, workload))
 	}
 	return steps.finish(ctx, next)
 }

@@ -51,7 +51,9 @@ func (f *Form) rawDiskType(device string) string {
 }
 
 // addMachineDisks adds a raw disk for each writable disk of the domain.
-func (d *draft) addMachineDisks(domain *domainxml.Domain) (list []v1alpha1.VirtualMachineDisk, added []*v1alpha1.Resource) {
+func (d *draft) addMachineDisks(domain *domainxml.Domain) ([]v1alpha1.VirtualMachineDisk, []*v1alpha1.Resource) {
+	var list []v1alpha1.VirtualMachineDisk
+	var added []*v1alpha1.Resource
 	writable := slices.DeleteFunc(domain.Disks(), func(disk domainxml.Disk) bool { return disk.ReadOnly })
 	var targets []string
 	for _, disk := range writable {
@@ -59,7 +61,8 @@ func (d *draft) addMachineDisks(domain *domainxml.Domain) (list []v1alpha1.Virtu
 	}
 	devices := d.assignments("disk", targets)
 	if only := devices[""]; only != "" && (len(targets) != 1 || len(devices) > 1) {
-		d.fail("disk", "write TARGET=%s: the domain's writable disks are %s", only, cmp.Or(strings.Join(targets, ", "), "none"))
+		d.fail("disk", "write TARGET=%s: the domain's writable disks are %s",
+			only, cmp.Or(strings.Join(targets, ", "), "none"))
 	}
 	for _, disk := range writable {
 		device := cmp.Or(devices[disk.Target], devices[""])

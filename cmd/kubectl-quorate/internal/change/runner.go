@@ -63,7 +63,7 @@ func (s *runner) command(c *cobra.Command, most int, build func(o *snapshot.Obje
 	} else {
 		f.BoolVar(&s.wait, "wait", true, "wait until the change has taken effect")
 	}
-	f.DurationVar(&s.timeout, "timeout", cmp.Or(s.timeout, 2*time.Minute), "maximum time to wait; the default grows by the timeouts of virtual machines")
+	f.DurationVar(&s.timeout, "timeout", cmp.Or(s.timeout, 2*time.Minute), "maximum time to wait")
 	s.output.AddFlag(c)
 	_ = c.RegisterFlagCompletionFunc("dry-run", cobra.FixedCompletions([]string{cli.DryRunClient, cli.DryRunServer}, cobra.ShellCompDirectiveNoFileComp))
 	return c

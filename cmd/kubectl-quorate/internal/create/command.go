@@ -141,7 +141,8 @@ func (o *options) readArguments(c *cobra.Command, args []string) error {
 }
 
 func (o *options) checkFlags() error {
-	if err := errors.Join(cli.CheckDryRun(o.dryRun), cli.CheckTimeout(o.timeout), o.output.Check(), o.checkAdoptFlags()); err != nil {
+	err := errors.Join(cli.CheckDryRun(o.dryRun), cli.CheckTimeout(o.timeout), o.output.Check(), o.checkAdoptFlags())
+	if err != nil {
 		return err
 	}
 	if o.hold < 0 {

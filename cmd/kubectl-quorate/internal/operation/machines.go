@@ -71,9 +71,11 @@ func (r *Plan) followMigrations(o *snapshot.Objects) {
 		}
 		for _, before := range machines {
 			now := &v1alpha1.Resource{}
-			if err := api.Get(ctx, client.ObjectKeyFromObject(before), now); apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+			err := api.Get(ctx, client.ObjectKeyFromObject(before), now)
+			if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
 				continue // the group's status still shows the outcome
-			} else if err != nil {
+			}
+			if err != nil {
 				return nil, err
 			}
 			list = append(list, migrationProgress(before, now)...)

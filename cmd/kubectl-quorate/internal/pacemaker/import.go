@@ -90,7 +90,8 @@ the Cluster, and -n the namespace of the groups and resources.` + existingHelp,
 	}
 	o.addFlags(c)
 	c.Flags().StringVar(&corosync, "corosync", "", "path of the cluster's corosync.conf")
-	c.Flags().StringVar(&domains, "domains", "", "directory with the XML files of the VirtualDomain resources, to import them as VirtualMachines")
+	c.Flags().StringVar(&domains, "domains", "",
+		"directory with the XML files of the VirtualDomain resources, to import them as VirtualMachines")
 	return c
 }
 

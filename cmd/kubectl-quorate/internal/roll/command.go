@@ -67,7 +67,8 @@ func Commands(env *cli.Env) []*cobra.Command {
 	f.StringSliceVar(&o.nodes, "nodes", nil, "only these nodes, in this order, but with the API server's host last (default: all, by name)")
 	f.StringSliceVar(&o.ignore, "ignore", nil, "do not require these to be healthy: NODE, NAMESPACE/GROUP or witness")
 	f.BoolVar(&o.allowDowntime, "allow-downtime", false, "go on even if a group or quorum depends on a host")
-	f.DurationVar(&o.timeout, "timeout", 30*time.Minute, "maximum time for each wait, plus the timeouts of virtual machines in a drain; the command itself has no limit")
+	f.DurationVar(&o.timeout, "timeout", 30*time.Minute,
+		"maximum time for each wait, plus the timeouts of virtual machines in a drain; the command itself has no limit")
 	f.DurationVar(&o.settle, "settle", 10*time.Second, "how long the cluster must stay healthy after each drain, command and resume")
 	f.BoolVar(&o.resume, "continue", false, "continue the roll that has stopped")
 	f.BoolVar(&o.abort, "abort", false, "discard the roll that has stopped, without resuming its host")
