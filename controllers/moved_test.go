@@ -66,6 +66,9 @@ func TestMovedToAnotherGroup(t *testing.T) {
 	w.Step(time.Second)
 	w.Settle()
 	online("shop", "mv-a")
+	if message := w.R("shop-disk").Status.Message; message != "" {
+		t.Errorf("the manager has left the message %q, which status shows as a warning", message)
+	}
 	departed("shop", 0)
 	departed("other", len(names))
 }

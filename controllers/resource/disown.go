@@ -67,9 +67,3 @@ func (r *Reconciler) clearOwnerDown(ctx context.Context, res *v1alpha1.Resource)
 	}
 	return written, nil
 }
-
-// bounded keeps a message within the API's bound.
-func bounded(message string) string {
-	const most = 1000
-	return message[:min(len(message), most)]
-}

@@ -24,7 +24,8 @@ func (r *Reconciler) letGo(ctx context.Context, at *pass, res *v1alpha1.Resource
 	}
 	written := res.DeepCopy()
 	st := &written.Status
-	st.Message = bounded(snapshot.Farewell(res))
+	// The next owner uses server-side apply, which would leave a message of the manager in place as a warning.
+	st.Message = ""
 	st.State, st.Node, st.Reason, st.OnlineSince, st.Restarts = v1alpha1.ResourceOffline, "", v1alpha1.ResourceReasonLeftGroup, nil, 0
 	st.LastTransitionTime = &metav1.MicroTime{Time: at.now.Truncate(time.Microsecond)}
 	if err := r.Client.Status().Patch(ctx, written, client.MergeFromWithOptions(res, client.MergeFromWithOptimisticLock{})); err != nil {
