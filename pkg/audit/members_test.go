@@ -117,3 +117,18 @@ func TestBalancedViolations(t *testing.T) {
 		})
 	}
 }
+
+// TestMemberEpochsBelongToTheirGroup covers a renamed group, whose resources keep their identity.
+func TestMemberEpochsBelongToTheirGroup(t *testing.T) {
+	for uid, falls := range map[types.UID]bool{"group-web": true, "another-group": false} {
+		w := newWorld(t)
+		w.balance("a", "b", "c")
+		w.pass(time.Second)
+		w.group("web").UID = uid
+		w.of("web")[0].Status.Members[2].Epoch = 1
+		w.pass(time.Second)
+		if found := slices.ContainsFunc(w.found, func(f Finding) bool { return f.Invariant == "S5" }); found != falls {
+			t.Errorf("in %s: found %+v", uid, w.found)
+		}
+	}
+}

@@ -141,7 +141,8 @@ func (a *Auditor) epochsFall(s *scene) []suspicion {
 		for _, r := range g.resources {
 			look(resourceObject(r), "status", r.Identity(), r.Status.Epoch)
 			for _, m := range r.Status.Members {
-				look(resourceObject(r), "member "+m.Node, r.Identity(), m.Epoch)
+				// A member's epoch is its group's. The next LoadBalanced group of the resource counts from 1 again.
+				look(resourceObject(r), "member "+m.Node, g.Identity()+r.Identity(), m.Epoch)
 			}
 		}
 	}
