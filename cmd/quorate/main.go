@@ -34,6 +34,6 @@ func command() *cobra.Command {
 	cmd.SetErr(printable.NewWriter(os.Stderr))
 	cmd.AddCommand(initCommand(), joinCommand(), leaveCommand(), resetCommand(), controlPlaneCommand(), kubectlCommand())
 	cmd.AddCommand(tokenCommand(), kubeconfigCommand(), certificatesCommand(), prometheusCommand())
-	cmd.AddCommand(getCommand(), editCommand())
+	cmd.AddCommand(getCommand(), editCommand(), preflightCommand())
 	return cmd
 }
