@@ -15,7 +15,7 @@ func Commands(env *cli.Env) []*cobra.Command {
 		desiredCommand(env, replica.VerbOnline, v1alpha1.DesiredOnline, "Bring a group or resource online"),
 		desiredCommand(env, replica.VerbOffline, v1alpha1.DesiredOffline, "Take a group or resource offline"),
 		maintenanceCommand(env), failCommand(env), promoteCommand(env), reinitializeCommand(env), restoreDatabaseCommand(env),
-		upgradeDatabaseCommand(env), restartCommand(env),
+		upgradeDatabaseCommand(env), restartCommand(env), renameCommand(env),
 	}
 }
 

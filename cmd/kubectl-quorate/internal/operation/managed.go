@@ -109,5 +109,8 @@ func (r *Plan) GitOpsWarnings() []string {
 // Lasting reports whether the plan changes something that a manifest describes. A move, a retry and an injected failure only
 // set an annotation, which deployment tools leave alone.
 func (r *Plan) Lasting() bool {
-	return r.deletion != nil || slices.ContainsFunc(r.Changes, func(c replica.Change) bool { return strings.HasPrefix(string(c.Field), "spec") })
+	if r.deletion != nil || r.renamed != nil {
+		return true
+	}
+	return slices.ContainsFunc(r.Changes, func(c replica.Change) bool { return strings.HasPrefix(string(c.Field), "spec") })
 }

@@ -55,6 +55,8 @@ type Plan struct {
 	// deletion is set, after Predict, in a plan that deletes. deleted are its objects.
 	deletion *deletion.Plan
 	deleted  []client.Object
+	// renamed are the objects that a rename replaces or edits.
+	renamed []client.Object
 	// promotion is set in a plan that forces one.
 	promotion *promotion
 	// args are the arguments of the equivalent command, if there is one.
@@ -108,7 +110,7 @@ func (r *Plan) Subjects() []client.Object {
 	if r.before != nil {
 		return []client.Object{r.before}
 	}
-	return r.deleted
+	return slices.Concat(r.deleted, r.renamed)
 }
 
 // Created returns the objects that the plan creates.
