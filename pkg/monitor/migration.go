@@ -165,3 +165,6 @@ func recovered(call func() error) (err error) {
 	}()
 	return call()
 }
+
+// ImageID identifies a memory image to the monitor's callers, which do not use the run state.
+type ImageID = runstate.ImageID

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/preflight"
+	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/internal/storagetest"
 	"github.com/quorate/quorate/internal/storagetest/probe"
 	"github.com/quorate/quorate/pkg/assessment"
@@ -83,7 +84,7 @@ func findingOf(category v1alpha1.ValidationCategory, check string, err error) as
 	finding := assessment.Finding{Category: category, Check: check, Result: v1alpha1.ValidationPass}
 	if err != nil {
 		finding.Result = v1alpha1.ValidationFail
-		finding.Message = strings.ReplaceAll(err.Error(), "\n", "; ")
+		finding.Message = printable.Line(err.Error())
 	}
 	return finding
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
-	"github.com/quorate/quorate/pkg/runstate"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -82,7 +81,7 @@ type openHandOver struct {
 	// heard is the other host's last message about a live migration. A release stays.
 	heard migrationMessage
 	// image is the memory image that the current pass releases or takes over.
-	image runstate.ImageID
+	image monitor.ImageID
 	// recordedAt is when the target first saw the reserved assignment without having the release.
 	recordedAt time.Duration
 }
@@ -170,7 +169,7 @@ func (rec *Reconciler) open(w *apicache.Reader, h handOver, formerOwner string, 
 		rec.loop.handOvers[h.key()] = open
 	}
 	open.due = 0
-	open.image = runstate.ImageID{}
+	open.image = monitor.ImageID{}
 	if message.handOver() == h && open.heard.Step != stepReleased {
 		open.heard = message
 	}

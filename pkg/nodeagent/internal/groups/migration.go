@@ -7,7 +7,6 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
-	"github.com/quorate/quorate/pkg/runstate"
 )
 
 // MigrationChannel is the mesh channel of live migrations (docs/design/migration.md). Another message format needs
@@ -16,9 +15,9 @@ const MigrationChannel = "migration"
 
 // Migrations carries out live migrations. See monitor.Monitor.
 type Migrations interface {
-	Send(groupUID string, id runstate.ImageID, timeout time.Duration)
-	AbortMigration(groupUID string, id runstate.ImageID, why string)
-	Receive(d monitor.GroupDesired, id runstate.ImageID)
+	Send(groupUID string, id monitor.ImageID, timeout time.Duration)
+	AbortMigration(groupUID string, id monitor.ImageID, why string)
+	Receive(d monitor.GroupDesired, id monitor.ImageID)
 	Discard(groupUID, why string)
 }
 
@@ -38,12 +37,12 @@ const (
 
 // migrationMessage is the latest word of one host of a migration.
 type migrationMessage struct {
-	Namespace string           `json:"namespace"`
-	Name      string           `json:"name"`
-	UID       string           `json:"uid"`
-	Image     runstate.ImageID `json:"image"`
-	Step      migrationStep    `json:"step"`
-	Reason    string           `json:"reason,omitempty"`
+	Namespace string          `json:"namespace"`
+	Name      string          `json:"name"`
+	UID       string          `json:"uid"`
+	Image     monitor.ImageID `json:"image"`
+	Step      migrationStep   `json:"step"`
+	Reason    string          `json:"reason,omitempty"`
 }
 
 func (m migrationMessage) handOver() handOver {
@@ -53,12 +52,12 @@ func (m migrationMessage) handOver() handOver {
 }
 
 // says reports whether the message is that step of that image.
-func (m migrationMessage) says(step migrationStep, id runstate.ImageID) bool {
+func (m migrationMessage) says(step migrationStep, id monitor.ImageID) bool {
 	return m.Step == step && m.Image == id
 }
 
 // covers reports whether the image belongs to the hand-over.
-func (h handOver) covers(id runstate.ImageID) bool {
+func (h handOver) covers(id monitor.ImageID) bool {
 	return h.UID != "" && id.Epoch == h.Epoch && id.From == h.From && id.To == h.To
 }
 
@@ -103,13 +102,13 @@ func (in *inbox) takeMigration(key kube.Key, uid string) migrationMessage {
 	return m
 }
 
-func messageAbout(r *monitor.GroupReport, id runstate.ImageID) migrationMessage {
+func messageAbout(r *monitor.GroupReport, id monitor.ImageID) migrationMessage {
 	return migrationMessage{Namespace: r.Group.Namespace, Name: r.Group.Name, UID: r.Group.UID, Image: id}
 }
 
 // tell sends a step of a migration to its other host.
 func (rec *Reconciler) tell(
-	to model.NodeID, r *monitor.GroupReport, id runstate.ImageID, step migrationStep, reason string,
+	to model.NodeID, r *monitor.GroupReport, id monitor.ImageID, step migrationStep, reason string,
 ) {
 	m := messageAbout(r, id)
 	m.Step = step

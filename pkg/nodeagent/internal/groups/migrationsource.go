@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
-	"github.com/quorate/quorate/pkg/runstate"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -80,7 +79,7 @@ func (rec *Reconciler) asSource(
 
 // offer has the target prepare, and begins the copy when it listens.
 func (rec *Reconciler) offer(h *openHandOver, target string, report *monitor.GroupReport, guest *guest, ready bool) {
-	id := runstate.ImageID{
+	id := monitor.ImageID{
 		Resource: guest.uid, Epoch: h.Epoch, From: h.From, To: h.To, Target: target, Attempt: h.began,
 	}
 	overdue := rec.cfg.Clock.Now() >= h.began+readyTimeout

@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
-	"github.com/quorate/quorate/pkg/runstate"
 )
 
 // lateReleaseTimeout is how long a target with a complete image waits for the release after policy has recorded the
@@ -59,7 +58,7 @@ func (rec *Reconciler) asTarget(
 
 // receive has the monitor take the image for the assignment that the hand-over reserves.
 func (rec *Reconciler) receive(
-	w *apicache.Reader, g *v1alpha1.ResourceGroup, withdrawal *v1alpha1.Assignment, id runstate.ImageID,
+	w *apicache.Reader, g *v1alpha1.ResourceGroup, withdrawal *v1alpha1.Assignment, id monitor.ImageID,
 ) {
 	around, err := rec.contextOf(w, g)
 	if err != nil || around == nil || around.unaccepted(g) != "" {
@@ -123,11 +122,11 @@ func (rec *Reconciler) awaitLateRelease(
 }
 
 // releasedImage returns the image that the current pass hands over with an assignment, or the zero value.
-func (rec *Reconciler) releasedImage(key kube.Key) runstate.ImageID {
+func (rec *Reconciler) releasedImage(key kube.Key) monitor.ImageID {
 	if h := rec.loop.handOvers[key]; h != nil {
 		return h.image
 	}
-	return runstate.ImageID{}
+	return monitor.ImageID{}
 }
 
 // endOtherMigration ends a migration that does not belong to the current hand-over, which may be none.
