@@ -118,6 +118,10 @@ func (m *Mesh) greet(conn net.Conn) (from model.NodeID, c *secured, stream strin
 	if err != nil {
 		return from, nil, "", err
 	}
+	// A sender that has shown the key gets as long as it allows for opening a stream, whose failure ends a migration.
+	if err := conn.SetDeadline(time.Now().Add(streamDialTimeout)); err != nil {
+		return from, nil, "", fmt.Errorf("setting a deadline: %w", err)
+	}
 	switch k, data, err := c.read(); {
 	case err != nil:
 		return from, nil, "", fmt.Errorf("reading the first frame: %w", err)
