@@ -17,6 +17,8 @@ type fixture struct {
 	variant string
 	// inGuest types need kernel features that only the emulated guest has.
 	inGuest bool
+	// libvirt types need the hosts of make stock-host-machines.
+	libvirt bool
 	// A server takes probes. A balanced type needs a load-balanced group. A replicated type has an instance on each node.
 	server, balanced, replicated bool
 	// subnet and port replace the defaults for $ADDRESS and $PORT.
@@ -152,6 +154,14 @@ func fileShare(protocol string, port int, directory, program, settings, use stri
 var diskFull = fault{cause: "! cat /dev/zero >$MOUNT/fill", repair: "rm $MOUNT/fill", symptom: "DataDiskFull"}
 
 var postgresBin = "/usr/lib/postgresql/" + replicatedpg.Version() + "/bin/"
+
+// domain runs the counter guest. Its emulator is a script that passes through the gate.
+const domain = `<domain type='qemu'><name>$NAME</name><uuid>6f1c1f0e-7a52-4a0b-9c55-00000000$PORT</uuid>` +
+	`<memory unit='MiB'>16</memory><os><type machine='pc-q35-7.2'>hvm</type></os><features><acpi/></features><devices>` +
+	`<emulator>/srv/contract/qemu</emulator>` +
+	`<disk type='file'><source file='$DISK'/><target dev='vda' bus='virtio'/></disk>` +
+	`<disk type='file' device='cdrom'><source file='/srv/contract/$NAME.iso'/><target dev='sda' bus='sata'/><readonly/></disk>` +
+	`</devices></domain>`
 
 var fixtures = []*fixture{
 	{
@@ -354,6 +364,33 @@ until grep -q begin $STATE/$NAME.stop.log; do sleep 0.2; done`,
 			anyOf:     "it needs no software or device on a host, so it applies wherever its addresses do",
 			output:    noProgram,
 		},
+	},
+	{
+		kind: v1alpha1.TypeVirtualMachine, libvirt: true, server: true, local: true,
+		install: `printf '#!/bin/sh\n. %s/lib.sh\n. %s/qemu.hooks\nexec /usr/bin/qemu-system-x86_64 "$@"\n' $STATE $STATE >qemu
+chmod 755 qemu; touch qemu.hooks; systemctl start libvirtd; virsh domcapabilities --emulatorbin $STATE/qemu`,
+		prepare: `intercept qemu *guest=$NAME,* start
+truncate -s 2K $STATE/$NAME.iso
+[ "$(hostname)" != node-a ] || dd if=/var/log/counter.img of=$DISK conv=notrunc`,
+		support: []support{{"-disk", "{type: LoopbackDisk, loopbackDisk: {file: $DISK}}"}},
+		spec: `dependsOn: [{name: $NAME-disk}]
+virtualMachine:
+  domain: "` + domain + `"
+  disks: [{target: vda, resource: $NAME-disk}]
+  migration: {policy: LiveOrRestart}
+  shutdownTimeout: 30m`,
+		use:     "guest_writes",
+		store:   "guest_writes; test $(guest_state 0) = 1",
+		load:    "test $(guest_state 0) = 2; test $(guest_state 2) = 0",
+		outages: []string{"kill -KILL $(qemu)", "virsh destroy $NAME"},
+		operations: []operation{
+			{name: "start"},
+			{name: stop, hold: "suspend $(qemu)", release: "resume", ownTimeout: true},
+		},
+		stray:   fault{cause: `echo "` + domain + `" | virsh create /dev/stdin`, repair: "virsh destroy $NAME", symptom: "qemu"},
+		missing: hidden("$STATE/$NAME.iso", ".iso"),
+		warning: fault{cause: "virsh suspend $NAME", repair: "virsh resume $NAME", symptom: "GuestPaused"},
+		broken:  gateFails,
 	},
 	{
 		kind: v1alpha1.TypePhysicalDisk, warning: diskFull, inGuest: true, local: true,

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/agentguests"
 	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/internal/machineguest"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -22,6 +23,8 @@ const image = "quorate.test/box:1"
 type bed struct {
 	*e2etest.Suite
 	emulated bool
+	// libvirt is set if the hosts have libvirt instead of the other servers.
+	libvirt bool
 	// restartAgent returns when the next agent answers.
 	restartAgent func(c *cell, node string)
 	// intervals is the part of a spec that sets the intervals of health checks.
@@ -31,6 +34,8 @@ type bed struct {
 
 	cells, disks atomic.Int32
 }
+
+func (b *bed) runs(f *fixture) bool { return f.inGuest == b.emulated && f.libvirt == b.libvirt }
 
 func (b *bed) shortTimeout() string { return "pendingTimeout: " + (2 * b.settle).String() }
 
@@ -72,7 +77,7 @@ func (b *bed) install(c *e2etest.Test, onNodes, onClient string) {
 	}
 	script += ". ./lib.sh\n"
 	for _, f := range fixtures {
-		if f.inGuest == b.emulated {
+		if b.runs(f) {
 			onNodes += "\n" + f.install
 		}
 	}
@@ -100,10 +105,9 @@ END
 setsid named -g -n 1 -c $STATE/named.conf >/var/log/named.log 2>&1 &`
 )
 
-// TestHosts runs the table for the types that a stock Debian host of the lab can run.
-func TestHosts(t *testing.T) {
-	e2etest.Long(t)
-	need.Test(t, need.Programs("named", "busybox", "psql", "smbclient", "nfs-ls"))
+// startHosts starts a bed whose hosts boot a root file system of bin. It returns a test in which to prepare them.
+func startHosts(t *testing.T, root string) (*bed, *e2etest.Test) {
+	t.Helper()
 	b := &bed{
 		restartAgent: func(c *cell, node string) {
 			c.Agents().Restart(node)
@@ -116,7 +120,7 @@ func TestHosts(t *testing.T) {
 	b.Suite = e2etest.Up(t, e2etest.Suite{
 		Options: lab.Options{
 			Name: "contract", Hosts: 2, Disks: 72, DiskSize: 16 << 20,
-			Systemd: true, HostRoot: filepath.Join(os.Getenv("QUORATE_BIN"), "stock-host-servers"),
+			Systemd: true, HostRoot: filepath.Join(os.Getenv("QUORATE_BIN"), root),
 		},
 		Samples:  clusterFile(t, "11", "12", "1s"),
 		Timeout:  15 * time.Minute,
@@ -124,11 +128,37 @@ func TestHosts(t *testing.T) {
 	})
 	c := b.BeginUnaudited(t, "each rule has its own audit")
 	b.Cluster = c.Admin()
-	c.Apply(read(t, "testdata/users.yaml"))
-	archive := read(t, beside.SaveImage(t, containertest.Box(image)))
-	for _, node := range nodes { // a host sees the directory of its logs as /var/log
-		beside.Must(t, os.WriteFile(filepath.Join(filepath.Dir(b.LogFile(node, "agent")), "image.tar"), []byte(archive), 0o600))
+	return b, c
+}
+
+// share gives the nodes a file in /var/log, which is how a host sees the directory of its logs.
+func (b *bed) share(c *e2etest.Test, name string, content []byte) {
+	c.Helper()
+	for _, node := range nodes {
+		c.Must(os.WriteFile(filepath.Join(filepath.Dir(b.LogFile(node, "agent")), name), content, 0o600))
 	}
+}
+
+// TestHosts runs the table for the types that a stock Debian host of the lab can run.
+func TestHosts(t *testing.T) {
+	e2etest.Long(t)
+	need.Test(t, need.Programs("named", "busybox", "psql", "smbclient", "nfs-ls"))
+	b, c := startHosts(t, "stock-host-servers")
+	c.Apply(read(t, "testdata/users.yaml"))
+	b.share(c, "image.tar", []byte(read(t, beside.SaveImage(t, containertest.Box(image)))))
 	b.install(c, nodeNetworks, clientServices)
+	b.runTable(t)
+}
+
+// TestMachines runs the table for the types that need libvirt.
+func TestMachines(t *testing.T) {
+	e2etest.Long(t)
+	need.Test(t, need.Built("stock-host-machines", "stock-host-machines"), need.Programs("as", "ld"))
+	b, c := startHosts(t, "stock-host-machines")
+	b.libvirt = true
+	guest, err := machineguest.Counter(0)
+	c.Must(err)
+	b.share(c, "counter.img", guest)
+	b.install(c, nodeNetworks, "")
 	b.runTable(t)
 }

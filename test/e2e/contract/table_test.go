@@ -109,7 +109,7 @@ func (r *results) record(key string, failed bool) {
 // runTable runs all rules for the fixtures of a bed, and logs the table.
 func (b *bed) runTable(t *testing.T) {
 	t.Helper()
-	own := slices.DeleteFunc(slices.Clone(fixtures), func(f *fixture) bool { return f.inGuest != b.emulated })
+	own := slices.DeleteFunc(slices.Clone(fixtures), func(f *fixture) bool { return !b.runs(f) })
 	outcome := &results{ran: map[string]int{}, failed: map[string]int{}}
 	for _, r := range rules {
 		t.Run(r.name, func(t *testing.T) {

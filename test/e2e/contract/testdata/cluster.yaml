@@ -22,7 +22,7 @@ spec:
   - name: all
     namespaces: [demo]
     types: [PhysicalDisk, LoopbackDisk, IPAddress, NetworkName, FileShare, GenericApplication, GenericService, OCF, Container,
-      NetworkLoadBalancer, Custom, PostgreSQL, ReplicatedDisk]
+      NetworkLoadBalancer, Custom, PostgreSQL, ReplicatedDisk, VirtualMachine]
     mountRoots: [/srv]
     devices: ["/array/disk-*.img", "/dev/disk/by-partlabel/*"]
 ---

@@ -117,3 +117,18 @@ local_disk() {
 	truncate -s 16M "/run/$NAME.img"
 	ln -s "$(losetup --find --show "/run/$NAME.img")" "/dev/disk/by-partlabel/$NAME"
 }
+
+# qemu prints the process of the resource's guest.
+qemu() { pgrep -f "^[^ ]*qemu-system.*guest=$NAME,"; }
+
+# guest_state INDEX prints a number from the counter guest's disk: 0 for its boots, 1 for its writes, 2 for its mismatches.
+guest_state() { od -An -tu4 -j $((512 + 4 * $1)) -N 4 "$DISK"; }
+
+guest_writes() {
+	before=$(guest_state 1)
+	for _ in $(seq 20); do
+		sleep 0.5
+		[ "$(guest_state 1)" = "$before" ] || return 0
+	done
+	return 1
+}
