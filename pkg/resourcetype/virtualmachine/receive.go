@@ -94,6 +94,7 @@ func acceptOffer(inst *resourcetype.Instance, offer message) (*machine, *record,
 		return nil, nil, errors.New("the spec has changed since the guest was started: move it after its restart")
 	}
 	r.Disks = offer.Disks
+	r.Phase = receiving
 	return m, r, nil
 }
 

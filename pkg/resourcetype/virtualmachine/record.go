@@ -13,8 +13,10 @@ import (
 type phase string
 
 const (
-	// creating means that QEMU may exist, and has never run the guest here. Its memory is worthless.
+	// creating means that a QEMU may exist that will boot the guest.
 	creating phase = "Creating"
+	// receiving means that a QEMU may exist that holds part of an image from a migration.
+	receiving phase = "Receiving"
 	// received means that QEMU holds a complete image from a migration, which has never run here.
 	received phase = "Received"
 	// resuming means that this host owns the guest, and may have let it run.

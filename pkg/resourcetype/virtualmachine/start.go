@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/domainxml"
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -40,6 +41,12 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 		// A boot needs the checkpoints, which the monitor restores only for an ordinary start.
 		return fmt.Errorf("the guest's memory is lost after its migration: %w", errNoQEMU)
 	}
+	if !keepsQEMU && inst.Resumed && r.Phase == creating {
+		keepsQEMU = t.awaitCreated(ctx, r)
+	}
+	if proc.Detached(ctx) {
+		return context.Cause(ctx)
+	}
 	if !keepsQEMU {
 		if r, err = t.create(ctx, inst, m); err != nil {
 			return err
@@ -49,6 +56,17 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 		return nil
 	}
 	return t.resume(ctx, inst, r)
+}
+
+// awaitCreated waits for a start that the previous agent has asked of libvirt, and reports whether it has succeeded.
+func (t *Type) awaitCreated(ctx context.Context, r *record) bool {
+	for {
+		state, err := t.libvirt.State(ctx, r.UUID)
+		// A domain is Halted while libvirt starts it.
+		if err != nil || state != libvirtd.Halted || tick.Sleep(ctx, pollInterval) != nil {
+			return state == libvirtd.PausedByUser && t.noteQEMU(r) == nil
+		}
+	}
 }
 
 // create starts a paused QEMU that will boot the guest.

@@ -111,6 +111,20 @@ func TestRepeatedStartKeepsTheGuest(t *testing.T) {
 	}
 }
 
+func TestNextAgentContinuesTheCreation(t *testing.T) {
+	for from, wantKept := range map[phase]bool{creating: true, receiving: false} {
+		h := newHost(t, newDisk(t))
+		must(t, h.fake.spawn())
+		first := h.fake.power
+		h.inst.Resumed = true
+		must(t, h.inst.Save(record{Name: "erp", UUID: guestUUID, Phase: from}))
+		must(t, h.Online(t.Context(), h.inst))
+		if kept := h.fake.power == first; kept != wantKept || h.fake.boots != 1 {
+			t.Errorf("from %s: QEMU is kept: %t; %d boots", from, kept, h.fake.boots)
+		}
+	}
+}
+
 func TestStalePIDFileNamesNoGuest(t *testing.T) {
 	h := newHost(t, newDisk(t))
 	must(t, os.WriteFile(filepath.Join(h.runDirectory, "qemu", "erp.pid"), []byte(strconv.Itoa(os.Getpid())), 0o600))

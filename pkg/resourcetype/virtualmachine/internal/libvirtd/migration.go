@@ -52,7 +52,8 @@ func (c *Client) Send(
 		}
 		cookie, err = l.DomainMigratePerform3Params(domain, nil, []libvirt.TypedParam{m.uri()}, prepared, m.flags())
 		if err != nil {
-			return fmt.Errorf("copying the guest's memory: %w", err)
+			return fmt.Errorf("copying the guest's memory failed; if the connection broke, the target's "+
+				"/var/log/libvirt/qemu/%s.log may say why: %w", m.Name, err)
 		}
 		return nil
 	})
