@@ -34,7 +34,7 @@ stage_receivers() { go_test ./internal/receiver ./pkg/nodeagent/internal/alerts;
 
 stage_guest_short() {
   provide vm
-  in_guest ./test/vm/reservations ./test/vm/drbd ./pkg/witness/disk ./pkg/resourcetype/container
+  in_guest ./test/vm/reservations ./test/vm/drbd ./pkg/witness/disk ./pkg/resourcetype/{container,internal/gate}
   stage_selinux
   QUORATE_VM="$BIN/vm" only ./test/vm/selffence TestIPMIWatchdog TestIPMIWithoutAction
 }
