@@ -2,7 +2,6 @@ package machines
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -126,24 +125,11 @@ func copying(m *machine) *migration {
 func released(m *machine) *migration {
 	g := finished(m)
 	disk := int(m.vm.ID)
-	held := m.reservation()
 	m.Must(m.DiskHang(m.Ctx, g.to, disk))
 	g.proceed()
 	g.proceed = func() { m.Must(m.DiskHeal(m.Ctx, g.to, disk)) }
-	m.Await("the source gives the disk up", func(context.Context) (bool, string, error) {
-		return m.reservation() != held, held, nil
+	m.AwaitGroup(m.name, "is released", func(group *v1alpha1.ResourceGroup) bool {
+		return group.Status.Assignment.Node == g.to
 	})
 	return g
-}
-
-func (m *machine) reservation() string {
-	status, err := m.Status(m.Ctx)
-	m.Must(err)
-	for _, disk := range status.Disks {
-		if disk.Number == int(m.vm.ID) {
-			return fmt.Sprint(disk.Reservation.Holder, disk.Reservation.Keys)
-		}
-	}
-	m.Fatalf("the lab has no disk %d", m.vm.ID)
-	return ""
 }
