@@ -19,6 +19,9 @@
 start:	sti
 	cld
 	mov %dl, drive
+	mov $PM + 2, %dx
+	mov $BUTTON, %ax
+	out %ax, %dx			# enable the power button
 
 	mov $0xb102, %ax		# PCI BIOS: find the card
 	mov $0x8029, %cx
@@ -54,18 +57,7 @@ boot:	call read
 	mov $'B', %al
 	call report
 
-	mov $PM + 2, %dx
-	mov $BUTTON, %ax
-	out %ax, %dx			# enable the power button
-
-next:	mov $PM, %dx
-	in %dx, %ax
-	test $BUTTON, %ax
-	jz 1f
-	mov $PM + 4, %dx
-	mov $0x2000, %ax
-	out %ax, %dx			# power off
-1:	hlt				# until the next timer tick, 55 ms
+next:	call sleep
 	mov $'T', %al
 	call report
 	mov $0x1000, %ax		# dirty 512 KiB, so that a migration over a slow link cannot converge
@@ -74,7 +66,7 @@ next:	mov $PM, %dx
 	inc %ah
 	cmp $0x90, %ah
 	jne 1b
-	hlt
+	call sleep
 	call read
 	mov BOOTS, %eax
 	cmp boots, %eax
@@ -94,7 +86,7 @@ mismatch:
 	call report
 	jmp next
 
-# read and write transfer the second sector. After an error, the guest reports it and halts.
+# read and write transfer the second sector. After an error, the guest reports it and only sleeps.
 read:	mov $0x42, %ah
 	jmp 1f
 write:	mov $0x43, %ah
@@ -106,8 +98,19 @@ write:	mov $0x43, %ah
 	ret
 2:	mov $'E', %al
 	call report
-3:	hlt
+3:	call sleep
 	jmp 3b
+
+# sleep obeys the power button, or waits.
+sleep:	mov $PM, %dx
+	in %dx, %ax
+	test $BUTTON, %ax
+	jz 1f
+	mov $PM + 4, %dx
+	mov $0x2000, %ax
+	out %ax, %dx			# power off
+1:	hlt				# until the next timer tick, 55 ms
+	ret
 
 # report sends a line with the letter in al, and the two counters in memory.
 report:	mov $line, %di
