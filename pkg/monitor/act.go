@@ -64,7 +64,7 @@ func (g *group) launch(a lifecycle.Action, persisted error) {
 		inst = g.instance(r, a.Serial)
 		inst.ProviderFailed, inst.Peers = a.ProviderFailed, g.peers(inst, a.Op)
 		inst.Resumed = a.Resumed
-		inst.Migrated = a.Op == lifecycle.OpOnline && r.record.Migrated
+		inst.Migrated = g.followsMigration(a, r)
 		t, unknown = g.typeOf(r)
 		if f := g.isolation(inst.Type, inst.Spec); f != nil && a.Op == lifecycle.OpOnline && !a.Resumed {
 			isolated = f

@@ -186,14 +186,19 @@ func (g *group) persist() error {
 			hosts.Release(uid)
 		}
 	}
-	if g.saved == nil || !reflect.DeepEqual(*g.saved, savedGroup) {
-		record := runstate.Group{
-			Group: g.id, Generation: g.report.Generation, BootID: opts.BootID, Machine: savedGroup, Desired: g.raw,
-		}
-		if err := g.putGroup(record); err != nil {
-			return errors.Join(failed, err)
-		}
-		g.saved = &savedGroup
+	return errors.Join(failed, g.persistGroup(runstate.Group{
+		Group: g.id, Generation: g.report.Generation, BootID: opts.BootID, Machine: savedGroup, Desired: g.raw,
+	}))
+}
+
+// persistGroup writes the group's record if its machine has changed.
+func (g *group) persistGroup(record runstate.Group) error {
+	if g.saved != nil && reflect.DeepEqual(*g.saved, record.Machine) {
+		return nil
 	}
-	return failed
+	if err := g.putGroup(record); err != nil {
+		return err
+	}
+	g.saved = &record.Machine
+	return nil
 }

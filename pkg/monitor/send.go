@@ -245,15 +245,20 @@ func (g *group) adoptOutgoing(uid string) {
 	g.beginOutgoing(r, failed, func(context.Context, *outgoing) {})
 }
 
+// followsMigration reports whether an op starts a received image, or stops a resource that was sent. The group is locked.
+func (g *group) followsMigration(a lifecycle.Action, r *resource) bool {
+	if a.Op == lifecycle.OpOffline {
+		return g.committed() && g.desired.Image.Resource == a.UID
+	}
+	return a.Op == lifecycle.OpOnline && r.record.Migrated
+}
+
 // yieldOutgoing ends the migration of a resource for which an op begins. The op first calls the result. The group is
 // locked.
 func (g *group) yieldOutgoing(a lifecycle.Action, inst *resourcetype.Instance) (wait func(context.Context)) {
 	wait = func(context.Context) {}
 	if inst == nil {
 		return wait
-	}
-	if a.Op == lifecycle.OpOffline {
-		inst.Migrated = g.committed() && g.desired.Image.Resource == a.UID
 	}
 	o := g.outgoing
 	if o == nil || o.uid != a.UID || a.Op == lifecycle.OpAdopt {

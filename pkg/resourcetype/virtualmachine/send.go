@@ -42,7 +42,7 @@ func (t *Type) Send(
 	if err != nil {
 		return fmt.Errorf("listening for QEMU: %w", err)
 	}
-	defer listener.Close()
+	defer func() { _ = listener.Close() }()
 	// If this agent dies, so does the relay. libvirt then ends the migration, and the guest continues.
 	go func() {
 		if qemu, err := listener.Accept(); err == nil {

@@ -36,7 +36,7 @@ func copyDebian(c *e2etest.Test, host, to string) {
 	c.Helper()
 	args := []string{"-C", filepath.Join(os.Getenv("QUORATE_BIN"), "stock-host") + "/", "--numeric-owner", "-c"}
 	for _, large := range []string{
-		"./usr/share/doc", "./usr/share/postgresql", "./usr/share/zoneinfo", "./var/cache/*", "./var/lib/apt", "./dev/*", 
+		"./usr/share/doc", "./usr/share/postgresql", "./usr/share/zoneinfo", "./var/cache/*", "./var/lib/apt", "./dev/*",
 		"./usr/lib/postgresql", "./usr/lib/python3*",
 		"libLLVM*", "libicu*", "libz3*", "libperl*", "perl", "gconv", "libgnutls*",
 	} {
