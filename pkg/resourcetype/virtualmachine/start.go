@@ -32,20 +32,9 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	// An image may run only after the release of its own hand-over: in any other start, its source may have written
-	// to the disks since the copy.
-	mayResumeImage := inst.Migrated && r.Phase == received
-	continuesStart := (inst.Resumed || inst.Migrated) && r.hasRun()
-	keepsQEMU := (mayResumeImage || continuesStart) && !errors.Is(t.checkQEMU(r), errNoQEMU)
-	if !keepsQEMU && inst.Migrated {
-		// A boot needs the checkpoints, which the monitor restores only for an ordinary start.
-		return fmt.Errorf("the guest's memory is lost after its migration: %w", errNoQEMU)
-	}
-	if !keepsQEMU && inst.Resumed && r.Phase == creating {
-		keepsQEMU = t.awaitCreated(ctx, r)
-	}
-	if proc.Detached(ctx) {
-		return context.Cause(ctx)
+	keepsQEMU, err := t.canContinue(ctx, inst, r)
+	if err != nil {
+		return err
 	}
 	if !keepsQEMU {
 		if r, err = t.create(ctx, inst, m); err != nil {
@@ -56,6 +45,26 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 		return nil
 	}
 	return t.resume(ctx, inst, r)
+}
+
+// canContinue reports whether this start goes on with the recorded QEMU.
+func (t *Type) canContinue(ctx context.Context, inst *resourcetype.Instance, r *record) (bool, error) {
+	// An image may run only after the release of its own hand-over: in any other start, its source may have written
+	// to the disks since the copy.
+	mayResumeImage := inst.Migrated && r.Phase == received
+	continuesStart := (inst.Resumed || inst.Migrated) && r.hasRun()
+	if (mayResumeImage || continuesStart) && !errors.Is(t.checkQEMU(r), errNoQEMU) {
+		return true, nil
+	}
+	if inst.Migrated {
+		// A boot needs the checkpoints, which the monitor restores only for an ordinary start.
+		return false, fmt.Errorf("the guest's memory is lost after its migration: %w", errNoQEMU)
+	}
+	created := inst.Resumed && r.Phase == creating && t.awaitCreated(ctx, r)
+	if proc.Detached(ctx) {
+		return false, context.Cause(ctx)
+	}
+	return created, nil
 }
 
 // awaitCreated waits for a start that the previous agent has asked of libvirt, and reports whether it has succeeded.
