@@ -232,7 +232,7 @@ func TestLargeMessageArrivesWhole(t *testing.T) {
 				t.Fatal("the message is not what was sent")
 			}
 			return
-		case <-time.After(5 * time.Second):
+		case <-time.After(30 * time.Second): // with the race detector, decoding alone takes seconds
 		}
 	}
 	t.Fatal("it does not arrive")
