@@ -43,7 +43,7 @@ const (
 	copyAll
 )
 
-// judge decides whether source may overwrite target. Both stamps must be from the same offset.
+// judge decides whether source may overwrite target. Stamps in a file system must be from the same offset.
 //
 // A primary that is stopped by force while frozen starts a generation in which it acknowledges nothing. That fork is dropped only if
 // the record says so too (mayRewind), and the source has gone on from the same generation and stamp.

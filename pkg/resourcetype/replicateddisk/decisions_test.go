@@ -64,6 +64,10 @@ func TestOnlyOlderCopiesAreOverwritten(t *testing.T) {
 	if judge(at(30, 10, 8), at(20, 10, 8), false) != keep {
 		t.Error("a fork is dropped after a forced promotion")
 	}
+	grown := func(e evidence) evidence {
+		e.Stamp.Offset = 1 << 20
+		return e
+	}
 	zeroed := func(e evidence) evidence {
 		e.Formatted = false
 		return e
@@ -85,6 +89,9 @@ func TestOnlyOlderCopiesAreOverwritten(t *testing.T) {
 		"primary of an older generation":   {resynchronised, at(10, 0, 0), keep, false},
 		"primary from a very old snapshot": {at(50, 0, 8), at(10, 0, 2), keep, false},
 		"primary with a zeroed start":      {at(10, 0, 8), zeroed(at(10, 0, 8)), keep, false},
+		"primary from before a growth":     {grown(at(10, 0, 2)), at(20, 10, 8), keep, false},
+		"replica from before a growth":     {at(10, 0, 8), grown(at(20, 10, 2)), copyAll, true},
+		"replica lost during a growth":     {at(10, 0, 8), grown(at(20, 10, 0)), copyChanges, true},
 		"both are damaged":                 {at(10, 0, 6), zeroed(at(10, 0, 8)), keep, false},
 		"a primary was stopped by force":   {at(30, 10, 9), at(20, 10, 8), copyChanges, true},
 		"the same, before the promotion":   {at(30, 10, 9), at(10, 0, 8), keep, true},

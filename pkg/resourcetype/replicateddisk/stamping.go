@@ -21,7 +21,15 @@ const (
 )
 
 // predates reports whether a has missed more of b's steps than a lost connection explains.
-func predates(a, b stamp.Stamp) bool { return a.Count+stampsInFlight < b.Count }
+//
+// Only the stamps of a raw device can have different offsets. Such a device never shrinks, and its counter starts again
+// at each new end, so the smaller copy has missed all steps of the larger one.
+func predates(a, b stamp.Stamp) bool {
+	if a.Offset != b.Offset {
+		return a.Offset < b.Offset && stampsInFlight < b.Count
+	}
+	return a.Count+stampsInFlight < b.Count
+}
 
 // advanceStamp makes every earlier state of the disk recognisable. The caller holds d.stamping.
 func (d *disk) advanceStamp() (last stamp.Stamp, err error) {
@@ -70,6 +78,15 @@ func (d *disk) keepStamping() error {
 // lastStamp returns the stamp that this host wrote last. If it has followed another primary since, only the offset is set.
 func (d *disk) lastStamp() stamp.Stamp { return load[stamp.Stamp](d.marker(stamped)) }
 
+// readStamp reads the stamp of the attached device. That of a raw device is always at the copy's own end: an offset
+// from before a growth lies in the guest's part, which may hold anything.
 func (d *disk) readStamp(ctx context.Context, offset int64) (stamp.Stamp, error) {
+	if d.spec.ReserveLastMiB {
+		size, err := d.device.Size()
+		if err != nil {
+			return stamp.Stamp{}, err
+		}
+		offset = stamp.RawOffset(size)
+	}
 	return stamp.Read(ctx, d.spec.Device, offset, d.inst.Resource.UID)
 }

@@ -29,10 +29,13 @@ func AdvanceRaw(device, owner string) (Stamp, error) {
 		return Stamp{}, err
 	}
 	defer func() { _ = unix.Munmap(aligned) }()
-	offset := size/blocks.Size*blocks.Size - blocks.Size
+	offset := RawOffset(size)
 	count, err := increment(file, offset, aligned, owner)
 	if errors.Is(err, errOtherData) {
 		err = fmt.Errorf("the last %d bytes of %s hold other data: overwrite them with zeros if nothing needs them", blocks.Size, device)
 	}
 	return Stamp{Offset: offset, Count: count}, err
 }
+
+// RawOffset returns where a raw device of a size has its counter.
+func RawOffset(size int64) int64 { return size/blocks.Size*blocks.Size - blocks.Size }
