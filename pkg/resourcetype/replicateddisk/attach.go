@@ -32,6 +32,11 @@ func (d *disk) status(ctx context.Context) (drbd.Status, error) {
 		}
 		s, err = d.device.Status()
 	}
+	if errors.Is(err, drbd.ErrMinorInUse) {
+		if err = d.device.Reregister(ctx); err == nil {
+			s, err = d.device.Status()
+		}
+	}
 	switch {
 	case errors.Is(err, os.ErrNotExist), errors.Is(err, drbd.ErrVersion):
 		return s, moduleMissing(err)

@@ -54,11 +54,27 @@ func (d Device) Status() (Status, error) {
 	if err != nil || !s.Exists {
 		return s, err
 	}
-	// drbdadm links each minor that it creates to its configuration, for the kernel's handlers.
-	if config, _ := os.Readlink("/run/drbd/drbd-minor-" + d.minor() + ".conf"); filepath.Base(config) == d.Name+".conf" {
+	if config, _ := os.Readlink(d.registration()); filepath.Base(config) == d.Name+".conf" {
 		return s, nil
 	}
 	return Status{}, ErrMinorInUse
+}
+
+// registration is the link from a minor to its configuration, which drbdadm creates for the kernel's handlers.
+func (d Device) registration() string { return "/run/drbd/drbd-minor-" + d.minor() + ".conf" }
+
+// Reregister restores the link that is missing if drbdadm was killed just after it had created the minor. It fails with
+// ErrMinorInUse unless the kernel lists the minor under this resource's name.
+func (d Device) Reregister(ctx context.Context) error {
+	shown, err := run(ctx, d.Name, "drbdsetup", "show", d.Name)
+	if err != nil || !strings.Contains(shown, "minor "+d.minor()+";") {
+		return ErrMinorInUse
+	}
+	link := d.registration()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), remove(link)); err != nil {
+		return err
+	}
+	return os.Symlink(d.file("conf"), link)
 }
 
 // Generations returns the generation identifiers of an attached device.

@@ -1,0 +1,19 @@
+package drbd
+
+import "testing"
+
+// drbdadm first creates a minor and then links it to the configuration. It can be killed in between.
+func TestGuestMinorWithoutItsLink(t *testing.T) {
+	own, foreign := newPair(t)
+	const create = "drbdsetup new-resource %[1]s; drbdsetup new-minor %[1]s %[2]d 0"
+	sh(t, create, "quorate-"+own.inst.Resource.UID, own.minor)
+	sh(t, create, "foreign", foreign.minor)
+	own.reconcile()
+	own.want("ds:Inconsistent")
+	if state := foreign.reconcile(); state.Reason != "MinorInUse" {
+		t.Errorf("with another resource's minor: %+v", state)
+	}
+	own.stop()
+	foreign.stop()
+	sh(t, "drbdsetup show foreign | grep minor; drbdsetup down foreign")
+}
