@@ -41,8 +41,7 @@ func mountView(ctx context.Context, o *original) error {
 		return err
 	}
 	words[6] += ",ro"
-	_, err = proc.Output(ctx, proc.Command{Path: words[0], Args: words[1:]})
-	return err
+	return runTool(ctx, words[0], words[1:]...)
 }
 
 func unmountView() {
@@ -90,25 +89,36 @@ func (linux) checkRoom(ctx context.Context, t *translation, mountPoint string) e
 	return nil
 }
 
-// openDisk returns the root of a mounted disk, and a path that leads to it even if the group leaves meanwhile.
-func openDisk(mountPoint string) (disk *os.File, pinned string, err error) {
-	if disk, err = os.Open(mountPoint); err != nil {
-		return nil, "", err
+// pinDisk returns a path that leads to a mounted disk or nowhere, but never to the bare mount point.
+//
+// A child process holds the disk. If the group leaves meanwhile, the agent kills the disk's users, and this process
+// must survive to start the original again. The child's id is not reused before release has waited for it.
+func pinDisk(mountPoint string) (pinned string, release func(), err error) {
+	untilOurExit := []string{"--follow", "--pid", strconv.Itoa(os.Getpid()), os.DevNull}
+	holder, err := proc.Start(proc.Command{Path: "tail", Args: untilOurExit, Dir: mountPoint})
+	if err != nil {
+		return "", nil, err
 	}
+	release = func() {
+		_ = holder.Kill() // the agent may have done so
+		_, _ = holder.Wait()
+	}
+	pinned = fmt.Sprintf("/proc/%d/cwd", holder.Pid)
 	var own, parent unix.Stat_t
-	err = errors.Join(unix.Fstat(int(disk.Fd()), &own), unix.Stat(filepath.Dir(mountPoint), &parent))
+	err = errors.Join(unix.Stat(pinned, &own), unix.Stat(filepath.Dir(mountPoint), &parent))
 	if err != nil || own.Dev == parent.Dev {
-		return nil, "", errors.Join(err, disk.Close(), fmt.Errorf("the disk is not mounted on %s", mountPoint))
+		release()
+		return "", nil, errors.Join(err, fmt.Errorf("the disk is not mounted on %s", mountPoint))
 	}
-	return disk, fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), disk.Fd()), nil
+	return pinned, release, nil
 }
 
 func (linux) copyFiles(ctx context.Context, t *translation, mountPoint string) error {
-	disk, pinned, err := openDisk(mountPoint)
+	pinned, release, err := pinDisk(mountPoint)
 	if err != nil {
 		return err
 	}
-	defer disk.Close()
+	defer release()
 	// The directory is new, so it holds only our copy. Its mode keeps the host's users from set-user-ID programs in it.
 	directory := filepath.Join(pinned, t.directory)
 	if err := os.Mkdir(directory, 0o700); err != nil {
@@ -116,10 +126,10 @@ func (linux) copyFiles(ctx context.Context, t *translation, mountPoint string) e
 	}
 	err = errors.Join(copyRoot(ctx, t, filepath.Join(pinned, t.root())), copyVolumes(ctx, t, pinned))
 	if err == nil {
-		err = unix.Syncfs(int(disk.Fd()))
+		err = runTool(ctx, "sync", "--file-system", directory)
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(directory))
+		return errors.Join(err, runTool(context.WithoutCancel(ctx), "rm", "--recursive", "--force", directory))
 	}
 	return nil
 }
@@ -176,6 +186,10 @@ func copyVolumes(ctx context.Context, t *translation, disk string) error {
 func copyTree(ctx context.Context, from, to string) error {
 	// Without --preserve=xattr, cp ignores a failure to copy extended attributes, such as file capabilities.
 	args := []string{"--archive", "--preserve=xattr", "--remove-destination", "--no-target-directory", "--", from, to}
-	_, err := proc.Output(ctx, proc.Command{Path: "cp", Args: args})
+	return runTool(ctx, "cp", args...)
+}
+
+func runTool(ctx context.Context, name string, args ...string) error {
+	_, err := proc.Output(ctx, proc.Command{Path: name, Args: args})
 	return err
 }

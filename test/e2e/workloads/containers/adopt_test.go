@@ -88,3 +88,19 @@ func TestAdoptByLabel(t *testing.T) {
 	h.Exec("kill", watcher)
 	deleteGroup(c, "office")
 }
+
+// An operator, or an adoption on another host, moves the group away during the copy.
+func TestAdoptionLosesItsDisk(t *testing.T) {
+	c := bed.Begin(t)
+	h := prepareOriginals(c, "node-a")
+	quorate(c, "create", "virtual-server", "depot", "-n", "demo", "--address", "10.77.2.147",
+		"--disk", "/array/disk-2.img", "--format-size", "512Mi", "--preferred-owners", "node-a", "--hold", "0s")
+	h.Run(runOriginal, "stock", "8085")
+	const movesFirst = "#!/bin/sh\nrm $0\n" + asOperator + `move depot node-b; exec /bin/cp "$@"`
+	h.Run(`printf %s "$1" | install -D /dev/stdin /var/tmp/slow/cp`, movesFirst)
+
+	h.Refuses("PATH=/var/tmp/slow:$PATH "+asOperator+"adopt container stock --group depot", "is back as it was")
+	c.AwaitOnline("depot", "node-b")
+	awaitPages(c, "10.77.2.11:8085", "hello in /data on node-a", "start", "start", "volume of stock", "stopped")
+	deleteGroup(c, "depot")
+}
