@@ -27,6 +27,11 @@ func (r *Reconciler) letGo(ctx context.Context, at *pass, res *v1alpha1.Resource
 	// The next owner uses server-side apply, which would leave a message of the manager in place as a warning.
 	st.Message = ""
 	st.State, st.Node, st.Reason, st.OnlineSince, st.Restarts = v1alpha1.ResourceOffline, "", v1alpha1.ResourceReasonLeftGroup, nil, 0
+	if old != nil && res.Spec.Promotable() {
+		// An owner may have written a replication record without ever reporting the resource. The new group's epochs
+		// start above this one, so that its records are the newer ones (O7).
+		st.Epoch = old.Status.Assignment.Epoch
+	}
 	st.LastTransitionTime = &metav1.MicroTime{Time: at.now.Truncate(time.Microsecond)}
 	if err := r.Client.Status().Patch(ctx, written, client.MergeFromWithOptions(res, client.MergeFromWithOptimisticLock{})); err != nil {
 		return res, describe("completing the group change of", res, err)

@@ -51,8 +51,8 @@ func References(spec *v1alpha1.ResourceSpec) []Reference {
 // RenameObstacle says why a resource must keep its name, or returns "".
 func RenameObstacle(spec *v1alpha1.ResourceSpec) string {
 	switch {
-	case spec.Promotable():
-		return "its replicas and the record of which one is current are bound to this object"
+	case spec.OCF != nil && spec.Promotable():
+		return "a promotable OCF agent keeps the state of its replicas in attributes that it names after the resource"
 	case spec.PhysicalDisk != nil && spec.PhysicalDisk.SharedWriters:
 		return "the reservation keys of a disk with shared writers are derived from its name"
 	case spec.Container != nil && spec.Container.ClusterSupport && !spec.Container.UseNetworkName:

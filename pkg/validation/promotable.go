@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // promotable refuses the settings and edits that no promotable resource supports, whatever its type.
@@ -24,9 +26,9 @@ func (s *scope) promotableProblem(r *v1alpha1.Resource) (field, reason, message 
 			"cannot be added to or removed from an existing resource: delete the resource, which keeps its data, and create it again"
 	case !r.Spec.Promotable():
 		return "", "", ""
-	case last != nil && last.Spec.GroupName != r.Spec.GroupName, snapshot.Moving(r):
-		return "spec.groupName", v1alpha1.ReasonInvalid, "a promotable resource cannot change groups, because its replication record " +
-			"depends on the group's epochs: move the other resources into its group instead"
+	case !s.mayHaveGroup(r, last):
+		return "spec.groupName", v1alpha1.ReasonInvalid, "a promotable resource can change groups only from functional " +
+			"level 4 on, while both groups exist and are offline: take them offline, or move the other resources instead"
 	case g != nil && snapshot.Balanced(g):
 		return "spec.groupName", v1alpha1.ResourceReasonNotShareable,
 			fmt.Sprintf("group %s has mode LoadBalanced, but only one instance may be promoted: use a group of mode Failover", g.Name)
@@ -39,6 +41,22 @@ func (s *scope) promotableProblem(r *v1alpha1.Resource) (field, reason, message 
 			"a promotable resource replicates its own data: remove the field, or set it on another resource of the group"
 	}
 	return "", "", ""
+}
+
+// mayHaveGroup reports whether a promotable resource stays in its group, or changes it while no host can promote it.
+// Epochs order its replication records, so the old group must still exist to pass its last epoch on (O7).
+func (s *scope) mayHaveGroup(r *v1alpha1.Resource, last *v1alpha1.AcceptedResource) bool {
+	if last == nil {
+		return !snapshot.HeldByOther(r)
+	}
+	if last.Spec.GroupName == r.Spec.GroupName {
+		return true
+	}
+	isOffline := func(group string) bool {
+		g := s.groups[model.GroupKey{Namespace: r.Namespace, Name: group}]
+		return g != nil && g.Spec.DesiredState == v1alpha1.DesiredOffline && stoppedEverywhere(g)
+	}
+	return s.FunctionalLevel() >= version.Level4 && isOffline(last.Spec.GroupName) && isOffline(r.Spec.GroupName)
 }
 
 // tooManyInstances refuses the promotable resources that a node could not report. Unchanged resources go first, then older ones.

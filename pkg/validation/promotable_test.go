@@ -71,3 +71,30 @@ func TestInstanceLimitRefusesOnlyTheNewResource(t *testing.T) {
 		t.Errorf("on another node: got %v", found)
 	}
 }
+
+func TestPromotableChangesGroupsOnlyOffline(t *testing.T) {
+	for name, change := range map[string]func(*snapshot.Objects){
+		"accepted":          func(*snapshot.Objects) {},
+		"level 3":           func(o *snapshot.Objects) { o.Cluster.Status.FunctionalLevel = 3 },
+		"old group online":  func(o *snapshot.Objects) { o.Groups[0].Spec.DesiredState = v1alpha1.DesiredOnline },
+		"new group online":  func(o *snapshot.Objects) { o.Groups[1].Spec.DesiredState = v1alpha1.DesiredOnline },
+		"old group deleted": func(o *snapshot.Objects) { o.Groups = o.Groups[1:] },
+		"former owner not fenced": func(o *snapshot.Objects) {
+			o.Groups[0].Status.Assignment = &v1alpha1.Assignment{Unproven: []v1alpha1.UnprovenOwner{{Node: "a"}}}
+		},
+	} {
+		o := good()
+		o.Cluster.Status.FunctionalLevel = 4
+		for _, g := range o.Groups {
+			g.Spec.DesiredState = v1alpha1.DesiredOffline
+		}
+		r := promotableAgent("db", o.Groups[0].Name)
+		r.Status.Accepted = &v1alpha1.AcceptedResource{Spec: *r.Spec.DeepCopy()}
+		r.Spec.GroupName = o.Groups[1].Name
+		o.Resources = []*v1alpha1.Resource{r}
+		change(o)
+		if found := promotable(newScope(o)); (len(found) == 0) != (name == "accepted") {
+			t.Errorf("%s: got %v", name, found)
+		}
+	}
+}

@@ -18,7 +18,7 @@ import (
 
 // Check has the API server validate each kind of write, so that a missing permission is found before anything stops.
 func (p *Plan) Check(ctx context.Context, api client.Client) error {
-	x := &execution{record: p.record, namespace: p.Namespace, api: client.NewDryRunClient(api)}
+	x := &execution{record: p.record, namespace: p.Namespace, api: client.NewDryRunClient(api), dryRun: true}
 	if err := x.locate(ctx); err != nil || x.old == nil {
 		return err
 	}
@@ -64,6 +64,7 @@ type execution struct {
 	namespace string
 	api       client.Client
 	waiter    await.Waiter
+	dryRun    bool
 	// old and next are the objects with the two names, as they were last read. Either may be nil.
 	old, next client.Object
 }
@@ -225,7 +226,9 @@ func (x *execution) retargetAll(ctx context.Context) error {
 		return err
 	}
 	for _, object := range objects {
-		if len(x.retarget(object)) == 0 {
+		// The webhook lets a promotable resource change groups only when both are offline, which no dry run achieves.
+		tooEarly := x.dryRun && x.Kind == deletion.Group && isPromotable(object)
+		if tooEarly || len(x.retarget(object)) == 0 {
 			continue
 		}
 		err := x.edit(ctx, refOf(object), func(now client.Object) error {

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 func checkName(from, to string) error {
@@ -81,14 +82,19 @@ func (p *Plan) checkRenamable(o *snapshot.Objects, old client.Object) error {
 		return err
 	}
 	for _, subject := range p.Subjects {
-		if r, isResource := subject.(*v1alpha1.Resource); isResource && old == group && r.Spec.Promotable() {
-			return fmt.Errorf("%s is promotable, and its replication record depends on the group's epochs", refOf(r))
+		if old == group && isPromotable(subject) && o.FunctionalLevel() < version.Level4 {
+			return fmt.Errorf("%s can change groups only from functional level 4 on: finish the upgrade", refOf(subject))
 		}
 		if err := checkSettled(subject); err != nil {
 			return err
 		}
 	}
 	return p.checkResult(o, old)
+}
+
+func isPromotable(object client.Object) bool {
+	r, isResource := object.(*v1alpha1.Resource)
+	return isResource && r.Spec.Promotable()
 }
 
 // checkResult validates the objects as they would be afterwards. The manager's refusal would come when the old object
@@ -104,6 +110,9 @@ func (p *Plan) checkResult(o *snapshot.Objects, old client.Object) error {
 			object = clone(object)
 			p.record.retarget(object)
 			changed[object.GetName()] = true
+			if r, isResource := object.(*v1alpha1.Resource); isResource && r.Status.Accepted != nil {
+				r.Status.Accepted.Spec.GroupName = r.Spec.GroupName // it has arrived by then
+			}
 		}
 		switch object := object.(type) {
 		case *v1alpha1.ResourceGroup:

@@ -241,7 +241,9 @@ func TestRefusals(t *testing.T) {
 		"in maintenance":          func(g groups, _ resources) { g["shop"].Spec.Maintenance = true },
 		"finalizer example.org/x": func(_ groups, r resources) { r["shop-disk"].Finalizers = []string{"example.org/x"} },
 		"still leaving group":     func(_ groups, r resources) { r["shop-disk"].Status.GroupName = "news" },
-		"its replicas":            func(_ groups, r resources) { r["shop-disk"].Spec.PostgreSQL = &v1alpha1.PostgreSQL{} },
+		"its replicas": func(_ groups, r resources) {
+			r["shop-disk"].Spec.OCF = &v1alpha1.OCF{Promotable: &v1alpha1.OCFPromotable{}}
+		},
 		"shared writers": func(_ groups, r resources) {
 			r["shop-disk"].Spec.PhysicalDisk = &v1alpha1.PhysicalDisk{SharedWriters: true}
 		},
@@ -264,11 +266,13 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestGroupWithReplicasIsRefused(t *testing.T) {
+func TestGroupWithReplicasNeedsLevel4(t *testing.T) {
 	w := newWorld(t, func(_ map[string]*v1alpha1.ResourceGroup, r map[string]*v1alpha1.Resource) {
 		r["shop-disk"].Spec.PostgreSQL = &v1alpha1.PostgreSQL{}
 	})
-	if err := w.rename(groupRename, w.api); !strings.Contains(fmt.Sprint(err), "res/shop-disk is promotable") {
+	o := w.objects()
+	o.Cluster.Status.FunctionalLevel = 3
+	if _, err := NewPlan(o, groupRename, time.Now(), false); !strings.Contains(fmt.Sprint(err), "functional level 4") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -55,7 +55,12 @@ func (x *execution) awaitStopped(ctx context.Context) error {
 func hasStopped(object client.Object) bool {
 	g, isGroup := object.(*v1alpha1.ResourceGroup)
 	if !isGroup {
-		return !isRunning(object.(*v1alpha1.Resource))
+		r := object.(*v1alpha1.Resource)
+		// Until the successor has this resource's identity, a host would take a running replica for a stray.
+		hasReplica := slices.ContainsFunc(r.Status.Instances, func(i v1alpha1.ResourceInstance) bool {
+			return i.Role != "" && i.Role != v1alpha1.RoleStopped
+		})
+		return !isRunning(r) && !hasReplica
 	}
 	a := snapshot.Assignment(g.Status.Assignment)
 	hasMember := slices.ContainsFunc(g.Status.Members, func(m v1alpha1.GroupMember) bool {
