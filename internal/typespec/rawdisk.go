@@ -21,7 +21,8 @@ type RawDisk struct {
 	Reserved int64 `json:"reserved,omitempty"`
 }
 
-// RawDiskOf returns the spec's raw disk. It returns false for a mounted disk, a disk with shared writers, and other types.
+// RawDiskOf returns the spec's raw disk. It returns false for a mounted disk, a disk with shared writers, and other
+// types.
 func RawDiskOf(spec *v1alpha1.ResourceSpec) (RawDisk, bool) {
 	switch {
 	case DiskOf(spec).MountPath != "":

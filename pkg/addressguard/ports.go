@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// PortGuard puts bridge ports, such as the tap devices of a virtual machine, under the lease of a Guard. A port is known by its
-// name, so it can be guarded before it exists.
+// PortGuard puts bridge ports, such as the tap devices of a virtual machine, under the lease of a Guard. A port is
+// known by its name, so it can be guarded before it exists.
 type PortGuard interface {
 	// GuardPort is Guard.Add for a port: frames from it and to it pass only during the lease. It undoes BlockPort.
 	GuardPort(name string) error
@@ -33,8 +33,8 @@ var (
 	_ PortGuard = (*Fake)(nil)
 )
 
-// Ports have a Kernel of their own, with a table in the bridge family, which exists only while there are ports. That Kernel
-// treats them as addresses: an interface name is as long as an IPv6 address, and the zone selects the set.
+// Ports have a Kernel of their own, with a table in the bridge family, which exists only while there are ports. That
+// Kernel treats them as addresses: an interface name is as long as an IPv6 address, and the zone selects the set.
 const leasedZone, blockedZone, guestZone = "port", "blocked", "guest"
 
 const (
@@ -42,9 +42,9 @@ const (
 	macLength   = 6
 )
 
-// PortName is the name for the tap device of a guest's interface. GuardPort also exempts the bridged traffic of such a port from
-// connection tracking. With br_netfilter, a guest that returns to a host would meet stale entries for its connections, and
-// firewalls such as kube-proxy's drop packets that do not match them.
+// PortName is the name for the tap device of a guest's interface. GuardPort also exempts the bridged traffic of such a
+// port from connection tracking. With br_netfilter, a guest that returns to a host would meet stale entries for its
+// connections, and firewalls such as kube-proxy's drop packets that do not match them.
 func PortName(mac net.HardwareAddr) string { return guestPrefix + hex.EncodeToString(mac) }
 
 // port is the keys of one name. guest is the MAC address in a name from PortName, and otherwise invalid.
@@ -228,14 +228,15 @@ func newPortRuleset(tableName string) *ruleset {
 		of: func(key netip.Addr) []family { return []family{byZone[key.Zone()]} },
 		chains: func(c *nftables.Conn) {
 			// Prerouting comes before the bridge learns the source address.
-			addChain(c, table, "in", nftables.ChainHookPrerouting, bridgeFirst, drops(expr.MetaKeyIIFNAME), untracks(guests.managed))
+			addChain(c, table, "in", nftables.ChainHookPrerouting, bridgeFirst, drops(expr.MetaKeyIIFNAME),
+				untracks(guests.managed))
 			addChain(c, table, "out", nftables.ChainHookPostrouting, bridgeFirst, drops(expr.MetaKeyOIFNAME))
 		},
 	}
 }
 
-// untracks are the rules that exempt frames to and from the guests. Those that this host itself receives stay tracked, so its
-// firewall and address translation work as before.
+// untracks are the rules that exempt frames to and from the guests. Those that this host itself receives stay tracked,
+// so its firewall and address translation work as before.
 func untracks(guests *nftables.Set) (rules [][]expr.Any) {
 	const destination, source = 0, macLength
 	for _, offset := range []uint32{destination, source} {

@@ -245,7 +245,8 @@ func (g *group) adoptOutgoing(uid string) {
 	g.beginOutgoing(r, failed, func(context.Context, *outgoing) {})
 }
 
-// followsMigration reports whether an op starts a received image, or stops a resource that was sent. The group is locked.
+// followsMigration reports whether an op starts a received image, or stops a resource that was sent. The group is
+// locked.
 func (g *group) followsMigration(a lifecycle.Action, r *resource) bool {
 	if a.Op == lifecycle.OpOffline {
 		return g.committed() && g.desired.Image.Resource == a.UID

@@ -40,7 +40,8 @@ func offlineRaw(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.Lo
 	return inst.Save(r)
 }
 
-// terminateRaw records that the disk is no longer in use. A failed save must not fail the stop, which could reset the host.
+// terminateRaw records that the disk is no longer in use. A failed save must not fail the stop, which could reset the
+// host.
 func terminateRaw(inst *resourcetype.Instance, r record) {
 	r.Online = false
 	if err := inst.Save(r); err != nil {

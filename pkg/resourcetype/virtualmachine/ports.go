@@ -40,7 +40,9 @@ func portsOf(m *machine, networks map[string]resourcetype.NetworkInfo) (map[stri
 	return ports, nil
 }
 
-func bridgeOf(port v1alpha1.VirtualMachineInterface, networks map[string]resourcetype.NetworkInfo) (netlink.Link, error) {
+func bridgeOf(
+	port v1alpha1.VirtualMachineInterface, networks map[string]resourcetype.NetworkInfo,
+) (netlink.Link, error) {
 	if port.Bridge != "" {
 		link, err := netlink.LinkByName(port.Bridge)
 		if err != nil || link.Type() != "bridge" {

@@ -81,7 +81,9 @@ func TestLiveDeadline(t *testing.T) {
 
 	// This policy allows a restart instead.
 	m.Patch(m.Resource(m.name), `{"spec": {"virtualMachine": {"migration": {"policy": "LiveOrRestart"}}}}`)
-	m.AwaitResource(m.name, "has the new policy", func(r *v1alpha1.Resource) bool { return r.Status.ObservedGeneration == r.Generation })
+	m.AwaitResource(m.name, "has the new policy", func(r *v1alpha1.Resource) bool {
+		return r.Status.ObservedGeneration == r.Generation
+	})
 	m.moveTo(target)
 	m.awaitRunning(target, 2)
 	restore()

@@ -170,7 +170,9 @@ func (m *machine) awaitWrites() (boot uint32) {
 	m.Helper()
 	old := len(m.reports())
 	m.Await(m.name+" writes", func(context.Context) (bool, string, error) {
-		fresh := slices.DeleteFunc(m.reports()[old:], func(r machineguest.Report) bool { return r.Kind != machineguest.Wrote })
+		fresh := slices.DeleteFunc(m.reports()[old:], func(r machineguest.Report) bool {
+			return r.Kind != machineguest.Wrote
+		})
 		if len(fresh) > 0 {
 			boot = fresh[len(fresh)-1].Boot
 		}

@@ -1,7 +1,7 @@
 // Package machineguest builds the guests that the tests of virtual machines run, and checks what they report.
 //
-// The counter guest is one boot sector. About nine times a second, it compares a counter on its disk with the one in its
-// memory, and writes the next value. The Linux guest offers a shell over TCP. Both obey the ACPI power button.
+// The counter guest is one boot sector. About nine times a second, it compares a counter on its disk with the one in
+// its memory, and writes the next value. The Linux guest offers a shell over TCP. Both obey the ACPI power button.
 package machineguest
 
 import (

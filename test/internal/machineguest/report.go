@@ -84,7 +84,8 @@ func Check(reports []Report) (summary Summary, err error) {
 		}
 		for earlier, count := range lastWrite {
 			if earlier < boot.Boot && count > boot.Count {
-				problems = append(problems, fmt.Errorf("boot %d wrote %d, but boot %d found %d", earlier, count, boot.Boot, boot.Count))
+				problems = append(problems, fmt.Errorf("boot %d wrote %d, but boot %d found %d",
+					earlier, count, boot.Boot, boot.Count))
 			}
 		}
 	}

@@ -15,8 +15,8 @@ import (
 // minFrame is the length of the shortest Ethernet frame, without its checksum.
 const minFrame = 60
 
-// Announce tells the tap's bridge, and the switches behind it, that the MAC address is now on the tap. QEMU sends its own
-// announcement when it has received the guest's memory, but the port is still blocked then.
+// Announce tells the tap's bridge, and the switches behind it, that the MAC address is now on the tap. QEMU sends its
+// own announcement when it has received the guest's memory, but the port is still blocked then.
 func Announce(tap string, mac net.HardwareAddr) error {
 	if err := announce(tap, mac); err != nil {
 		return fmt.Errorf("announcing %s on %s: %w", mac, tap, err)
@@ -33,7 +33,8 @@ func announce(tap string, mac net.HardwareAddr) error {
 	if err != nil {
 		return fmt.Errorf("finding its bridge: %w", err)
 	}
-	// A bridge does not learn from the frames that its host sends. The entry is dynamic, so it follows the guest's next move.
+	// A bridge does not learn from the frames that its host sends. The entry is dynamic, so it follows the guest's next
+	// move.
 	entry := &netlink.Neigh{
 		LinkIndex: port.Attrs().Index, HardwareAddr: mac,
 		Family: unix.AF_BRIDGE, Flags: netlink.NTF_MASTER, State: netlink.NUD_REACHABLE,
@@ -51,7 +52,8 @@ func announce(tap string, mac net.HardwareAddr) error {
 	return err
 }
 
-// reverseARP returns the broadcast that QEMU uses for this purpose: a RARP request (RFC 903), which needs no IP address.
+// reverseARP returns the broadcast that QEMU uses for this purpose: a RARP request (RFC 903), which needs no IP
+// address.
 func reverseARP(mac net.HardwareAddr) []byte {
 	broadcast := []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 	kind := binary.BigEndian.AppendUint16(nil, unix.ETH_P_RARP)

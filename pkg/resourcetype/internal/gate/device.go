@@ -14,9 +14,9 @@ import (
 // The targets of a gate's table.
 const closed, open = "error", "linear"
 
-// udevFlags keep udev from scanning the guest's disk, and so from activating its volume groups and arrays on the host. They are
-// DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG, _DISK_RULES_FLAG, _OTHER_RULES_FLAG and DM_UDEV_PRIMARY_SOURCE_FLAG of libdevmapper.h, in
-// the upper half of the event's cookie.
+// udevFlags keep udev from scanning the guest's disk, and so from activating its volume groups and arrays on the host.
+// They are DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG, _DISK_RULES_FLAG, _OTHER_RULES_FLAG and DM_UDEV_PRIMARY_SOURCE_FLAG of
+// libdevmapper.h, in the upper half of the event's cookie.
 const udevFlags = (0x2 | 0x4 | 0x8 | 0x40) << 16
 
 // swapAttempts bounds how often a table is loaded again after a signal has interrupted its activation.
@@ -94,8 +94,8 @@ func (d device) table() (table, error) {
 	}, nil
 }
 
-// replaceTable loads and activates a table. The kernel suspends, swaps and resumes in one call, so a crash of this process never
-// leaves the device suspended.
+// replaceTable loads and activates a table. The kernel suspends, swaps and resumes in one call, so a crash of this
+// process never leaves the device suspended.
 func (d device) replaceTable(t table) (err error) {
 	for range swapAttempts {
 		load := message{header: unix.DmIoctl{Target_count: 1}, spec: unix.DmTargetSpec{Length: t.sectors}}

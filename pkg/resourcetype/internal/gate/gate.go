@@ -1,9 +1,10 @@
-// Package gate gives a virtual machine a disk that its host does not own yet. QEMU on the target of a live migration must open
-// its disks before the move, but a DRBD secondary cannot be opened and a logical volume is not active. QEMU therefore opens a gate:
-// a device-mapper device that fails all I/O while it is closed, and passes it on to the disk once it is open.
+// Package gate gives a virtual machine a disk that its host does not own yet. QEMU on the target of a live migration
+// must open its disks before the move, but a DRBD secondary cannot be opened and a logical volume is not active. QEMU
+// therefore opens a gate: a device-mapper device that fails all I/O while it is closed, and passes it on to the disk
+// once it is open.
 //
-// A gate is no fence. Closing it waits for pending I/O, so the reservation or DRBD's role still keeps a lost host off the disk.
-// A disk that is a file needs no gate, because every host can open it at any time.
+// A gate is no fence. Closing it waits for pending I/O, so the reservation or DRBD's role still keeps a lost host off
+// the disk. A disk that is a file needs no gate, because every host can open it at any time.
 package gate
 
 import (
@@ -70,13 +71,14 @@ func (g Gate) Check() error {
 	return nil
 }
 
-// checkSectors refuses large sectors. QEMU learns the sector size once, and a closed gate always reports 512 bytes, so the disk
-// would reject the guest's small requests after a live migration.
+// checkSectors refuses large sectors. QEMU learns the sector size once, and a closed gate always reports 512 bytes, so
+// the disk would reject the guest's small requests after a live migration.
 func (g Gate) checkSectors(number string) error {
 	for _, queue := range []string{"/queue", "/../queue"} { // a partition has that of its disk
 		raw, err := os.ReadFile("/sys/dev/block/" + number + queue + "/logical_block_size")
 		if size := strings.TrimSpace(string(raw)); err == nil && size != fmt.Sprint(sectorSize) {
-			return fmt.Errorf("%s has logical sectors of %s bytes: a virtual machine needs a disk with %d", g.Disk.Path, size, sectorSize)
+			return fmt.Errorf("%s has logical sectors of %s bytes: a virtual machine needs a disk with %d",
+				g.Disk.Path, size, sectorSize)
 		}
 	}
 	return nil
@@ -95,8 +97,8 @@ func (g Gate) diskSize() (int64, error) {
 	return (size - g.Disk.Reserved) / sectorSize * sectorSize, nil
 }
 
-// Create makes a closed gate of size bytes. It replaces a leftover, and fails if a process keeps that open: a QEMU from an earlier
-// start must never get through the new gate.
+// Create makes a closed gate of size bytes. It replaces a leftover, and fails if a process keeps that open: a QEMU from
+// an earlier start must never get through the new gate.
 func (g Gate) Create(ctx context.Context, size int64) error {
 	return g.change(ctx, "creating", func(d device) error {
 		if size <= 0 || size%sectorSize != 0 {
@@ -232,7 +234,9 @@ func (g Gate) change(ctx context.Context, doing string, f func(device) error) er
 	if len(g.Name) > 100 || !validName.MatchString(g.Name) {
 		return fmt.Errorf("%s the gate %q: the name must have 1 to 100 letters, digits and hyphens", doing, g.Name)
 	}
-	_, err := bounded.Do(ctx, g.Path(), callLimit, func() (struct{}, error) { return struct{}{}, f(device(prefix + g.Name)) })
+	_, err := bounded.Do(ctx, g.Path(), callLimit, func() (struct{}, error) {
+		return struct{}{}, f(device(prefix + g.Name))
+	})
 	if err != nil {
 		return fmt.Errorf("%s the gate %s: %w", doing, g.Path(), err)
 	}

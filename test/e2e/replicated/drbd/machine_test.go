@@ -19,15 +19,17 @@ import (
 	"github.com/quorate/quorate/test/observe"
 )
 
-// packLibvirt makes a state disk with Debian's libvirt and QEMU. It leaves out the drivers that only slow the start down.
+// packLibvirt makes a state disk with Debian's libvirt and QEMU. It leaves out the drivers that only slow the start
+// down.
 const packLibvirt = `mkdir -p "$2/package"
 tar -C "$1/" -c --numeric-owner --exclude 'libLLVM*' --exclude 'libvirt_driver_[!q]*' --exclude 'perl*' \
   usr/sbin/libvirtd usr/sbin/virtlogd usr/bin/virsh usr/bin/qemu-system-x86_64 usr/lib/x86_64-linux-gnu usr/lib/libvirt \
   usr/share/qemu usr/share/seabios usr/share/libvirt etc/libvirt etc/passwd etc/group | tar -C "$2/package" -x --numeric-owner
 mkfs.ext4 -Fq -E lazy_itable_init=0 -d "$2" "$3" 1G; rm -r "$2"`
 
-// startLibvirt also moves the host's address on the network lan to a bridge. libvirt keeps its defaults, so QEMU runs as its own
-// user with a private /dev. libvirt probes QEMU before the agent starts, because that would starve the agent.
+// startLibvirt also moves the host's address on the network lan to a bridge. libvirt keeps its defaults, so QEMU runs
+// as its own user with a private /dev. libvirt probes QEMU before the agent starts, because that would starve the
+// agent.
 const startLibvirt = `(cd /var/lib/quorate/package
 mount -t overlay -o lowerdir=$PWD/usr:/usr package /usr
 cp -a etc/libvirt etc/passwd etc/group /etc

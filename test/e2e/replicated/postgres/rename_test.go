@@ -9,7 +9,8 @@ import (
 
 func (s *scene) rename(from, to string) {
 	s.Helper()
-	out, code := s.TryQuorate("rename", from, to, "-n", "demo", "--yes", "--timeout=2m", "--kubeconfig", s.AdminKubeconfig())
+	out, code := s.TryQuorate("rename", from, to, "-n", "demo", "--yes", "--timeout=2m", "--kubeconfig",
+		s.AdminKubeconfig())
 	if code != 0 {
 		s.Fatalf("exit code %d:\n%s", code, out)
 	}

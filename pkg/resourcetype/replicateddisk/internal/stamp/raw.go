@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/blocks"
 )
 
-// AdvanceRaw is Advance for a device without a file system, whose end is reserved. The counter is in the last block, so it starts
-// again after the device has grown. A partition table or an array keeps a copy of its header near there: a block that holds
-// anything but zeros or a counter is never overwritten.
+// AdvanceRaw is Advance for a device without a file system, whose end is reserved. The counter is in the last block, so
+// it starts again after the device has grown. A partition table or an array keeps a copy of its header near there: a
+// block that holds anything but zeros or a counter is never overwritten.
 func AdvanceRaw(device, owner string) (Stamp, error) {
 	file, err := os.OpenFile(device, os.O_RDWR|unix.O_DIRECT, 0)
 	if err != nil {
@@ -32,7 +32,8 @@ func AdvanceRaw(device, owner string) (Stamp, error) {
 	offset := RawOffset(size)
 	count, err := increment(file, offset, aligned, owner)
 	if errors.Is(err, errOtherData) {
-		err = fmt.Errorf("the last %d bytes of %s hold other data: overwrite them with zeros if nothing needs them", blocks.Size, device)
+		err = fmt.Errorf("the last %d bytes of %s hold other data: overwrite them with zeros if nothing needs them",
+			blocks.Size, device)
 	}
 	return Stamp{Offset: offset, Count: count}, err
 }
