@@ -5,6 +5,7 @@ import "k8s.io/apimachinery/pkg/api/resource"
 // LoopbackDisk is a file on shared storage that is used as a disk. Its reservation is emulated: Enforced if the storage
 // prevents other hosts from writing, otherwise Advisory, which does not count as fencing.
 // +kubebuilder:validation:XValidation:rule="!has(self.size) || !has(oldSelf.size) || (type(self.size) == string && self.size.matches('[eE].{4}')) || quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0",message="size must not decrease: file systems are never shrunk",fieldPath=".size"
+// +kubebuilder:validation:XValidation:rule="has(self.mountPath) || !(has(self.options) || has(self.fsck) || has(self.mountHolders) || has(self.fsType) && self.fsType != 'ext4')",message="a raw disk has no file system: set mountPath, or remove fsType, options, fsck and mountHolders",fieldPath=".mountPath"
 type LoopbackDisk struct {
 	// file is the path of the backing file, the same on all hosts. It is immutable.
 	// +required
@@ -27,8 +28,8 @@ type LoopbackDisk struct {
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]+$`
 	FSType string `json:"fsType,omitempty"`
 	// mountPath is where the file system is mounted. It must be under a mountRoot that the Cluster allows. Omit it to use
-	// the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats nor attaches
-	// the file, and fsType, options, fsck and mountHolders do not apply.
+	// the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats
+	// nor attaches the file. Omit fsType, options, fsck and mountHolders too.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256

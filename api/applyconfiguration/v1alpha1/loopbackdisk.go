@@ -22,8 +22,8 @@ type LoopbackDiskApplyConfiguration struct {
 	// fsType is the file system; a blank file is formatted with it if size is set. Default ext4.
 	FSType *string `json:"fsType,omitempty"`
 	// mountPath is where the file system is mounted. It must be under a mountRoot that the Cluster allows. Omit it to use
-	// the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats nor attaches
-	// the file, and fsType, options, fsck and mountHolders do not apply.
+	// the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats
+	// nor attaches the file. Omit fsType, options, fsck and mountHolders too.
 	MountPath *string `json:"mountPath,omitempty"`
 	// options are the mount options.
 	Options []string `json:"options,omitempty"`

@@ -2314,8 +2314,8 @@ spec:
                   mountPath:
                     description: |-
                       mountPath is where the file system is mounted. It must be under a mountRoot that the Cluster allows. Omit it to use
-                      the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats nor attaches
-                      the file, and fsType, options, fsck and mountHolders do not apply.
+                      the file as the raw disk of a VirtualMachine, which requires functional level 4. Quorate then neither formats
+                      nor attaches the file. Omit fsType, options, fsck and mountHolders too.
                     maxLength: 256
                     minLength: 1
                     pattern: ^(/[^/]+)+$
@@ -2364,6 +2364,12 @@ spec:
                   rule: '!has(self.size) || !has(oldSelf.size) || (type(self.size)
                     == string && self.size.matches(''[eE].{4}'')) || quantity(string(self.size)).compareTo(quantity(string(oldSelf.size)))
                     >= 0'
+                - fieldPath: .mountPath
+                  message: 'a raw disk has no file system: set mountPath, or remove
+                    fsType, options, fsck and mountHolders'
+                  rule: has(self.mountPath) || !(has(self.options) || has(self.fsck)
+                    || has(self.mountHolders) || has(self.fsType) && self.fsType !=
+                    'ext4')
               networkLoadBalancer:
                 description: networkLoadBalancer is an address that all nodes of the
                   group serve together.
