@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -14,8 +13,9 @@ import (
 )
 
 const (
-	// streamDialTimeout bounds the opening of a stream on one address.
+	// streamDialTimeout bounds the handshake of a stream on one address. Each address is tried streamDialRounds times.
 	streamDialTimeout = 5 * time.Second
+	streamDialRounds  = 5
 	// streamStallTimeout is how long a stream's peer may take no data. Streams have no pings.
 	streamStallTimeout = 30 * time.Second
 )
@@ -96,7 +96,7 @@ func (s *Stream) Close() (err error) {
 	return err
 }
 
-// DialStream opens a stream to a peer whose ReceiveStream takes that name. It tries each address once.
+// DialStream opens a stream to a peer whose ReceiveStream takes that name.
 func (m *Mesh) DialStream(ctx context.Context, to model.NodeID, name string) (*Stream, error) {
 	m.mu.Lock()
 	o := m.peers[to]
@@ -104,28 +104,38 @@ func (m *Mesh) DialStream(ctx context.Context, to model.NodeID, name string) (*S
 	if o == nil {
 		return nil, fmt.Errorf("node %d is not a peer", to)
 	}
-	err := errors.New("the peer has no address on any of this node's internal networks")
-	for _, address := range o.order() {
-		var s *Stream
-		if s, err = o.dialStream(ctx, address, name); err == nil {
-			return s, nil
+	c, err := o.reachForStream(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return openStream(ctx, c, name)
+}
+
+// reachForStream repeats the handshake, for which a busy peer allows itself only greetTimeout. The later steps are not
+// repeated, because the peer may already have passed the stream on.
+func (o *peer) reachForStream(ctx context.Context) (c *secured, err error) {
+	err = errors.New("the peer has no address on any of this node's internal networks")
+	for _, address := range slices.Repeat(o.order(), streamDialRounds) {
+		attempt, cancel := context.WithTimeout(ctx, streamDialTimeout)
+		c, err = o.reach(attempt, address)
+		cancel()
+		if err == nil {
+			return c, nil
 		}
 		err = fmt.Errorf("%s: %w", address, err)
-		if errors.Is(err, ErrStreamRefused) {
-			break
-		}
 	}
 	return nil, err
 }
 
-func (o *peer) dialStream(ctx context.Context, address netip.AddrPort, name string) (*Stream, error) {
-	ctx, cancel := context.WithTimeout(ctx, streamDialTimeout)
+// openStream takes over the connection.
+func openStream(ctx context.Context, c *secured, name string) (*Stream, error) {
+	ctx, cancel := context.WithTimeout(ctx, streamStallTimeout)
 	defer cancel()
-	c, err := o.reach(ctx, address)
+	stop := context.AfterFunc(ctx, func() { _ = c.conn.Close() }) // the deferred cancel closes it after an error, too
+	s, err := newStream(c)
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { _ = c.conn.Close() }) // the deferred cancel closes it after an error, too
 	if err := c.write(kindStream, []byte(name)); err != nil {
 		return nil, err
 	}
@@ -135,10 +145,6 @@ func (o *peer) dialStream(ctx context.Context, address netip.AddrPort, name stri
 		return nil, fmt.Errorf("waiting for the peer to accept the stream: %w", err)
 	case k != kindAnswer || len(answer) != 0:
 		return nil, ErrStreamRefused
-	}
-	s, err := newStream(c)
-	if err != nil {
-		return nil, err
 	}
 	if !stop() {
 		return nil, ctx.Err()

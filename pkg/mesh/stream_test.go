@@ -2,8 +2,11 @@ package mesh
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
+	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -11,10 +14,11 @@ import (
 )
 
 // streamPair starts two meshes, of which the second takes the first one's streams with the name "memory".
-func streamPair(t *testing.T) (*Mesh, <-chan *Stream) {
+func streamPair(t *testing.T, configureFirst func(*Config)) (*Mesh, <-chan *Stream) {
 	t.Helper()
 	a, b := pair(t)
 	accepted := make(chan *Stream, 1)
+	a.hook = configureFirst
 	b.hook = func(c *Config) {
 		c.ReceiveStream = func(from model.NodeID, name string, s *Stream) bool {
 			if from != 1 || name != "memory" {
@@ -37,7 +41,7 @@ func streamPair(t *testing.T) (*Mesh, <-chan *Stream) {
 }
 
 func TestStreamCarriesBothDirections(t *testing.T) {
-	m, accepted := streamPair(t)
+	m, accepted := streamPair(t, nil)
 	s, err := m.DialStream(t.Context(), 2, "memory")
 	if err != nil {
 		t.Fatal(err)
@@ -59,8 +63,32 @@ func TestStreamCarriesBothDirections(t *testing.T) {
 	}
 }
 
+func TestStreamOpensAfterFailedHandshakes(t *testing.T) {
+	var drops atomic.Int32
+	m, accepted := streamPair(t, func(c *Config) {
+		c.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, network, address)
+			if err == nil && drops.Add(-1) >= 0 {
+				conn.Close()
+			}
+			return conn, err
+		}
+	})
+	drops.Store(2)
+	s, err := m.DialStream(t.Context(), 2, "memory")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	s.Write([]byte("whole"))
+	s.CloseWrite()
+	if got, err := io.ReadAll(<-accepted); string(got) != "whole" || err != nil {
+		t.Errorf("the first stream has %q, %v", got, err)
+	}
+}
+
 func TestTruncatedStreamIsAnError(t *testing.T) {
-	m, accepted := streamPair(t)
+	m, accepted := streamPair(t, nil)
 	s, err := m.DialStream(t.Context(), 2, "memory")
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +101,7 @@ func TestTruncatedStreamIsAnError(t *testing.T) {
 }
 
 func TestUnexpectedStreamIsRefused(t *testing.T) {
-	m, _ := streamPair(t)
+	m, _ := streamPair(t, nil)
 	if _, err := m.DialStream(t.Context(), 2, "other"); !errors.Is(err, ErrStreamRefused) {
 		t.Errorf("got %v, want a refusal", err)
 	}
