@@ -33,6 +33,18 @@ func TestLiveMove(t *testing.T) {
 	t.Logf("%d moves; the longest pause was %s", moves, machineguest.LongestSilence(m.reports(), began))
 }
 
+// The command shows each step of the copy once, although the machine has the name of its group.
+func TestLiveMoveShowsProgress(t *testing.T) {
+	m := startCounter(bed.Begin(t), newCounter())
+	m.awaitEligible(target)
+	m.virsh(source, "migrate-setspeed", "3")
+	out := m.Kubectl("quorate", "move", m.name, target, "-n", "demo")
+	if !strings.Contains(out, "MiB copied") || strings.Count(out, "to release the group") != 1 {
+		t.Errorf("the command has printed:\n%s", out)
+	}
+	m.awaitRunning(target, 1)
+}
+
 func TestLiveMoveOfTwoGuestsWithSeveralDisks(t *testing.T) {
 	c := bed.Begin(t)
 	large := newCounter()

@@ -97,6 +97,7 @@ func migrationProgress(before, now *v1alpha1.Resource) []await.Status {
 	}
 	stayed := failed && now.Status.Node == before.Status.Node &&
 		typespec.MigrationOf(&now.Spec).Policy == v1alpha1.MigrationLive
-	name := now.Namespace + "/" + now.Name
+	// The waiter tells its lines apart by name, and the group may be named like the machine.
+	name := "machine " + now.Namespace + "/" + now.Name
 	return []await.Status{{Name: name, Text: overview.DescribeMigration(m), Done: !stayed, Final: true}}
 }
