@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // createWithCheckpoint creates a deleted resource under its former identity, by which the hosts find its last save. As a new
@@ -18,7 +19,11 @@ func (r *rebuilder) createWithCheckpoint(ctx context.Context, saved *v1alpha1.Re
 	if err := r.createAll(ctx, []client.Object{offline}); err != nil {
 		return err
 	}
-	err := patchStatus(ctx, r.api, saved, func(o *v1alpha1.Resource) { o.Status.OriginalUID = string(saved.UID) })
+	err := patchStatus(ctx, r.api, saved, func(o *v1alpha1.Resource) {
+		o.Status.OriginalUID = string(saved.UID)
+		// Epochs order the saves, so a group that is created again must not count from 1 (O7).
+		o.Status.Epoch = max(o.Status.Epoch, r.savedEpoch(saved))
+	})
 	if err == nil && saved.Spec.DesiredState != v1alpha1.DesiredOffline {
 		online := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"desiredState":"Online"}}`))
 		err = r.api.Patch(ctx, blank(saved), online, client.FieldOwner(creator))
@@ -27,4 +32,14 @@ func (r *rebuilder) createWithCheckpoint(ctx context.Context, saved *v1alpha1.Re
 		return fmt.Errorf("%s was created offline; delete it, and run the command again: %w", label(saved), err)
 	}
 	return nil
+}
+
+// savedEpoch returns the epoch of the resource's group in the backup.
+func (r *rebuilder) savedEpoch(resource *v1alpha1.Resource) int64 {
+	for _, g := range r.file.Groups {
+		if snapshot.Key(g) == snapshot.GroupKeyOf(resource) {
+			return int64(snapshot.Assignment(g.Status.Assignment).Epoch)
+		}
+	}
+	return 0
 }

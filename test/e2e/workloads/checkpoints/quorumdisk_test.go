@@ -42,7 +42,11 @@ func TestUndoneDeletionKeepsTheCheckpoint(t *testing.T) {
 		}
 	}
 	run("backup", file)
+	before := p.Group("undone").Status.Assignment.Epoch
 	p.Kubectl("delete", "rg/undone", "res/undone", "-n", "demo")
 	run("restore", file)
 	p.awaitStart(a, "latest")
+	if after := p.Group("undone").Status.Assignment.Epoch; after <= before {
+		t.Errorf("the group's epoch has fallen from %d to %d", before, after)
+	}
 }
