@@ -1,6 +1,7 @@
 package process
 
 import (
+	"os"
 	"runtime/debug"
 	"time"
 )
@@ -28,7 +29,7 @@ func (g *GCTuner) Observe(groups int, now time.Time) time.Duration {
 	}
 	if g.groups += groups; g.groups >= busyGroups {
 		if g.until.IsZero() {
-			go debug.SetGCPercent(collectBusy) // it waits for a collection that is under way
+			go setGCPercent(collectBusy) // it waits for a collection that is under way
 		}
 		g.until = now.Add(busyFor)
 	}
@@ -40,8 +41,15 @@ func (g *GCTuner) Observe(groups int, now time.Time) time.Duration {
 	}
 	g.until = time.Time{}
 	go func() {
-		debug.SetGCPercent(collectAt)
+		setGCPercent(collectAt)
 		debug.FreeOSMemory() // what was spent goes back to the host
 	}()
 	return 0
+}
+
+// setGCPercent leaves a value alone that the environment has set.
+func setGCPercent(percent int) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(percent)
+	}
 }

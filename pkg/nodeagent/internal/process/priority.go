@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"time"
@@ -37,7 +36,7 @@ const (
 // RaisePriority protects the agent's latency: it locks its memory, lowers its OOM score and raises the priority of its
 // threads. The agent runs even if the host refuses; the result goes into the Node's status.
 func RaisePriority(log logr.Logger) *v1alpha1.AgentScheduling {
-	debug.SetGCPercent(collectAt)
+	setGCPercent(collectAt)
 	s := &v1alpha1.AgentScheduling{Priority: v1alpha1.PriorityNice, MemoryLocked: true}
 	var refused []string
 	note := func(err error) bool {
