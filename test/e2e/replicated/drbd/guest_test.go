@@ -38,7 +38,7 @@ echo +cpu >/sys/fs/cgroup/cgroup.subtree_control
 mkdir /sys/fs/cgroup/agent
 echo $$ >/sys/fs/cgroup/agent/cgroup.procs
 while :; do
-  ./quorate-agent run --node %[1]s --cluster demo --kubeconfig kubeconfig --cgroup-root /sys/fs/cgroup/quorate &
+  ${launcher:-} ./quorate-agent run --node %[1]s --cluster demo --kubeconfig kubeconfig --cgroup-root /sys/fs/cgroup/quorate &
   echo $! >/run/agent.pid
   wait $!
   sleep 1

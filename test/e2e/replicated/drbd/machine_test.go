@@ -30,7 +30,9 @@ mkfs.ext4 -Fq -E lazy_itable_init=0 -d "$2" "$3" 1G; rm -r "$2"`
 // startLibvirt also moves the host's address on the network lan to a bridge. libvirt keeps its defaults, so QEMU runs
 // as its own user with a private /dev. libvirt probes QEMU before the agent starts, because that would starve the
 // agent.
-const startLibvirt = `(cd /var/lib/quorate/package
+// The agent keeps the ordinary priority, or it would starve drbdsetup and its other children on the emulated CPU.
+const startLibvirt = `launcher='setpriv --bounding-set -sys_nice'
+(cd /var/lib/quorate/package
 mount -t overlay -o lowerdir=$PWD/usr:/usr package /usr
 cp -a etc/libvirt etc/passwd etc/group /etc
 mkdir -p cache /var/cache/libvirt /var/log/libvirt; mount --bind cache /var/cache/libvirt
