@@ -13,7 +13,7 @@ import (
 func TestDamagedCopiesOfARawDisk(t *testing.T) {
 	b := newBed(t)
 	for _, g := range b.guests {
-		g.powerOn(t, spareDisk(8))
+		g.powerOn(t, spareDisk(16))
 	}
 	manifest := strings.Replace(spareManifest, "fsType: ext4, mountPath: "+spareDir, "reserveLastMiB: true", 1)
 	b.kubectl(t, manifest, "apply", "-f", "-")
@@ -35,10 +35,10 @@ func TestDamagedCopiesOfARawDisk(t *testing.T) {
 	t.Log("The disk grows, and its user overwrites the former stamp.")
 	restore = primary.rawSnapshot(t)
 	for _, g := range b.guests {
-		g.remap(t, 12, "linear /dev/vdd 0")
+		g.remap(t, 20, "linear /dev/vdd 0")
 	}
-	primary.until(t, "test $(cat /sys/block/drbd2/size) -gt 20000")
-	b.mirrored(t, "spare").fillRaw(t, "second-text", 10)
+	primary.until(t, "test $(cat /sys/block/drbd2/size) -gt 36000")
+	b.mirrored(t, "spare").fillRaw(t, "second-text", 18)
 	b.whileOffline(t, restore)
 	for _, g := range b.guests {
 		g.stores(t, "second-text")
@@ -54,7 +54,7 @@ func (g *guest) rawSnapshot(t *testing.T) (restore func()) {
 	g.sh(t, "tar -C / -cf /tmp/records.tar var/lib/drbd $(find /var/lib/quorate -name stamp)")
 	return func() {
 		beside.Must(t, os.WriteFile(g.file("-data.img"), image, 0o600))
-		g.sh(t, "find /var/lib/quorate -name serial -delete; tar -C / -xf /tmp/records.tar")
+		g.sh(t, "rm -f $(find /var/lib/quorate -name serial); tar -C / -xf /tmp/records.tar")
 	}
 }
 
