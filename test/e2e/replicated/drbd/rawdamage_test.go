@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/beside"
 )
 
-// TestDamagedCopiesOfARawDisk reverts one copy where only the stamps can reveal it, before and after a growth.
-func TestDamagedCopiesOfARawDisk(t *testing.T) {
+// TestRawDiskDamage reverts one copy where only the stamps can reveal it, before and after a growth.
+func TestRawDiskDamage(t *testing.T) {
 	b := newBed(t)
 	for _, g := range b.guests {
 		g.powerOn(t, spareDisk(16))
