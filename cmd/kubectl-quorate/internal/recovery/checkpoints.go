@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -38,7 +39,7 @@ func (r *rebuilder) createWithCheckpoint(ctx context.Context, saved *v1alpha1.Re
 func (r *rebuilder) savedEpoch(resource *v1alpha1.Resource) int64 {
 	for _, g := range r.file.Groups {
 		if snapshot.Key(g) == snapshot.GroupKeyOf(resource) {
-			return int64(snapshot.Assignment(g.Status.Assignment).Epoch)
+			return replica.EpochOf(g)
 		}
 	}
 	return 0
