@@ -130,6 +130,11 @@ var Group = newTable([]Definition{{
 	Risk:   "the service may be stopped or unmonitored, and may not fail over",
 	Advice: "unless that command is still running, repeat it on the same host before you follow other advice",
 }, {
+	Code: "RenameUnfinished", Severity: Warning, Urgency: Transient,
+	Meaning: "A [rename](rename.md#after-an-interruption) of the group or of one of its resources has not finished.",
+	Risk:    "the workload stays offline until the rename finishes",
+	Advice:  "unless that command is still running, repeat it before you follow other advice",
+}, {
 	Code: "GroupsFailedOver", Severity: Warning,
 	Meaning: "Only in notifications: groups have failed over.",
 	Risk:    "clients were interrupted, and the cause may recur",

@@ -83,6 +83,7 @@ func findings(o *snapshot.Objects, now time.Time) []Finding {
 				list = append(list, *f)
 			}
 			list = append(list, adoptionFindings(o, g)...)
+			list = append(list, renameFindings(s, g, resources)...)
 			list = append(list, checkpointFindings(s, resources)...)
 			list = append(list, uncodedWarnings(o, s, resources)...)
 			list = append(list, replicaFindings(s, g, resources)...)

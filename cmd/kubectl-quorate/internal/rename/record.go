@@ -22,10 +22,11 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/deletion"
+	"github.com/quorate/quorate/pkg/overview"
 )
 
 // annotation holds a record. It is on the old and the new object, and on a resource's group while neither exists.
-const annotation = "quorate.io/rename"
+const annotation = overview.RenameAnnotation
 
 // record is what a repeated command needs to finish a rename.
 type record struct {

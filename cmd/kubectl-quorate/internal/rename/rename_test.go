@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/deletion"
 	"github.com/quorate/quorate/controllers/controllertest"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
+	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -176,6 +177,10 @@ func TestResumesAfterEveryWrite(t *testing.T) {
 					}
 					if !slices.Contains(Unfinished(w.objects(), ""), request) {
 						t.Error("no record is left")
+					}
+					findings := fmt.Sprint(overview.Of(w.objects(), overview.Options{Now: time.Now()}).Findings)
+					if !strings.Contains(findings, fmt.Sprintf("`rename %s %s` is unfinished", request.Target, request.To)) {
+						t.Errorf("status does not warn of the rename: %s", findings)
 					}
 					if err := w.rename(request, w.api); err != nil {
 						t.Fatal(err)
