@@ -89,44 +89,20 @@ func (linux) checkRoom(ctx context.Context, t *translation, mountPoint string) e
 	return nil
 }
 
-// pinDisk returns a path that leads to a mounted disk or nowhere, but never to the bare mount point.
-//
-// A child process holds the disk. If the group leaves meanwhile, the agent kills the disk's users, and this process
-// must survive to start the original again. The child's id is not reused before release has waited for it.
-func pinDisk(mountPoint string) (pinned string, release func(), err error) {
-	untilOurExit := []string{"--follow", "--pid", strconv.Itoa(os.Getpid()), os.DevNull}
-	holder, err := proc.Start(proc.Command{Path: "tail", Args: untilOurExit, Dir: mountPoint})
-	if err != nil {
-		return "", nil, err
-	}
-	release = func() {
-		_ = holder.Kill() // the agent may have done so
-		_, _ = holder.Wait()
-	}
-	pinned = fmt.Sprintf("/proc/%d/cwd", holder.Pid)
-	var own, parent unix.Stat_t
-	err = errors.Join(unix.Stat(pinned, &own), unix.Stat(filepath.Dir(mountPoint), &parent))
-	if err != nil || own.Dev == parent.Dev {
-		release()
-		return "", nil, errors.Join(err, fmt.Errorf("the disk is not mounted on %s", mountPoint))
-	}
-	return pinned, release, nil
-}
-
 func (linux) copyFiles(ctx context.Context, t *translation, mountPoint string) error {
-	pinned, release, err := pinDisk(mountPoint)
+	disk, err := pinDisk(mountPoint)
 	if err != nil {
 		return err
 	}
-	defer release()
+	defer disk.release()
 	// The directory is new, so it holds only our copy. Its mode keeps the host's users from set-user-ID programs in it.
-	directory := filepath.Join(pinned, t.directory)
+	directory := filepath.Join(disk.path, t.directory)
 	if err := os.Mkdir(directory, 0o700); err != nil {
 		return err
 	}
-	err = errors.Join(copyRoot(ctx, t, filepath.Join(pinned, t.root())), copyVolumes(ctx, t, pinned))
+	err = errors.Join(copyRoot(ctx, t, filepath.Join(disk.path, t.root())), copyVolumes(ctx, t, disk.path))
 	if err == nil {
-		err = runTool(ctx, "sync", "--file-system", directory)
+		err = disk.flush(ctx)
 	}
 	if err != nil {
 		return errors.Join(err, runTool(context.WithoutCancel(ctx), "rm", "--recursive", "--force", directory))
