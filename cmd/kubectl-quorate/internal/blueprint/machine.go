@@ -127,7 +127,7 @@ func (d *draft) prepareHosts(domain *domainxml.Domain) {
 	if domain.HasTPM() {
 		install += " swtpm-tools"
 	}
-	d.prepare("Install libvirt and QEMU on every host. No host may have its own definition of this domain.", install)
+	d.prepare("Install libvirt and QEMU on every host. Undefine the domain wherever you do not adopt it.", install)
 	if files := domain.HostFiles(); len(files) > 0 {
 		d.prepare("Every host needs " + strings.Join(files, ", ") + ".")
 	}

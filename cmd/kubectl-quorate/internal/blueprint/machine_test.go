@@ -87,3 +87,10 @@ func TestMachineOnReplicatedDisks(t *testing.T) {
 		}
 	}
 }
+
+func TestImageFormatIsRefusedWithTheOtherErrors(t *testing.T) {
+	errs := machineForm(t, "network=wan", "<disk>", `<disk><driver type="qcow2"/>`).Build().Errors
+	if len(errs) != 3 || !strings.Contains(fmt.Sprint(errs), "--adopt") {
+		t.Errorf("got %+v, want errors about the network, the missing disk and the format", errs)
+	}
+}

@@ -65,6 +65,10 @@ func (d *draft) addMachineDisks(domain *domainxml.Domain) ([]v1alpha1.VirtualMac
 			only, cmp.Or(strings.Join(targets, ", "), "none"))
 	}
 	for _, disk := range writable {
+		if format := domain.DiskFormat(disk.Target); format != "raw" {
+			d.fail(DomainField, "the disk %q has the format %q: let create vm --adopt convert it on the guest's host, "+
+				"or use qemu-img convert -O raw and set type='raw'", disk.Target, format)
+		}
 		device := cmp.Or(devices[disk.Target], devices[""])
 		if device == "" {
 			d.refuseUnlisted(disk)

@@ -1,6 +1,8 @@
 package change
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -64,6 +66,9 @@ func (s *runner) renameRequest(o *snapshot.Objects, arg, to string) (rename.Requ
 		return rename.Request{Namespace: r.Namespace, Target: target, To: to}, nil
 	}
 	g, err := s.group(o, arg)
+	if err != nil && ref.Bare && slices.Contains(load.Names(o.Resources), ref.Name) {
+		err = fmt.Errorf("%w\nto rename the resource of that name, write res/%s", err, ref.Name)
+	}
 	if err != nil {
 		return rename.Request{}, err
 	}
