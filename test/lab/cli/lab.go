@@ -51,8 +51,9 @@ func upCommand(f *flags) *cobra.Command {
 	fs.StringVar(&o.Image, "image", "", "with --install helm: archive of the image quorate:dev (default quorate-image.tar beside the binaries)")
 	fs.StringVar(&o.Chart, "chart", "", "with --install helm: directory of the chart (default $QUORATE_CHART, else charts/quorate)")
 	fs.BoolVar(&o.Systemd, "systemd", false, "boot Debian with systemd on every host and install the agent from its package (needs make stock-host)")
-	fs.BoolVar(&o.Bridge, "bridge", false, "with --systemd: put the hosts' addresses on lan on the bridge br0")
-	fs.StringVar(&o.HostRoot, "host-root", "", "with --systemd: root file system of the hosts (default bin/stock-host of the checkout)")
+	fs.BoolVar(&o.Bridge, "bridge", false, "with --systemd or --install: put the hosts' lan addresses on bridge br0")
+	fs.StringVar(&o.HostRoot, "host-root", "",
+		"with --systemd or --install: root file system of the hosts (default bin/stock-host of the checkout)")
 	fs.StringVar(&o.Package, "package", "", "with --systemd: the agent's Debian package (default: built from the agent in --bin-dir)")
 	fs.StringVar(&o.Packages, "packages", "", "boot bare Debian hosts, with no API server, that see this directory as /opt/packages (needs make stock-host)")
 	fs.IntVar(&o.Disks, "disks", 8, "number of shared disks: /array/disk-1.img, ...")
