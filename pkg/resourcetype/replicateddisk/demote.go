@@ -53,6 +53,9 @@ func (t *Type) Demote(ctx context.Context, inst *resourcetype.Instance, goal res
 // StopInstance implements resourcetype.Promotable.
 func (t *Type) StopInstance(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
 	return t.with(inst, goal, func(d *disk) error {
+		if _, err := d.device.Status(); errors.Is(err, drbd.ErrMinorInUse) {
+			_ = d.device.Reregister(ctx) // fails for another resource's minor, which stays untouched
+		}
 		before, _ := d.ownStatus() // down reports the error
 		if err := d.down(ctx); err != nil {
 			return err

@@ -13,7 +13,9 @@ func TestGuestMinorWithoutItsLink(t *testing.T) {
 	if state := foreign.reconcile(); state.Reason != "MinorInUse" {
 		t.Errorf("with another resource's minor: %+v", state)
 	}
+	sh(t, "rm /run/drbd/drbd-minor-%d.conf", own.minor)
 	own.stop()
+	sh(t, "! drbdsetup show quorate-%s | grep minor", own.inst.Resource.UID)
 	foreign.stop()
 	sh(t, "drbdsetup show foreign | grep minor; drbdsetup down foreign")
 }
