@@ -55,7 +55,7 @@ func sample(l *lab.Lab) (map[group][]part, error) {
 
 type addPart func(g group, kind, id string, byQuorate bool)
 
-// addresses tells the products apart by the prefix length: IPaddr2 uses the network's, and Quorate 32.
+// addresses tells the products apart by a flag that testdata/host.sh makes IPaddr2 set.
 func addresses(pid int, add addPart) error {
 	namespace, err := netns.GetFromPid(pid)
 	if err != nil {
@@ -70,8 +70,8 @@ func addresses(pid int, add addPart) error {
 	all, err := handle.AddrList(nil, netlink.FAMILY_V4)
 	for _, a := range all {
 		for _, g := range groups {
-			if bits, _ := a.Mask.Size(); a.IP.String() == g.address {
-				add(g, "address", "", bits == 32)
+			if a.IP.String() == g.address {
+				add(g, "address", "", a.Flags&unix.IFA_F_NOPREFIXROUTE == 0)
 			}
 		}
 	}

@@ -44,3 +44,6 @@ END
 
 systemctl start corosync
 SYSTEMCTL_SKIP_SYSV=1 systemctl enable --no-reload corosync pacemaker
+
+# This marks Pacemaker's addresses for the test. It has no other effect, because a secondary address gets no route.
+echo OCF_RESKEY_noprefixroute=true >>/etc/default/pacemaker
