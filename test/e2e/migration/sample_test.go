@@ -68,11 +68,24 @@ func addresses(pid int, add addPart) error {
 	}
 	defer handle.Close()
 	all, err := handle.AddrList(nil, netlink.FAMILY_V4)
-	for _, a := range all {
-		for _, g := range groups {
-			if a.IP.String() == g.address {
-				add(g, "address", "", a.Flags&unix.IFA_F_NOPREFIXROUTE == 0)
+	for _, g := range groups {
+		var byPacemaker, byQuorate bool
+		for _, a := range all {
+			if a.IP.String() != g.address {
+				continue
 			}
+			// While Quorate restores a removed address, it also has it as a /32 with that flag.
+			if bits, _ := a.Mask.Size(); bits == 32 || a.Flags&unix.IFA_F_NOPREFIXROUTE == 0 {
+				byQuorate = true
+			} else {
+				byPacemaker = true
+			}
+		}
+		if byPacemaker {
+			add(g, "address", "", false)
+		}
+		if byQuorate {
+			add(g, "address", "", true)
 		}
 	}
 	return err
