@@ -59,11 +59,11 @@ func (d *pinnedDisk) flush(ctx context.Context) error {
 	if err != nil {
 		return os.NewSyscallError("pidfd_open", err)
 	}
-	defer unix.Close(holder)
+	defer func() { _ = unix.Close(holder) }()
 	root, err := unix.PidfdGetfd(holder, heldDescriptor, 0)
 	if err != nil {
 		return os.NewSyscallError("pidfd_getfd", err)
 	}
-	defer unix.Close(root)
+	defer func() { _ = unix.Close(root) }()
 	return os.NewSyscallError("syncfs", unix.Syncfs(root))
 }
