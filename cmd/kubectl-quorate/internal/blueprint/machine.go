@@ -127,7 +127,8 @@ func (d *draft) prepareHosts(domain *domainxml.Domain) {
 	if domain.HasTPM() {
 		install += " swtpm-tools"
 	}
-	d.prepare("Install libvirt and QEMU on every host. Undefine the domain wherever you do not adopt it.", install)
+	d.prepare("Install libvirt and QEMU on every host. "+
+		"No host may have its own definition of this domain, except the one that you adopt it from.", install)
 	if files := domain.HostFiles(); len(files) > 0 {
 		d.prepare("Every host needs " + strings.Join(files, ", ") + ".")
 	}
