@@ -20,6 +20,10 @@ func stop(t *testing.T, p *lab.Probe) *lab.ProbeReport {
 	if report.Good == 0 {
 		t.Fatal("the probe had no answer at all: it proves nothing")
 	}
+	for _, o := range report.Outages { // one line each, because the summary of a failed test cuts long messages
+		t.Logf("outage at %s for %s, from %q to %q, errors %v",
+			o.Start.Wall.Format("15:04:05.000"), o.Length, o.HostBefore, o.HostAfter, o.Errors)
+	}
 	return report
 }
 

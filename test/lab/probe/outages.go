@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -41,12 +40,6 @@ type Outage struct {
 	HostAfter   string `json:"hostAfter,omitempty"`
 	CountBefore int64  `json:"countBefore,omitempty"`
 	CountAfter  int64  `json:"countAfter,omitempty"`
-}
-
-// String is short, so that a test's summary has room for several outages.
-func (o Outage) String() string {
-	return fmt.Sprintf("{at %s for %s, %q to %q, ended %t, errors %v}", o.Start.Wall.Format("15:04:05.000"),
-		o.Length.Round(time.Millisecond), o.HostBefore, o.HostAfter, o.Ended, o.Errors)
 }
 
 // answer is a good answer, at the time when it was complete.
