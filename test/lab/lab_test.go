@@ -374,9 +374,13 @@ func TestCrash(t *testing.T) {
 			if name != "daemon" {
 				must(t, l.Down(t.Context())) // no keeper is left to clean up
 			}
+			layout, err := protocol.NewLayout(l.Name())
+			must(t, err)
 			eventually(t, 5*time.Second, func() error {
-				if _, err := os.Stat(filepath.Dir(l.Kubeconfig())); !os.IsNotExist(err) {
-					return fmt.Errorf("files are left: %w", err)
+				for _, path := range []string{filepath.Dir(l.Kubeconfig()), layout.Lock()} { // the lock goes last
+					if _, err := os.Stat(path); !os.IsNotExist(err) {
+						return fmt.Errorf("%s is left: %w", path, err)
+					}
 				}
 				return nil
 			})
