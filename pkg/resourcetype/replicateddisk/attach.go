@@ -25,17 +25,12 @@ const (
 
 // status returns the device's status. It loads the module if that is needed, except in maintenance.
 func (d *disk) status(ctx context.Context) (drbd.Status, error) {
-	s, err := d.device.Status()
+	s, err := d.device.Identify(ctx)
 	if errors.Is(err, os.ErrNotExist) && !d.goal.Frozen {
 		if err := drbd.LoadModule(ctx); err != nil {
 			return s, moduleMissing(err)
 		}
 		s, err = d.device.Status()
-	}
-	if errors.Is(err, drbd.ErrMinorInUse) {
-		if err = d.device.Reregister(ctx); err == nil {
-			s, err = d.device.Status()
-		}
 	}
 	switch {
 	case errors.Is(err, os.ErrNotExist), errors.Is(err, drbd.ErrVersion):

@@ -53,10 +53,7 @@ func (t *Type) Demote(ctx context.Context, inst *resourcetype.Instance, goal res
 // StopInstance implements resourcetype.Promotable.
 func (t *Type) StopInstance(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
 	return t.with(inst, goal, func(d *disk) error {
-		if _, err := d.device.Status(); errors.Is(err, drbd.ErrMinorInUse) {
-			_ = d.device.Reregister(ctx) // fails for another resource's minor, which stays untouched
-		}
-		before, _ := d.ownStatus() // down reports the error
+		before, _ := d.ownStatus(ctx) // down reports the error
 		if err := d.down(ctx); err != nil {
 			return err
 		}
@@ -73,8 +70,8 @@ func (t *Type) StopInstance(ctx context.Context, inst *resourcetype.Instance, go
 }
 
 // ownStatus is the device's status for a stop. If this resource cannot have created a device, it is that of a missing one.
-func (d *disk) ownStatus() (drbd.Status, error) {
-	s, err := d.device.Status()
+func (d *disk) ownStatus(ctx context.Context) (drbd.Status, error) {
+	s, err := d.device.Identify(ctx)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, drbd.ErrVersion) || errors.Is(err, drbd.ErrMinorInUse) {
 		return drbd.Status{}, nil
 	}
@@ -97,7 +94,7 @@ func (d *disk) demote(ctx context.Context, p patience) error {
 
 // endRole returns once the device takes no writes. It abandons a device that is frozen or stays open.
 func (d *disk) endRole(ctx context.Context, p patience) error {
-	if s, err := d.ownStatus(); err != nil || !s.Primary {
+	if s, err := d.ownStatus(ctx); err != nil || !s.Primary {
 		return err
 	}
 	if err := d.takeAway(ctx, p.shutdown); err != nil {
@@ -221,7 +218,7 @@ func (d *disk) logKilled(pids []int) {
 
 // down removes the device from the kernel, and evicts the holders of its file system if the spec allows that.
 func (d *disk) down(ctx context.Context) error {
-	if s, err := d.ownStatus(); err != nil || !s.Exists {
+	if s, err := d.ownStatus(ctx); err != nil || !s.Exists {
 		return err
 	}
 	if err := d.demote(ctx, orderly); err != nil {

@@ -119,7 +119,7 @@ func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
 }
 
 func (d *disk) unmount(ctx context.Context) error {
-	if s, err := d.ownStatus(); err != nil || !s.Primary {
+	if s, err := d.ownStatus(ctx); err != nil || !s.Primary {
 		return err
 	}
 	if err := diskfault.Jobs(d.inst).Kill(ctx); err != nil {

@@ -1,6 +1,9 @@
 package drbd
 
-import "testing"
+import (
+	"context"
+	"testing"
+)
 
 // drbdadm first creates a minor and then links it to the configuration. It can be killed in between.
 func TestGuestMinorWithoutItsLink(t *testing.T) {
@@ -18,4 +21,17 @@ func TestGuestMinorWithoutItsLink(t *testing.T) {
 	sh(t, "! drbdsetup show quorate-%s | grep minor", own.inst.Resource.UID)
 	foreign.stop()
 	sh(t, "drbdsetup show foreign | grep minor; drbdsetup down foreign")
+}
+
+func TestGuestPrimaryWithoutItsLink(t *testing.T) {
+	primary, _ := newPair(t)
+	primary.lead()
+	sh(t, "rm /run/drbd/drbd-minor-%d.conf", primary.minor)
+	expired, cancel := context.WithCancel(t.Context())
+	cancel()
+	if primary.Terminate(expired, primary.inst) == nil {
+		t.Error("the stop succeeded, although it could not identify the minor")
+	}
+	must(t, primary.terminate())
+	primary.want("ro:Secondary/")
 }

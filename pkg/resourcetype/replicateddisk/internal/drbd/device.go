@@ -63,11 +63,25 @@ func (d Device) Status() (Status, error) {
 // registration is the link from a minor to its configuration, which drbdadm creates for the kernel's handlers.
 func (d Device) registration() string { return "/run/drbd/drbd-minor-" + d.minor() + ".conf" }
 
-// Reregister restores the link that is missing if drbdadm was killed just after it had created the minor. It fails with
-// ErrMinorInUse unless the kernel lists the minor under this resource's name.
-func (d Device) Reregister(ctx context.Context) error {
+// Identify is Status for a minor whose link may be missing, as it is if drbdadm was killed just after it had created
+// the minor. It restores the link if the kernel lists the minor under this resource's name.
+func (d Device) Identify(ctx context.Context) (Status, error) {
+	if s, err := d.Status(); !errors.Is(err, ErrMinorInUse) {
+		return s, err
+	}
+	if err := d.reregister(ctx); err != nil {
+		return Status{}, err
+	}
+	return d.Status()
+}
+
+func (d Device) reregister(ctx context.Context) error {
 	shown, err := run(ctx, d.Name, "drbdsetup", "show", d.Name)
-	if err != nil || !strings.Contains(shown, "minor "+d.minor()+";") {
+	_, answered := proc.ExitCode(err)
+	if _, unconfigured := os.Stat(d.file("conf")); !answered && unconfigured == nil {
+		return err // the minor may be ours and primary, so a stop must not skip it
+	}
+	if !strings.Contains(shown, "minor "+d.minor()+";") {
 		return ErrMinorInUse
 	}
 	link := d.registration()
