@@ -55,15 +55,10 @@ func (d *pinnedDisk) flush(ctx context.Context) error {
 	}
 	// The tool has done the slow part. Its new descriptor misses a writeback error that another process has already
 	// seen, so the holder's descriptor has to confirm the result.
-	holder, err := unix.PidfdOpen(d.holder.Pid, 0)
+	root, err := proc.Borrow(d.holder.Pid, heldDescriptor)
 	if err != nil {
-		return os.NewSyscallError("pidfd_open", err)
+		return err
 	}
-	defer func() { _ = unix.Close(holder) }()
-	root, err := unix.PidfdGetfd(holder, heldDescriptor, 0)
-	if err != nil {
-		return os.NewSyscallError("pidfd_getfd", err)
-	}
-	defer func() { _ = unix.Close(root) }()
-	return os.NewSyscallError("syncfs", unix.Syncfs(root))
+	defer root.Close()
+	return os.NewSyscallError("syncfs", unix.Syncfs(int(root.Fd())))
 }

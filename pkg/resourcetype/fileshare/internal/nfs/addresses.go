@@ -3,7 +3,6 @@ package nfs
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -11,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/internal/steer"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
@@ -47,7 +47,7 @@ func steerTo(srv *backend.Server, before, addresses []netip.Addr) error {
 	defer func() { _ = table.Close() }()
 	var errs []error
 	for fd, found := 0, 0; found < 2 && fd < maxListenerFD; fd++ {
-		socket, err := borrow(srv.PIDs[0], fd)
+		socket, err := proc.Borrow(srv.PIDs[0], fd)
 		if errors.Is(err, unix.EBADF) {
 			continue
 		}
@@ -78,7 +78,7 @@ func steerTo(srv *backend.Server, before, addresses []netip.Addr) error {
 func mark(srv *backend.Server, addresses []netip.Addr) error {
 	missing := slices.Clone(addresses)
 	for _, pid := range srv.PIDs[2:] {
-		marker, err := borrow(pid, heldFD)
+		marker, err := proc.Borrow(pid, heldFD)
 		if err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func mark(srv *backend.Server, addresses []netip.Addr) error {
 // openTable returns the server's steering table. It creates one that lasts as long as the server's control group.
 func openTable(srv *backend.Server) (*os.File, error) {
 	if len(srv.PIDs) > 1 {
-		return borrow(srv.PIDs[1], heldFD)
+		return proc.Borrow(srv.PIDs[1], heldFD)
 	}
 	table, link, err := steer.New()
 	if err != nil {
@@ -123,20 +123,6 @@ func openTable(srv *backend.Server) (*os.File, error) {
 		return nil, errors.Join(err, table.Close())
 	}
 	return table, nil
-}
-
-// borrow duplicates a descriptor of one of the server's processes.
-func borrow(pid, fd int) (*os.File, error) {
-	process, err := unix.PidfdOpen(pid, 0)
-	if err != nil {
-		return nil, fmt.Errorf("opening process %d: %w", pid, err)
-	}
-	defer func() { _ = unix.Close(process) }()
-	own, err := unix.PidfdGetfd(process, fd, 0)
-	if err != nil {
-		return nil, fmt.Errorf("duplicating a descriptor of process %d: %w", pid, err)
-	}
-	return os.NewFile(uintptr(own), "borrowed"), nil
 }
 
 // listeningPort returns the port of a listening socket, or 0 for any other file.
