@@ -68,7 +68,7 @@ func (s *runner) setState(o *snapshot.Objects, arg string, desired v1alpha1.Desi
 		}
 		return operation.SetResourceState(o, res, desired), nil
 	}
-	g, err := s.group(o, arg)
+	g, err := s.groupOrHint(o, arg)
 	if err != nil {
 		return nil, err
 	}
@@ -91,6 +91,15 @@ func (s *runner) completeWorkloads(c *cobra.Command, args []string, _ string) ([
 // group finds the group that arg names.
 func (s *runner) group(o *snapshot.Objects, arg string) (*v1alpha1.ResourceGroup, error) {
 	_, g, err := s.FindGroup([]*snapshot.Objects{o}, arg)
+	return g, err
+}
+
+// groupOrHint is group for the commands that also take a resource.
+func (s *runner) groupOrHint(o *snapshot.Objects, arg string) (*v1alpha1.ResourceGroup, error) {
+	g, err := s.group(o, arg)
+	if err != nil && slices.Contains(load.Names(o.Resources), arg) {
+		err = fmt.Errorf("%w\nfor the resource of that name, write res/%s", err, arg)
+	}
 	return g, err
 }
 

@@ -1,8 +1,6 @@
 package change
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -65,10 +63,7 @@ func (s *runner) renameRequest(o *snapshot.Objects, arg, to string) (rename.Requ
 		target := deletion.Ref{Kind: deletion.Resource, Name: r.Name}
 		return rename.Request{Namespace: r.Namespace, Target: target, To: to}, nil
 	}
-	g, err := s.group(o, arg)
-	if err != nil && ref.Bare && slices.Contains(load.Names(o.Resources), ref.Name) {
-		err = fmt.Errorf("%w\nto rename the resource of that name, write res/%s", err, ref.Name)
-	}
+	g, err := s.groupOrHint(o, arg)
 	if err != nil {
 		return rename.Request{}, err
 	}

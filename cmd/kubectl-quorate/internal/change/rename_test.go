@@ -31,6 +31,7 @@ func TestRename(t *testing.T) {
 	run("move shop rn-b", 0, "rn-b")
 	run("rename shop Store", 1, `the new name "Store" is invalid`)
 	run("rename shop-disk data", 1, "write res/shop-disk")
+	run("offline shop-disk", 1, "write res/shop-disk")
 	run("rename shop news", 1, "rg/news already exists")
 	run("rename shop store", 1, "use --yes")
 	run("rename shop store --dry-run", 0, "spec.dependsOn of rg/news: shop -> store", "rn/news is managed by Flux",

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/blueprint"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/internal/domainxml"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -23,11 +24,14 @@ const adoptHelp = "Takes over this host's libvirt domain of that name, instead o
 	"The guest is shut down once, its images are copied to blank disks, and the originals are kept."
 
 // readDomain replaces the name of the file, or of the domain to adopt, with the XML.
-func (o *options) readDomain(c *cobra.Command) (err error) {
+func (o *options) readDomain(c *cobra.Command, objects *snapshot.Objects) (err error) {
 	file := strings.Join(o.values[blueprint.DomainField], "")
 	var text string
 	switch {
 	case o.adopt != "":
+		if err := checkUnmanaged(objects.Resources, o.adopt); err != nil {
+			return err
+		}
 		if o.guest, err = adoption.FindGuest(c.Context(), o.adopt); err != nil {
 			return fmt.Errorf("flag --adopt: %w", err)
 		}
@@ -40,6 +44,21 @@ func (o *options) readDomain(c *cobra.Command) (err error) {
 		}
 	}
 	o.values[blueprint.DomainField] = []string{text}
+	return nil
+}
+
+// checkUnmanaged refuses to adopt a domain a second time.
+func checkUnmanaged(resources []*v1alpha1.Resource, name string) error {
+	for _, r := range resources {
+		if r.Spec.VirtualMachine == nil {
+			continue
+		}
+		domain, err := domainxml.Parse(r.Spec.VirtualMachine.Domain)
+		if err == nil && domain.Name() == name {
+			return fmt.Errorf("flag --adopt: the domain %q already belongs to the group %s: "+
+				"if you mean another guest, rename it with virsh domrename", name, snapshot.GroupKeyOf(r))
+		}
+	}
 	return nil
 }
 

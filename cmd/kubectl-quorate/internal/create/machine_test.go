@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/blueprint"
 )
 
@@ -43,5 +44,19 @@ func TestMachineFlags(t *testing.T) {
 		if code != 1 || stdout != "" || !strings.Contains(stderr, want) {
 			t.Errorf("%s: exit code %d\n%s\n%s", flags, code, stdout, stderr)
 		}
+	}
+}
+
+func TestAdoptedDomainIsNotAdoptedAgain(t *testing.T) {
+	machine := &v1alpha1.Resource{}
+	machine.Namespace = "demo"
+	machine.Spec.GroupName = "finance"
+	machine.Spec.VirtualMachine = &v1alpha1.VirtualMachine{Domain: "<domain type='kvm'><name>erp</name></domain>"}
+	resources := []*v1alpha1.Resource{{}, machine}
+	if err := checkUnmanaged(resources, "erp"); err == nil || !strings.Contains(err.Error(), "group demo/finance") {
+		t.Errorf("the same domain: %v", err)
+	}
+	if err := checkUnmanaged(resources, "crm"); err != nil {
+		t.Errorf("another domain: %v", err)
 	}
 }

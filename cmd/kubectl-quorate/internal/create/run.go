@@ -37,7 +37,7 @@ func (o *options) run(c *cobra.Command, args []string) error {
 }
 
 func (o *options) create(c *cobra.Command, objects *snapshot.Objects) error {
-	if err := o.readDomain(c); err != nil {
+	if err := o.readDomain(c, objects); err != nil {
 		return cli.BadInput(err)
 	}
 	form, result := o.build(objects)
