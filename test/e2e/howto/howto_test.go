@@ -98,6 +98,9 @@ var example = regexp.MustCompile("(?s)```yaml\n(apiVersion: quorate.io.*?)```")
 func checkWizards(r *reader) {
 	paths, err := filepath.Glob(docs + "resources/*.md")
 	r.Must(err)
+	r.run("cat >erp.xml <<'EOF'\n" + r.ReadFile(docs+"../config/samples/virtual-machine/erp.xml") + "EOF")
+	// These hosts have no libvirt to read the domain from. The package machines adopts a real one.
+	r.replace("--adopt erp", "--domain erp.xml")
 	checked := 0
 	for _, path := range paths {
 		text := strings.NewReplacer(r.values...).Replace(r.ReadFile(path))
