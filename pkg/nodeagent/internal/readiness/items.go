@@ -40,7 +40,8 @@ func itemsOf(ctx context.Context, r *v1alpha1.Resource, units Units, s *survey) 
 		if err != nil || u.Load != "loaded" {
 			return nil // the resource type reports that
 		}
-		s.addUnit("unit "+claim.Path, append([]string{u.Fragment}, withoutVolatile(u.DropIns)...))
+		dropIns := slices.DeleteFunc(withoutVolatile(u.DropIns), isGuard)
+		s.addUnit("unit "+claim.Path, append([]string{u.Fragment}, dropIns...))
 		items = append(items, "unit "+claim.Path)
 		items = append(items, unitItems(u)...)
 	}
@@ -100,3 +101,6 @@ func accountItems(user, group string) []string {
 func withoutVolatile(paths []string) []string {
 	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return strings.HasPrefix(path, "/run/") })
 }
+
+// isGuard recognises Quorate's guard, which a host lacks in maintenance and until Quorate manages the unit there.
+func isGuard(dropIn string) bool { return filepath.Base(dropIn) == "zz-quorate-guard.conf" }
