@@ -75,7 +75,9 @@ func outOfService(t corev1.Taint) bool {
 	return t.Key == corev1.TaintNodeOutOfService && t.Effect == corev1.TaintEffectNoExecute
 }
 
-func ownTaint(t corev1.Taint) bool { return outOfService(t) && strings.HasPrefix(t.Value, taintPrefix) }
+func ownTaint(t corev1.Taint) bool {
+	return t.Key == corev1.TaintNodeOutOfService && strings.HasPrefix(t.Value, taintPrefix)
+}
 
 // recovered reports whether the host has booted since it was tainted, and has none of its former attachments.
 func recovered(host *corev1.Node) bool {

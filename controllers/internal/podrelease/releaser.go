@@ -28,6 +28,8 @@ const (
 	interval = 500 * time.Millisecond
 	// recheck is the time for a kubelet that has just read its pods to show itself by a renewal.
 	recheck = time.Second
+	// cacheDelay is the time for Kubernetes' controllers to see a deletion.
+	cacheDelay = 2 * time.Second
 )
 
 // Releaser runs on the leading manager. It reads Kubernetes' own objects only while a host is lost.
@@ -44,7 +46,10 @@ type Releaser struct {
 type progress struct {
 	lease leaseWatch
 	// marked is when all pods had a deletion timestamp.
-	marked  time.Time
+	marked time.Time
+	// forced is when they were deleted by force, and deleted is their number.
+	forced  time.Time
+	deleted int
 	failure string
 }
 
@@ -133,28 +138,47 @@ func (r *Releaser) release(ctx context.Context, f *facts, p *progress, now func(
 		_, err := r.deletePods(ctx, f.host, false)
 		if err == nil {
 			p.marked = now()
+			p.forced = time.Time{}
 		}
 		return err
 	}
 	if p.lease.last.Sub(p.marked) < recheck {
 		return nil
 	}
-	if !slices.ContainsFunc(f.host.Spec.Taints, outOfService) {
-		taint := corev1.Taint{
-			Key: corev1.TaintNodeOutOfService, Effect: corev1.TaintEffectNoExecute,
-			Value: taintPrefix + f.host.Status.NodeInfo.BootID,
+	if p.forced.IsZero() {
+		count, err := r.vacate(ctx, f.host, corev1.TaintEffectNoSchedule)
+		if err == nil {
+			p.forced = now()
+			p.deleted = count
 		}
-		if err := r.setTaints(ctx, f.host, append(slices.Clone(f.host.Spec.Taints), taint)); err != nil {
-			return err
-		}
+		return err
 	}
-	count, err := r.deletePods(ctx, f.host, true)
-	if err != nil {
+	// For NoExecute, Kubernetes deletes the host's pods by name alone. That would hit a StatefulSet's replacement on
+	// another host, so its controller gets the time to see that the pods are gone.
+	if now().Sub(p.forced) < cacheDelay {
+		return nil
+	}
+	if _, err := r.vacate(ctx, f.host, corev1.TaintEffectNoExecute); err != nil {
 		return err
 	}
 	r.Recorder.Eventf(f.node, nil, corev1.EventTypeNormal, "PodsReleased", "Release",
-		"the host is off (%s); pods deleted: %d", f.node.Status.Fencing.Proof, count)
+		"the host is off (%s); pods deleted: %d", f.node.Status.Fencing.Proof, p.deleted)
 	return r.annotate(ctx, f.node, podphase.Released)
+}
+
+// vacate taints the host, and deletes its pods by force. With either effect, Kubernetes detaches their volumes.
+func (r *Releaser) vacate(ctx context.Context, host *corev1.Node, effect corev1.TaintEffect) (int, error) {
+	taint := corev1.Taint{
+		Key: corev1.TaintNodeOutOfService, Effect: effect, Value: taintPrefix + host.Status.NodeInfo.BootID,
+	}
+	suffices := func(t corev1.Taint) bool { return outOfService(t) || t.MatchTaint(&taint) }
+	if !slices.ContainsFunc(host.Spec.Taints, suffices) {
+		others := slices.DeleteFunc(slices.Clone(host.Spec.Taints), ownTaint)
+		if err := r.setTaints(ctx, host, append(others, taint)); err != nil {
+			return 0, err
+		}
+	}
+	return r.deletePods(ctx, host, true)
 }
 
 func (r *Releaser) deletePods(ctx context.Context, host *corev1.Node, force bool) (count int, err error) {

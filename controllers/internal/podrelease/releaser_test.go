@@ -1,8 +1,10 @@
 package podrelease
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -109,4 +111,38 @@ func TestInterruptions(t *testing.T) {
 	w.host.Status.VolumesAttached = nil
 	w.must(w.Client.Status().Update(t.Context(), &w.host))
 	w.after(5, "Released pods=1 taints=0")
+}
+
+// gracefulAPI keeps a pod until it is deleted by force, as an API server does while the kubelet is silent.
+type gracefulAPI struct {
+	client.Client
+	beforeForce func()
+}
+
+func (a gracefulAPI) Delete(ctx context.Context, pod client.Object, options ...client.DeleteOption) error {
+	if *new(client.DeleteOptions).ApplyOptions(options).GracePeriodSeconds > 0 {
+		return nil
+	}
+	a.beforeForce()
+	return a.Client.Delete(ctx, pod, options...)
+}
+
+func TestEvictionBeginsAfterThePodsAreGone(t *testing.T) {
+	for _, newManager := range []bool{false, true} {
+		w := newWorld(t, func(*world) {})
+		w.Client = gracefulAPI{Client: w.Client, beforeForce: func() {
+			w.must(w.Direct.Get(t.Context(), client.ObjectKey{Name: "a"}, &w.host))
+			if taints := w.host.Spec.Taints; len(taints) != 1 || taints[0].Effect != corev1.TaintEffectNoSchedule {
+				t.Errorf("the pod was deleted while the host had the taints %v", taints)
+			}
+		}}
+		w.after(14, "Deleting pods=0 taints=1")
+		if newManager {
+			w.hosts = nil
+		}
+		w.after(30, "Released pods=0 taints=1")
+		if !slices.ContainsFunc(w.host.Spec.Taints, outOfService) {
+			t.Errorf("the taints %v evict no late pod", w.host.Spec.Taints)
+		}
+	}
 }
