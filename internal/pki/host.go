@@ -138,6 +138,18 @@ func (h Host) SetServers(servers []string) error {
 	})
 }
 
+// AddServers appends the URLs that the kubeconfigs lack.
+func (h Host) AddServers(servers []string) error {
+	return h.update(func(p Profile) error {
+		for _, server := range servers {
+			if !slices.Contains(p.Servers, server) {
+				p.Servers = append(p.Servers, server)
+			}
+		}
+		return h.write(p, time.Now(), false)
+	})
+}
+
 // Renew replaces the certificates that are due or expired, and restores a missing or damaged kubeconfig from the other one.
 func (h Host) Renew(now time.Time) error {
 	return h.update(func(p Profile) error { return h.write(p, now, false) })

@@ -102,6 +102,7 @@ func TestHostOldData(t *testing.T) {
 // Only node-b knows the newer state.
 func TestHostOldDataAndCopies(t *testing.T) {
 	p := newOldDataPair(t, "")
+	p.a.Run("systemctl stop quorate-save.timer") // so that its kubeconfig lacks node-b until after the power cut
 	p.a.Run("mkdir /root/copies; cp -a /var/lib/quorate/api-saved.json /var/lib/quorate/journal* /root/copies")
 	pid := p.backUpThenChange(dataRoot)
 	p.restoreAfterPowerCut(restoreRoot + "; cp -a /root/copies/* /var/lib/quorate")

@@ -114,7 +114,11 @@ func (a *admin) nodeUp(ctx context.Context, name string) error {
 
 // serverURLs lists where a host looks for the API. The hosts' own addresses work without the virtual IP and the client network.
 func serverURLs(vip, self string, nodes []v1alpha1.Node) []string {
-	urls := []string{"https://" + endpoint(vip), server.LocalURL}
+	return append([]string{"https://" + endpoint(vip), server.LocalURL}, peerURLs(self, nodes)...)
+}
+
+func peerURLs(self string, nodes []v1alpha1.Node) []string {
+	var urls []string
 	for _, n := range nodes {
 		for _, a := range n.Spec.Addresses {
 			if n.Name != self {

@@ -60,6 +60,7 @@ func Save(ctx context.Context) error {
 func (a *admin) save(ctx context.Context, self string) error {
 	address, nodes := &v1alpha1.Resource{}, &v1alpha1.NodeList{}
 	if err := a.Get(ctx, objects.Key(objects.AddressResource), address); err != nil {
+		_ = addServersFromCopy(ctx, self) // the API's error matters more, and the timer tries again
 		return err
 	}
 	if err := a.List(ctx, nodes); err != nil {
@@ -70,6 +71,20 @@ func (a *admin) save(ctx context.Context, self string) error {
 		return err
 	}
 	return hostSaves.update(ctx, a.collect, true)
+}
+
+// addServersFromCopy lets this host find an API on a host that has joined since its last save. The agents exchange
+// their copies without the API. A copy can also be the older source, so no server is removed.
+func addServersFromCopy(ctx context.Context, self string) error {
+	file, err := hostCopy(ctx)
+	if err != nil {
+		return err
+	}
+	var nodes []v1alpha1.Node
+	for _, n := range file.Nodes {
+		nodes = append(nodes, *n)
+	}
+	return credentials.AddServers(peerURLs(self, nodes))
 }
 
 // collect reads what is saved. The objects are at least as new as the position.
