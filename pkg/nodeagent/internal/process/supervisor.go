@@ -33,6 +33,8 @@ const (
 	guardianLog  = "guardian.log"
 	// maxGuardianLog is where the guardian's log begins anew, at its start.
 	maxGuardianLog = 1 << 20
+	// startLimit is how long a new guardian may take to get its lock before another one is started.
+	startLimit = 3 * time.Second
 	// handoverRetry is the interval between attempts to replace a guardian of another version.
 	handoverRetry = 5 * time.Second
 	// problemGuardianOutdated reports that such an attempt has failed.
@@ -60,6 +62,8 @@ type Supervisor struct {
 	children atomic.Int32
 	// lastHandover is when a successor was last started.
 	lastHandover time.Time
+	// startingSince is when a guardian was started that has not been seen running yet.
+	startingSince time.Time
 }
 
 // NewSupervisor returns a supervisor.
@@ -75,9 +79,10 @@ func (sv *Supervisor) Run(ctx context.Context) {
 			sv.note(status, running)
 		}
 		if running {
+			sv.startingSince = time.Time{}
 			sv.cfg.Problems.SetOne(v1alpha1.ProblemNoGuardian, "", "")
 			sv.upgrade(status)
-		} else if err := sv.start(); err != nil {
+		} else if err := sv.startMissing(); err != nil {
 			sv.cfg.Log.Error(err, "Failed to start the guardian")
 			sv.cfg.Problems.SetOne(v1alpha1.ProblemNoGuardian, "", "the guardian is not running, so resources keep running if the agent hangs: "+err.Error())
 		}
@@ -87,6 +92,17 @@ func (sv *Supervisor) Run(ctx context.Context) {
 		}
 		sv.rest(ctx, status.PID)
 	}
+}
+
+// startMissing starts a guardian, unless one is still starting. On an overloaded host, further attempts would take
+// the CPU from that one and from the agent's heartbeats. A guardian that has exited is replaced at once.
+func (sv *Supervisor) startMissing() error {
+	stillStarting := sv.children.Load() > 0 && time.Since(sv.startingSince) < startLimit
+	if stillStarting {
+		return nil
+	}
+	sv.startingSince = time.Now()
+	return sv.start()
 }
 
 // upgrade starts a successor for a guardian of another version, which may not know how to stop what this agent starts.
