@@ -112,6 +112,7 @@ func (n *node) goal() resourcetype.Goal {
 			goal.Primary = m.inst.NodeName
 		}
 	}
+	goal.AgentStateDir = n.stateDir
 	return goal
 }
 
