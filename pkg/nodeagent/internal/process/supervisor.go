@@ -64,6 +64,8 @@ type Supervisor struct {
 	lastHandover time.Time
 	// startingSince is when a guardian was started that has not been seen running yet.
 	startingSince time.Time
+	// watchdogTimeout is that of the device that the last running guardian had armed, or zero.
+	watchdogTimeout time.Duration
 }
 
 // NewSupervisor returns a supervisor.
@@ -97,7 +99,12 @@ func (sv *Supervisor) Run(ctx context.Context) {
 // startMissing starts a guardian, unless one is still starting. On an overloaded host, further attempts would take
 // the CPU from that one and from the agent's heartbeats. A guardian that has exited is replaced at once.
 func (sv *Supervisor) startMissing() error {
-	stillStarting := sv.children.Load() > 0 && time.Since(sv.startingSince) < startLimit
+	limit := startLimit
+	if sv.watchdogTimeout > 0 {
+		// The device is still armed, so a start that hangs must leave time for another before the reset.
+		limit = min(limit, sv.watchdogTimeout/4)
+	}
+	stillStarting := sv.children.Load() > 0 && time.Since(sv.startingSince) < limit
 	if stillStarting {
 		return nil
 	}
@@ -162,6 +169,9 @@ func (sv *Supervisor) configure() {
 // note tells what guards this host. A device that is not the cluster's does not count.
 func (sv *Supervisor) note(status runstate.GuardStatus, running bool) {
 	armed := running && status.Watchdog != "" && status.Watchdog == sv.config.WatchdogDevice
+	if running {
+		sv.watchdogTimeout = status.Timeout
+	}
 	sv.cfg.Guards.Update(func(a *v1alpha1.AgentGuards) {
 		a.Guardian, a.Watchdog, a.WatchdogTimeout = running, armed, nil
 		if armed {
