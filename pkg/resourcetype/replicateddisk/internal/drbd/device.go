@@ -78,8 +78,10 @@ func (d Device) Identify(ctx context.Context) (Status, error) {
 func (d Device) reregister(ctx context.Context) error {
 	shown, err := run(ctx, d.Name, "drbdsetup", "show", d.Name)
 	_, answered := proc.ExitCode(err)
-	if _, unconfigured := os.Stat(d.file("conf")); !answered && unconfigured == nil {
-		return err // the minor may be ours and primary, so a stop must not skip it
+	_, unconfigured := os.Stat(d.file("conf"))
+	mayBeOurs := !answered && unconfigured == nil
+	if mayBeOurs {
+		return err // the minor may be primary, so a stop must not skip it
 	}
 	if !strings.Contains(shown, "minor "+d.minor()+";") {
 		return ErrMinorInUse
