@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -121,7 +122,7 @@ func (k *Kernel) State(ip netip.Addr) State {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	s := k.state[ip.Unmap()]
-	if s == Leased && k.until > 0 && k.now() > k.until {
+	if s == Leased && k.until > 0 && k.now() > min(k.until, k.granted) {
 		return Silent
 	}
 	return s
@@ -167,13 +168,20 @@ func (k *Kernel) resume(until time.Duration) error {
 	if err := k.sync(); err != nil {
 		return err
 	}
+	before := maps.Clone(k.state)
 	for ip, s := range k.state {
 		if s == Silent || k.tables != nil { // a repair would take Leased behind closed gates for expired
 			k.state[ip] = Waiting
 		}
 	}
 	k.open = false // opening them anew forgets who was silent
-	return k.renewAll(until)
+	err := k.renewAll(until)
+	for ip, s := range before {
+		if s == Silent && k.state[ip] == Waiting {
+			k.state[ip] = Silent // the kernel has refused, and health checks would accept Waiting
+		}
+	}
+	return err
 }
 
 func (k *Kernel) renewAll(until time.Duration) error {

@@ -131,3 +131,20 @@ func TestPreparedGuardBlocks(t *testing.T) {
 	k.Prepare()
 	must(t, repairtest.Shell("for i in $(seq 100); do nft list tables | grep quorate || exit 0; sleep 0.1; done; false"))
 }
+
+func TestFailedRenewalsShowInTheState(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
+	k, tables := repairing(t, false)
+	c := served(t, k, families["IPv4"])
+	const lease = time.Second
+	must(t, k.Renew(addressguard.BootTime()+lease))
+	must(t, tables.Close())
+	time.Sleep(lease + lease/10)
+	for i, extend := range []func(time.Duration) error{k.Renew, k.Resume} {
+		err := extend(addressguard.BootTime() + time.Hour)
+		c.expect(false, "after a failed renewal")
+		if state := k.State(c.ip); err == nil || state != addressguard.Silent {
+			t.Errorf("call %d: the address is %s after the error %v", i, state, err)
+		}
+	}
+}

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/tickle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/addresslease"
 )
 
 // Name is the type's name in Resource.spec.type.
@@ -317,8 +318,8 @@ func (t *Type) Terminate(_ context.Context, inst *resourcetype.Instance) error {
 // LooksAlive says that the address is on an interface with a carrier and that the guard lets it pass.
 func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	ip, _, err := t.keep(ctx, inst)
-	if err == nil && !t.leased(ip) {
-		err = fmt.Errorf("address %s no longer has a lease (%s)", ip, t.guard.State(ip))
+	if err == nil {
+		err = addresslease.Check(ctx, inst, t.guard, ip)
 	}
 	if err != nil {
 		t.recent.forget() // IsAlive is asked next (A05)

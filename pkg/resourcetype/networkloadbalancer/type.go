@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/addresslease"
 	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
 	"github.com/quorate/quorate/pkg/sharefilter"
 )
@@ -288,16 +289,12 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 }
 
 // LooksAlive says that the guard lets the address pass.
-func (t *Type) LooksAlive(_ context.Context, inst *resourcetype.Instance) error {
+func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	var r record
 	if found, err := inst.LoadData(&r); err != nil || !found {
 		return errors.Join(err, errors.New("the address was not added"))
 	}
-	ip := r.Config.Address.Addr()
-	if s := t.guard.State(ip); s != addressguard.Leased && s != addressguard.Waiting {
-		return fmt.Errorf("address %s no longer has a lease (%s)", ip, s)
-	}
-	return nil
+	return addresslease.Check(ctx, inst, t.guard, r.Config.Address.Addr())
 }
 
 // IsAlive looks whether everything is in the kernel that belongs there.

@@ -99,7 +99,7 @@ func (t *Type) observe(ctx context.Context, inst *resourcetype.Instance) (libvir
 	var paused error
 	switch state {
 	case libvirtd.Running, libvirtd.PausedByMigration:
-		return state, reconnectPorts(inst, r)
+		return state, errors.Join(reconnectPorts(inst, r), t.checkPorts(r))
 	case libvirtd.Stopped:
 		return state, errors.New("QEMU is running, but libvirt has lost track of it: " +
 			"the guest cannot migrate, and must be shut down from inside")

@@ -130,6 +130,16 @@ func (t *Type) adoptPorts(r *record) error {
 	})
 }
 
+func (t *Type) checkPorts(r *record) error {
+	for _, mac := range r.MACs {
+		if t.ports != nil && t.ports.PortState(tapOf(mac)) == addressguard.Silent {
+			return fmt.Errorf("this host drops the traffic of the interface %s, because its lease has expired: "+
+				"see the agent's log, or move the group", mac)
+		}
+	}
+	return nil
+}
+
 func (t *Type) releasePorts(r *record) error {
 	if t.ports == nil {
 		return nil

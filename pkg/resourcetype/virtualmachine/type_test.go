@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/domainxml"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
+	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/virtualmachine/internal/libvirtd"
 )
@@ -182,4 +183,18 @@ func TestDomainCgroup(t *testing.T) {
 			t.Errorf("%s gives %q", line, got)
 		}
 	}
+}
+
+func TestSilentPortIsAWarning(t *testing.T) {
+	h, ctx, guard := started(t), t.Context(), addressguard.NewFake(nil)
+	r, err := recordOf(h.inst)
+	must(t, err)
+	h.ports = guard
+	r.MACs = []string{"52:54:00:00:00:01"}
+	must(t, errors.Join(h.inst.Save(r), h.guardPorts(r), guard.Silence()))
+	must(t, h.IsAlive(ctx, h.inst))
+	if h.LooksAlive(ctx, h.inst) == nil || h.Maintain(ctx, h.inst) == nil {
+		t.Error("the guest has no warning")
+	}
+	must(t, errors.Join(guard.Resume(time.Hour), h.Maintain(ctx, h.inst), h.LooksAlive(ctx, h.inst)))
 }

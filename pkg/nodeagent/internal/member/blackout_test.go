@@ -118,3 +118,27 @@ func TestAddressesResumeAfterEveryLapse(t *testing.T) {
 		})
 	}
 }
+
+// The node keeps its lease throughout, but a renewal reaches the kernel after the addresses' lease has expired (O22).
+func TestAddressesResumeAfterALateRenewal(t *testing.T) {
+	for until, want := range map[time.Duration]addressguard.State{
+		9 * time.Second: addressguard.Leased,
+		2 * time.Second: addressguard.Silent, // the node's lease has expired too
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l, ip, start := newLease(t), netip.MustParseAddr("10.0.0.1"), time.Now()
+			guard := addressguard.NewFake(func() time.Duration { return time.Since(start) })
+			if err := guard.Add(ip); err != nil {
+				t.Fatal(err)
+			}
+			go l.RenewAddresses(t.Context(), guard, func() time.Duration { return 0 })
+			l.renew(&membership.Status{Keeping: true, KeepingUntil: time.Second})
+			time.Sleep(3 * time.Second)
+			l.renew(&membership.Status{Keeping: true, KeepingUntil: until})
+			synctest.Wait()
+			if got := guard.State(ip); got != want {
+				t.Errorf("after a renewal until %v, the address is %s, want %s", until, got, want)
+			}
+		})
+	}
+}

@@ -77,10 +77,14 @@ func (l *Lease) renew(s *membership.Status) {
 		if until == 0 {
 			l.lapses.Add(1)
 		}
-		select {
-		case l.renewed <- struct{}{}:
-		default:
-		}
+		l.wakeRenewals()
+	}
+}
+
+func (l *Lease) wakeRenewals() {
+	select {
+	case l.renewed <- struct{}{}:
+	default:
 	}
 }
 
@@ -240,7 +244,14 @@ func (l *Lease) RenewAddresses(ctx context.Context, guard addressguard.Guard, st
 			report(err, "Failed to start the leases of virtual IPs; retrying")
 		case until < last || until-last >= step(): // a lease may also become shorter, when a record asks for more grants
 			last = until
-			report(guard.Renew(until), "Failed to renew the leases of virtual IPs")
+			err := guard.Renew(until)
+			report(err, "Failed to renew the leases of virtual IPs")
+			if errors.Is(err, addressguard.ErrSilent) {
+				// The renewal was late, so resume as after any other lapse (O22). The next round reads the node's lease
+				// again, and no other node can take an address before that lease has expired.
+				last = 0
+				l.wakeRenewals()
+			}
 		}
 	}
 }
