@@ -78,9 +78,13 @@ func (c *Test) dump() {
 	defer cancel()
 	brief := *c
 	brief.Ctx = ctx
-	for _, command := range []string{"status", "events"} {
+	for _, command := range []string{"status", "events", "logs"} {
 		out, _ := brief.QuorateCommand(command).CombinedOutput()
 		c.Logf("kubectl quorate %s:\n%s", command, out)
+	}
+	objects, _ := brief.KubectlCommand("get", "qcl,qnode,rg,res,lease", "-A", "-o", "yaml").CombinedOutput()
+	if err := os.WriteFile(c.LogFile(c.Hosts[0], "objects"), objects, 0o600); err != nil {
+		c.Logf("saving the API's objects beside the logs: %v", err)
 	}
 	if c.form == form.Helm {
 		brief.dumpPods()
