@@ -43,7 +43,9 @@ func MoveRequest(g *v1alpha1.ResourceGroup) *model.MoveRequest {
 func MoveUnderWay(g *v1alpha1.ResourceGroup) bool {
 	value, ok := g.Annotations[v1alpha1.MoveToAnnotation]
 	last := g.Status.LastMove
-	if !ok || last == nil || last.Outcome != v1alpha1.MovePending {
+	// Older managers could leave lastMove pending after the move had ended.
+	ended := g.Status.Assignment != nil && g.Status.Assignment.Target == ""
+	if !ok || last == nil || last.Outcome != v1alpha1.MovePending || ended {
 		return false
 	}
 	move := ParseMove(value)

@@ -135,7 +135,17 @@ func length(d *metav1.Duration) time.Duration {
 func recordMove(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 	d := f.Decision
 	moved := d.Kind == policy.Assign || d.Kind == policy.Withdraw
-	if d.Move == nil && (!moved || d.Unplanned || d.From == "" || d.Kind == policy.Withdraw && d.Assignment.Target == "") {
+	last, before := st.LastMove, f.Group.Status.Assignment
+	underWay := last != nil && last.Outcome == v1alpha1.MovePending && before != nil && before.Target != ""
+	// A decision no longer names the former owner once that has been proven stopped.
+	hasOrigin := d.From != "" || underWay && d.Kind == policy.Assign
+	goesOffline := d.Kind == policy.Withdraw && d.Assignment.Target == ""
+	planned := moved && !d.Unplanned && hasOrigin && !goesOffline
+	if d.Move == nil && !planned {
+		if abandoned := underWay && moved && d.Assignment.Target == ""; abandoned {
+			last.Outcome = v1alpha1.MoveFailed
+			last.Message = "the group was reassigned or taken offline before it arrived (" + string(d.Reason) + ")"
+		}
 		return
 	}
 	record := &v1alpha1.MoveRecord{
@@ -145,7 +155,7 @@ func recordMove(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 		record.To, record.Outcome = d.Assignment.Node, v1alpha1.MoveCompleted
 	}
 	// The second step of a move belongs to the record that the first one began.
-	if last := st.LastMove; continuesMove(d, f.Group.Status.Assignment) && last != nil && last.Outcome == v1alpha1.MovePending {
+	if underWay && continuesMove(d, before) {
 		record.Token, record.Time = last.Token, last.Time
 		if record.From == "" {
 			record.From = last.From
