@@ -136,12 +136,8 @@ func recordMove(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 	d := f.Decision
 	moved := d.Kind == policy.Assign || d.Kind == policy.Withdraw
 	last, before := st.LastMove, f.Group.Status.Assignment
-	underWay := last != nil && last.Outcome == v1alpha1.MovePending && before != nil && before.Target != ""
-	// A decision no longer names the former owner once that has been proven stopped.
-	hasOrigin := d.From != "" || underWay && d.Kind == policy.Assign
-	goesOffline := d.Kind == policy.Withdraw && d.Assignment.Target == ""
-	planned := moved && !d.Unplanned && hasOrigin && !goesOffline
-	if d.Move == nil && !planned {
+	underWay := isUnderWay(last, before)
+	if d.Move == nil && !isPlannedStep(d, underWay) {
 		if abandoned := underWay && moved && d.Assignment.Target == ""; abandoned {
 			last.Outcome = v1alpha1.MoveFailed
 			last.Message = "the group was reassigned or taken offline before it arrived (" + string(d.Reason) + ")"
@@ -168,6 +164,18 @@ func recordMove(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
 		useToken(st, record.Token)
 	}
 	st.LastMove = record
+}
+
+func isUnderWay(last *v1alpha1.MoveRecord, a *v1alpha1.Assignment) bool {
+	return last != nil && last.Outcome == v1alpha1.MovePending && a != nil && a.Target != ""
+}
+
+// isPlannedStep reports whether the decision begins or completes a planned move.
+func isPlannedStep(d *policy.Decision, underWay bool) bool {
+	begins := d.Kind == policy.Withdraw && d.From != "" && d.Assignment.Target != ""
+	// A decision no longer names the former owner once that has been proven stopped.
+	completes := d.Kind == policy.Assign && (d.From != "" || underWay)
+	return !d.Unplanned && (begins || completes)
 }
 
 // continuesMove reports whether the decision can be a later step of a move: the assignment, or the cancellation of a hand-over.
