@@ -18,11 +18,11 @@ const (
 	Waiting State = "Waiting"
 	// Leased addresses pass until the lease ends.
 	Leased State = "Leased"
-	// Silent addresses have lost their lease, for good.
+	// Silent addresses have lost their lease. Only Add or Resume gives them a new one.
 	Silent State = "Silent"
 )
 
-// ErrSilent says that some addresses have lost their lease before it was renewed. They stay silent until they are added again.
+// ErrSilent says that some addresses have lost their lease before it was renewed. They stay silent until Add or Resume.
 var ErrSilent = errors.New("the address lease has expired")
 
 // Guard silences addresses when the lease ends. Times are CLOCK_BOOTTIME, as a duration since boot.

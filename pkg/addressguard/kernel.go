@@ -168,7 +168,7 @@ func (k *Kernel) resume(until time.Duration) error {
 	if err := k.sync(); err != nil {
 		return err
 	}
-	before := maps.Clone(k.state)
+	before, wasOpen := maps.Clone(k.state), k.open
 	for ip, s := range k.state {
 		if s == Silent || k.tables != nil { // a repair would take Leased behind closed gates for expired
 			k.state[ip] = Waiting
@@ -176,9 +176,14 @@ func (k *Kernel) resume(until time.Duration) error {
 	}
 	k.open = false // opening them anew forgets who was silent
 	err := k.renewAll(until)
+	// An address that is still Waiting was refused by the kernel. It cannot keep that state, which health checks accept.
 	for ip, s := range before {
-		if s == Silent && k.state[ip] == Waiting {
-			k.state[ip] = Silent // the kernel has refused, and health checks would accept Waiting
+		switch {
+		case k.state[ip] != Waiting:
+		case s == Leased:
+			k.state[ip], k.open = Leased, wasOpen // its earlier lease runs until k.granted
+		default:
+			k.state[ip] = Silent
 		}
 	}
 	return err

@@ -148,3 +148,34 @@ func TestFailedRenewalsShowInTheState(t *testing.T) {
 		}
 	}
 }
+
+// An agent begins with Resume, both after a restart and when its node gains quorum.
+func TestFailedResumeShowsInTheState(t *testing.T) {
+	need.Test(t, need.Network, need.Programs("nft"))
+	const lease = 2 * time.Second
+	for _, before := range []addressguard.State{addressguard.Leased, addressguard.Waiting} {
+		t.Run(string(before), func(t *testing.T) {
+			k, tables := repairing(t, false)
+			ip := netip.MustParsePrefix(families["IPv4"]).Addr()
+			if before == addressguard.Leased {
+				must(t, k.Resume(addressguard.BootTime()+lease))
+			}
+			must(t, k.Add(ip))
+			must(t, tables.Close())
+			for range 2 {
+				if k.Resume(addressguard.BootTime()+time.Hour) == nil {
+					t.Fatal("Resume succeeded without a connection")
+				}
+			}
+			if before == addressguard.Leased {
+				if state := k.State(ip); state != before {
+					t.Errorf("the address is %s within its lease", state)
+				}
+				time.Sleep(lease)
+			}
+			if state := k.State(ip); state != addressguard.Silent {
+				t.Errorf("the address is %s without a lease", state)
+			}
+		})
+	}
+}
