@@ -65,6 +65,11 @@ var Cluster = newTable([]Definition{{
 	Risk:    "a failure may not show",
 	Advice:  "ask for permission to get leases in namespace quorate-system",
 }, {
+	Code: DecisionsNotRecorded, Severity: Notice, Unverified: true, Urgency: Transient,
+	Meaning: "The hosts have made decisions that the manager has not yet written to the API.",
+	Risk:    "groups may have moved from the nodes shown",
+	Advice:  "wait a few seconds; `quorate-agent status` on a host shows what it runs",
+}, {
 	Code: "NetworkDegraded", Severity: Warning, Risk: riskLink,
 	Meaning: "A network is Partitioned or Down.",
 	Advice:  "check the cables and switches between these nodes: [kubectl describe qcl {cluster}]",

@@ -110,6 +110,10 @@ func (v *Overview) applySilence(o *snapshot.Objects, opts Options) {
 	}
 	causes := Stale(o, s)
 	if len(causes) == 0 {
+		if s.Host == "" && o.JournalPending() {
+			v.Findings = append(v.Findings, aboutCluster(o).has(problem.Cluster.Find(problem.DecisionsNotRecorded),
+				"the manager has not yet recorded what the hosts decided without it"))
+		}
 		return
 	}
 	v.Stale = true

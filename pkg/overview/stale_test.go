@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/decision/decisiontest"
 )
 
@@ -49,5 +50,21 @@ func TestSilentBalancer(t *testing.T) {
 	b := CurrentBalancers(balanced(), Silence{Manager: decisiontest.Now})[0]
 	if m := b.Members[0]; !b.Findings[0].HidesHealth() || m.State != "Unknown" || m.Connections != nil || m.Shares[0].Percent != 0 {
 		t.Errorf("got %+v", b)
+	}
+}
+
+func TestUnrecordedDecisions(t *testing.T) {
+	o := large(3, 30)
+	opts := Options{Now: decisiontest.Now}
+	if v := Of(o, opts); v.Health != Healthy {
+		t.Fatalf("without a journal: %s, %+v", v.Health, v.Findings)
+	}
+	o.Nodes[0].Status.Agent.Journal = &v1alpha1.AgentJournal{Pending: true}
+	if v := Of(o, opts); v.Health != Unknown || v.Findings[0].Reason != "DecisionsNotRecorded" {
+		t.Errorf("from the API: %s, %+v", v.Health, v.Findings)
+	}
+	opts.Silence.Host = o.Nodes[0].Name
+	if v := Of(o, opts); len(v.Findings) != 1 || v.Findings[0].Reason != "APIDown" {
+		t.Errorf("from a host, which knows its journal: %+v", v.Findings)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -36,11 +37,20 @@ func (k *checker) health(down string) {
 	managed := !c.api.down && !c.api.readOnly && c.leader != nil && c.Now() < c.leaderUntil && c.Now()-c.api.reportedAt < reporterSilence
 	due := c.Now()-k.truthfulAt > time.Second
 	switch {
-	case down == "" || !managed || due && overview.Of(c.api.all(), overview.Options{Now: c.wall()}).Health != overview.Healthy:
+	case down == "" || !managed || due && showsTrouble(overview.Of(c.api.all(), overview.Options{Now: c.wall()})):
 		k.truthfulAt = c.Now()
 	case c.Now()-k.truthfulAt > healthyLimit:
 		c.Fail("S12: status has said Healthy for %v while %s is down", healthyLimit, down)
 	}
+}
+
+// showsTrouble does not count DecisionsNotRecorded, which only tells the operator to wait.
+func showsTrouble(v *overview.Overview) bool {
+	doubts := slices.DeleteFunc(v.Findings, func(f overview.Finding) bool {
+		return f.Severity == overview.Notice && !f.Unverified
+	})
+	onlyLags := len(doubts) == 1 && doubts[0].Reason == problem.DecisionsNotRecorded
+	return v.Health != overview.Healthy && !onlyLags
 }
 
 func (s *api) all() *snapshot.Objects {

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -119,7 +120,10 @@ func (n *Notifier) findings(
 		}
 		look.Findings = append(look.Findings, f)
 	}
-	return look.Findings
+	// The API's lag needs no notification. If it lasts, the hosts report JournalPending.
+	return slices.DeleteFunc(look.Findings, func(f overview.Finding) bool {
+		return f.Reason == problem.DecisionsNotRecorded
+	})
 }
 
 func needsReports(w *apicache.Reader, s *state.Snapshot) bool { return w.FromJournal || !s.ReachesAPI }
