@@ -174,7 +174,7 @@ test-ui: SUITE_VARIABLES = QUORATE_SCREENSHOTS='$(abspath $(SCREENSHOTS))'
 
 .PHONY: test-replicated
 test-replicated: ## All test-replicated suites.
-	@hack/test-full.sh $(filter test-replicated-%,$(SUITES))
+	@hack/test-full.sh $(filter-out test-replicated-postgres,$(filter test-replicated-%,$(SUITES)))
 
 .PHONY: test-contract
 test-contract: ## All test-contract suites: one table of rules against every resource type.

@@ -202,7 +202,8 @@ stage_workloads() { each_below ./test/e2e/workloads; }
 # replicated:PART runs the packages below test/e2e/replicated/PART.
 stage_replicated() { each_below "./test/e2e/replicated/$1"; }
 
-stage_postgres_lab() { next_postgresql && go_test ./test/e2e/replicated/postgres -skip '^TestDataSafety$'; }
+# postgres-lab[:TEST] leaves out that test.
+stage_postgres_lab() { next_postgresql && go_test ./test/e2e/replicated/postgres -skip "^(TestDataSafety${1:+|$1})\$"; }
 
 stage_data_safety_directed() { go_test ./test/e2e/replicated/postgres/servers -run '^Test(Damage|Archive|Restore|Diverged|PromotionUses)'; }
 
@@ -257,11 +258,16 @@ stage_guest() {
   fi
 }
 
-stage_sim() { go_test ./test/sim ./pkg/nodeagent/internal/promotion/roles ./internal/sharedwriters -sim.seeds 10000; }
+stage_sim_membership() { compute_test ./test/sim ./internal/sharedwriters -sim.seeds 10000; }
+
+stage_sim_promotion() { compute_test ./pkg/nodeagent/internal/promotion/roles -sim.seeds 10000; }
+
+stage_sim() { stage_sim_membership && stage_sim_promotion; }
 
 SWARMS='^Test(Edits|LastingFaults|Operations|Harmless|Remedies)$'
 
-stage_sim_edits() { go_test -run "$SWARMS" ./test/sim/cluster -sim.seeds 2500; }
+# sim-edits[:FIRST:COUNT] runs that range of seeds.
+stage_sim_edits() { go_test -run "$SWARMS" ./test/sim/cluster -sim.first "${1:-1}" -sim.seeds "${2:-2500}"; }
 
 stage_explore_strength() {
   go_test -run '^TestExplore$' ./pkg/nodeagent/internal/promotion/roles -explore.stride 1
