@@ -118,7 +118,8 @@ func (l *LUN) Path(t testing.TB) string {
 	pattern := fmt.Sprintf("/sys/class/iscsi_session/session%s/device/target*/*:0/block/*", session[1])
 	Eventually(t, "the disk of "+pattern, func() bool {
 		found, _ := filepath.Glob(pattern)
-		if len(found) != 1 || get(t, found[0], "device/state") != "running" {
+		// The disk's directory appears before its link to the SCSI device, so read the state from the parent.
+		if len(found) != 1 || get(t, found[0], "../../state") != "running" {
 			return false
 		}
 		device = filepath.Join("/dev", filepath.Base(found[0]))
