@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
-	"github.com/quorate/quorate/pkg/systemd"
 )
 
 const (
@@ -108,6 +107,8 @@ func (s *subject) endAlone(ctx context.Context, own *cgroup.Cgroup, why string) 
 func (s *subject) left(ctx context.Context) (what string, told bool, err error) {
 	asked, cancel := bounded(ctx)
 	defer cancel()
+	// Look before asking: systemd itself removes the cgroup of a unit that stops after the answer.
+	_, missing := os.Lstat(s.record.Cgroup)
 	u, err := s.units.Unit(asked, s.unit)
 	if err != nil {
 		return "systemd is not responding: " + err.Error(), false, nil
@@ -132,8 +133,11 @@ func (s *subject) left(ctx context.Context) (what string, told bool, err error) 
 	}
 	if u.Runs() {
 		_ = s.units.Kill(asked, s.unit, int32(unix.SIGKILL))
-		if err := s.hurry(ctx, u); err != nil {
-			return "", true, err
+		if stuck := u.Active == "deactivating" && errors.Is(missing, fs.ErrNotExist); stuck {
+			if err := s.hurry(ctx); err != nil {
+				// The unit is as endAlone leaves it: without a cgroup, and with the drop-in that prevents a restart.
+				return "systemd cannot finish its stop: " + err.Error(), false, nil
+			}
 		}
 		return "systemd reports it as " + u.Active + ", " + u.Sub, true, nil
 	}
@@ -146,9 +150,14 @@ func (s *subject) left(ctx context.Context) (what string, told bool, err error) 
 
 // hurry ends a stop that waits for nothing. endAlone takes the control group away, and with it the word that it is empty, for which systemd
 // then waits as long as the unit's TimeoutStopSec= allows: hours, perhaps. It goes by a new one as soon as it has read it.
-func (s *subject) hurry(ctx context.Context, u *systemd.Unit) error {
-	if _, err := os.Lstat(s.record.Cgroup); s.hurried || u.Active != "deactivating" || !errors.Is(err, fs.ErrNotExist) {
+func (s *subject) hurry(ctx context.Context) error {
+	if s.hurried {
 		return nil
+	}
+	if end, limited := ctx.Deadline(); limited {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(end)/2) // the rest is for endAlone
+		defer cancel()
 	}
 	content, err := s.dropIn()
 	if err != nil {
