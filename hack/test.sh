@@ -22,7 +22,7 @@ go_test() {
     -toolexec 'nice env GOGC=off GOMEMLIMIT=1GiB' "$@" ${RUN:+-run "$RUN"}
 }
 
-in_guest() { gate -- "$BIN/quorate-vm" test --json ${RUN:+--run "$RUN"} "$@"; }
+in_guest() { gate -- "$BIN/quorate-vm" test --json --limit "${TIMEOUT:-25m}" ${RUN:+--run "$RUN"} "$@"; }
 
 # only PACKAGE TEST...: runs these tests, and fails if one is missing or skipped.
 only() {
