@@ -28,6 +28,9 @@ func TestGuestGuardian(t *testing.T) {
 	systemd.Require(t)
 	const socket = "/run/systemd/private"
 	const silent, halfway = "systemd does not answer", "systemd falls silent halfway"
+	// A type never disconnects, and systemd signals every unit to every client in a reload. In the emulator, a few more
+	// clients make that take half a minute. So the cases share the agent before the kill and the agent after it.
+	before, after := genericservice.New(), genericservice.New()
 	for _, name := range []string{"with systemd", silent, halfway} {
 		without := name == silent || name == halfway
 		if !without && !guest.AtLength() {
@@ -41,7 +44,7 @@ func TestGuestGuardian(t *testing.T) {
 			must(t, err)
 			defer store.Close()
 			inst := instance(t, unit)
-			must(t, genericservice.New().Online(t.Context(), inst))
+			must(t, before.Online(t.Context(), inst))
 			if len(ofUnit(t, unit)) == 0 {
 				t.Fatal("nothing runs")
 			}
@@ -91,8 +94,8 @@ func TestGuestGuardian(t *testing.T) {
 			next := instance(t, unit)
 			limited, over := context.WithTimeout(t.Context(), time.Minute)
 			defer over()
-			must(t, genericservice.New().Online(limited, next))
-			must(t, genericservice.New().Terminate(t.Context(), next))
+			must(t, after.Online(limited, next))
+			must(t, after.Terminate(t.Context(), next))
 		})
 	}
 }
