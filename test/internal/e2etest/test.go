@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -124,7 +126,13 @@ func (c *Test) Eventually(what string, try func(context.Context) error) {
 
 // KubectlCommand prepares kubectl with the lab's kubeconfig, and with the quorate plugin on its PATH.
 func (c *Test) KubectlCommand(args ...string) *exec.Cmd {
-	return c.command(filepath.Join(lab.ControlPlaneDir(), "kubectl"), args)
+	cmd := c.command(filepath.Join(lab.ControlPlaneDir(), "kubectl"), args)
+	// A bare lab has no kubeconfig before init. kubectl would ignore the missing file, and try its default address.
+	hasOwn := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--kubeconfig") })
+	if _, err := os.Stat(c.Kubeconfig()); err != nil && !hasOwn {
+		cmd.Err = fmt.Errorf("the lab has no kubeconfig: %w", err)
+	}
+	return cmd
 }
 
 // QuorateCommand prepares the plugin itself, which starts faster than through kubectl.
