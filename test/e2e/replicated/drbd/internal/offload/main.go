@@ -59,6 +59,11 @@ func run(address string, j job) {
 			j.Command[i] = flag + "=http://" + etcd.Addr().String()
 			go accept(etcd, relayTo("unix", strings.TrimPrefix(value, "unix://")))
 			go accept(listen(":"+apiPort), relayTo("tcp", net.JoinHostPort(native, apiPort)))
+		case "--audit-policy-file":
+			j.Files[value], err = os.ReadFile(value)
+			must(err)
+		case "--metrics-cert-dir":
+			maps.Copy(j.Files, read(value))
 		case "--client-ca-file":
 			j.WriteBack = filepath.Dir(value)
 			fallthrough
