@@ -299,10 +299,19 @@ func TestBusyReceiver(t *testing.T) {
 	}
 }
 
+func awaitListener(t *testing.T, address netip.AddrPort) {
+	t.Helper()
+	eventually(t, "the agent listens", 5*time.Second, func() bool {
+		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", address.String())
+		return err == nil && conn.Close() == nil
+	})
+}
+
 // TestSlowLoris opens more connections than are kept, each with a byte at a time. A real peer must get through all the same.
 func TestSlowLoris(t *testing.T) {
 	a, b := pair(t)
 	b.start()
+	awaitListener(t, b.listen[0])
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var ended atomic.Int64
@@ -343,10 +352,7 @@ func TestDeadNetwork(t *testing.T) {
 	a.setPeers(Peer{2, []netip.AddrPort{first.address, second.address}})
 	// If b did not listen yet, a would fail on the preferred network and rightly take the other.
 	b.start()
-	eventually(t, "b listens", 5*time.Second, func() bool {
-		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", b.listen[0].String())
-		return err == nil && conn.Close() == nil
-	})
+	awaitListener(t, b.listen[0])
 	a.start()
 	eventually(t, "a is connected", 5*time.Second, func() bool { return connectedTo(a, 2) })
 	if l := a.mesh.Links()[0]; l.Address != first.address {
