@@ -251,11 +251,15 @@ func (m *Machine) Observe(now time.Duration, st *membership.Status) {
 		m.lose()
 	}
 	told := m.ObeysAPI()
-	if !m.anyReaches() {
+	wasReachable := m.anyReaches()
+	if !wasReachable {
 		m.unreached = now
 	}
 	m.hasten(now, st)
 	m.st = *st
+	if lostAPI := wasReachable && !m.anyReaches(); lostAPI && m.lead != nil {
+		m.lead.due = true // earlier rounds left the outcomes of their decisions to the manager
+	}
 	if !before.Equal(st.View) {
 		m.unmerged, m.cleanView, m.follow, m.joined, m.needs = false, false, nil, now, needs{}
 		if aside := m.kept.aside; aside != nil {
