@@ -94,6 +94,15 @@ func withoutManager(o *snapshot.Objects) Finding {
 		silent+", and no group fails over through the API server")
 }
 
+// unrecorded returns a notice if the objects come from an API that still lacks decisions of the hosts.
+func unrecorded(o *snapshot.Objects, s Silence) []Finding {
+	if s.Host != "" || !o.JournalPending() {
+		return nil
+	}
+	return []Finding{aboutCluster(o).has(problem.Cluster.Find(problem.DecisionsNotRecorded),
+		"the manager has not yet recorded what the hosts decided without it")}
+}
+
 // applySilence replaces the states that are no longer known, and puts the reasons first among the findings.
 func (v *Overview) applySilence(o *snapshot.Objects, opts Options) {
 	s := opts.Silence
@@ -110,10 +119,7 @@ func (v *Overview) applySilence(o *snapshot.Objects, opts Options) {
 	}
 	causes := Stale(o, s)
 	if len(causes) == 0 {
-		if s.Host == "" && o.JournalPending() {
-			v.Findings = append(v.Findings, aboutCluster(o).has(problem.Cluster.Find(problem.DecisionsNotRecorded),
-				"the manager has not yet recorded what the hosts decided without it"))
-		}
+		v.Findings = append(v.Findings, unrecorded(o, s)...)
 		return
 	}
 	v.Stale = true
@@ -152,6 +158,12 @@ func (g *Group) markUnknown(cause *Finding) {
 // CurrentTrees is like Trees, but shows every group and resource as Unknown while the cluster's status is stale.
 func CurrentTrees(o *snapshot.Objects, s Silence) []GroupTree {
 	trees := Trees(o)
+	for _, notice := range unrecorded(o, s) {
+		for i := range trees {
+			trees[i].Reason = notice.Reason
+			trees[i].Message = notice.Message
+		}
+	}
 	if causes := Stale(o, s); len(causes) > 0 {
 		for i := range trees {
 			trees[i].markUnknown(&causes[0])
@@ -181,6 +193,9 @@ func markBranchesUnknown(branches []Branch, since *metav1.Time) {
 func CurrentBalancers(o *snapshot.Objects, s Silence) []Balancer {
 	list, causes := Balancers(o), Stale(o, s)
 	if len(causes) == 0 {
+		for i := range list {
+			list[i].Findings = append(list[i].Findings, unrecorded(o, s)...)
+		}
 		return list
 	}
 	for i := range list {

@@ -63,6 +63,15 @@ func TestUnrecordedDecisions(t *testing.T) {
 	if v := Of(o, opts); v.Health != Unknown || v.Findings[0].Reason != "DecisionsNotRecorded" {
 		t.Errorf("from the API: %s, %+v", v.Health, v.Findings)
 	}
+	if tree := CurrentTrees(o, Silence{})[0]; tree.Reason != "DecisionsNotRecorded" || tree.Message == "" {
+		t.Errorf("tree: %+v", tree)
+	}
+	withBalancer := balanced()
+	withBalancer.Nodes = o.Nodes
+	findings := CurrentBalancers(withBalancer, Silence{})[0].Findings
+	if len(findings) == 0 || findings[len(findings)-1].Reason != "DecisionsNotRecorded" {
+		t.Errorf("balancer: %+v", findings)
+	}
 	opts.Silence.Host = o.Nodes[0].Name
 	if v := Of(o, opts); len(v.Findings) != 1 || v.Findings[0].Reason != "APIDown" {
 		t.Errorf("from a host, which knows its journal: %+v", v.Findings)

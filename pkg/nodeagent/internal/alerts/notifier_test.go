@@ -158,6 +158,13 @@ func TestSenderDiesAndReturns(t *testing.T) {
 	})
 }
 
+func TestUnrecordedDecisionsAreNoAlert(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.change(func() { w.objects.Nodes[0].Status.Agent.Journal = &v1alpha1.AgentJournal{Pending: true} })
+		w.after(time.Hour)
+	})
+}
+
 func TestNextHostSends(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.fail(io.EOF, 1)
