@@ -160,7 +160,11 @@ func TestSenderDiesAndReturns(t *testing.T) {
 
 func TestUnrecordedDecisionsAreNoAlert(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.change(func() { w.objects.Nodes[0].Status.Agent.Journal = &v1alpha1.AgentJournal{Pending: true} })
+		w.kill(1, 2, 3)
+		synctest.Wait()
+		w.objects.Cluster.Spec.Alerts.Receivers[0].Severity = "Notice"
+		w.objects.Nodes[0].Status.Agent.Journal = &v1alpha1.AgentJournal{Pending: true}
+		w.start(1, 2, 3)
 		w.after(time.Hour)
 	})
 }
