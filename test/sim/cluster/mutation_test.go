@@ -4,6 +4,8 @@ package cluster
 
 import (
 	"flag"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,7 +39,7 @@ func off[R ~string](disabled *R, rule R) toggle {
 type mutant struct {
 	name     string
 	scenario scenario
-	// violates is the invariant or rule that the scenario must report.
+	// violates is the invariant or rule that the scenario must report; " or " separates alternatives.
 	violates string
 	rule     toggle
 	// backups are other layers that would hide the absence of the rule.
@@ -76,7 +78,9 @@ var mutants = []mutant{
 	without(inPolicy(policy.RuleSaid), "O1 Offline counts as released", ownerLost(bareProcess), "S1", noTrace),
 	without(noRelease, "O1 an old report counts as released", unreportedStart, "S1"),
 	without(inPolicy(policy.RuleListed), "O2 only the last owner is listed", handOvers["earlier owner lost"], "S1", noTrace),
-	without(noTrace, "O13 only listed hosts are awaited", successorLags(1300*time.Millisecond, func(*stage) {}), "O4"),
+	// With some seeds, the early start even overlaps with the lost host's copy, and S1 ends the scenario first.
+	without(noTrace, "O13 only listed hosts are awaited",
+		successorLags(1300*time.Millisecond, func(*stage) {}), "O4 or S1"),
 	without(off(agentsim.GroupsDisabled, agentsim.RuleStop), "O3 a generation ends without a stop", quorumLost, "S4", noGuardian),
 	without(inLifecycle(lifecycle.RuleWait), "O4 no wait for processes", ownerLost(bareProcess), "S1"),
 	without(off(agentsim.GroupsDisabled, agentsim.RuleActing), "O4 the wait begins before acting", viewBeforeQuorum, "O4"),
@@ -212,7 +216,8 @@ func (m mutant) try(t *testing.T, seed uint64) (violation error) {
 		}
 	}
 	defer m.rule()()
-	if violation = m.scenario.play(seed, false); violation == nil || Invariant(violation) != m.violates {
+	violation = m.scenario.play(seed, false)
+	if violation == nil || !slices.Contains(strings.Split(m.violates, " or "), Invariant(violation)) {
 		t.Errorf("seed %d, mutant: got %v, want a violation of %s", seed, violation, m.violates)
 	}
 	return violation
