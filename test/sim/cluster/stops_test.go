@@ -310,6 +310,7 @@ func TestNoExclusionOnOutdatedObjects(t *testing.T) {
 		"owner without API and TCP": "replay3:118,18,14,17",
 		"merged copy lost":          "replay2:24,9,11,18",
 		"reporter without TCP":      "busy-pinned3:54,15,57,8",
+		"return without API access": "partition2:2,18,45,8",
 	} {
 		if err := parseSchedule(schedule).run(); err != nil {
 			t.Errorf("%s: %v", name, err)

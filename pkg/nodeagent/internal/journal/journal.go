@@ -46,7 +46,8 @@ type Journal struct {
 	relayed relayedReports
 	// saved is loop.saved, for other goroutines.
 	saved atomic.Pointer[autonomy.State]
-	// informedView is the last view in which this node was up to date with the decisions of all members.
+	// informedView is the last view in which this node was up to date with the decisions of all members. It omits
+	// members whose own copy is outdated.
 	informedView atomic.Pointer[membership.View]
 	wakeWeighing chan struct{}
 

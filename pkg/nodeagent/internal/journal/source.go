@@ -25,7 +25,7 @@ func (j *Journal) setSource(changed bool) {
 		o.Journal, o.Session, o.Decided = j.loop.reader, m.String(), assignment.Decisions(j.loop.saved.Journal)
 	}
 	if m.Informed() {
-		j.informedView.Store(s.View)
+		j.informedView.Store(informedMembers(j.informedView.Load(), s, o.Pending))
 	}
 	before := j.cfg.Gate.Current()
 	if before.Pending != o.Pending {

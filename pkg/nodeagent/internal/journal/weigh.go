@@ -83,6 +83,19 @@ func (j *Journal) indispensable(s *state.Snapshot, known *situation, served, dow
 	return informed.HasMember(s.Self) && !slices.ContainsFunc(s.Waiting, informed.HasMember)
 }
 
+// informedMembers returns the view without the peers that have had neither API access nor a session since they joined.
+// They run nothing and know of no failover during their absence. before is the previous result.
+func informedMembers(before *membership.View, s *state.Snapshot, inSession bool) *membership.View {
+	if sawJoins := before.HasMember(s.Self); inSession || !sawJoins {
+		return s.View
+	}
+	outdated := func(m model.Member) bool {
+		peer, _ := s.Peer(m.ID)
+		return !before.HasMember(m) && !peer.ReachesAPI
+	}
+	return &membership.View{Members: slices.DeleteFunc(slices.Clone(s.View.Members), outdated)}
+}
+
 // worthKeeping returns the members that run groups, unless something waits for a new view or new votes.
 func worthKeeping(known *situation, down groupSet) []model.NodeID {
 	if known.gain(down) > 0 || slices.ContainsFunc(known.objects.Nodes, beingDeleted) || !enforced(ruleGain) {
