@@ -162,6 +162,8 @@ var packages = []struct {
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-save.timer",
 		"-rw-r--r-- /etc/default/quorate-agent",
 		"drwx------ /etc/quorate",
+		"-rw-r--r-- /usr/share/bash-completion/completions/quorate",
+		"-rw-r--r-- /usr/share/man/man8/quorate.8",
 		"-rw-r--r-- /usr/share/doc/quorate/README",
 		"-rw-r--r-- /usr/share/doc/quorate/THIRD-PARTY-LICENSES",
 	}},
