@@ -115,7 +115,10 @@ func (p *planner) keepWithOwner(g *groupState, owner *nodeState) {
 	next := *g.Assignment.Successor()
 	a.Unproven = orNone(slices.DeleteFunc(a.Unproven, func(o model.Owner) bool { return o == next && p.alive(o) }))
 	why := next.Node + " did not get ready, so the group stays on " + owner.Name + "; check the agent on " + next.Node
-	if g.MovesLive {
+	switch {
+	case a.Reason == model.ReasonNodeCannotRecord:
+		why = owner.Name + " has started the group after all, so the group stays there"
+	case g.MovesLive:
 		a.Reason = model.ReasonMigrationFailed
 		why = migrationFailure(g, owner.ID) + "; the group stays on " + owner.Name
 	}

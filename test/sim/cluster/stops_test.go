@@ -294,6 +294,13 @@ func TestDeclinedHandOverStaysDeclined(t *testing.T) {
 	}).test(t)
 }
 
+// The manager withdraws a group from a host with a full disk just before it learns that the group has started there.
+func TestOwnerWithFullDiskKeepsStartedGroup(t *testing.T) {
+	if err := parseSchedule("restore2:13,16,41,10").run(); err != nil {
+		t.Error(err)
+	}
+}
+
 // A restored group waits until another host has stopped its namesake. Its owner's exclusion would not shorten that.
 func TestNoExclusionWhileANamesakeStops(t *testing.T) {
 	if err := parseSchedule("restore3:4,26").run(); err != nil {
@@ -311,6 +318,7 @@ func TestNoExclusionOnOutdatedObjects(t *testing.T) {
 		"merged copy lost":          "replay2:24,9,11,18",
 		"reporter without TCP":      "busy-pinned3:54,15,57,8",
 		"return without API access": "partition2:2,18,45,8",
+		"the same, agent restarted": "partition2:2,18,45,3,4,8",
 	} {
 		if err := parseSchedule(schedule).run(); err != nil {
 			t.Errorf("%s: %v", name, err)

@@ -147,6 +147,9 @@ func (rec *Reconciler) duringHandOver(w *apicache.Reader, g *v1alpha1.ResourceGr
 	}
 	open := rec.open(w, h, a.Unproven[0].Node, message)
 	if s.Self == h.From {
+		if rec.startedAfterAll(open, a, s) {
+			return assignmentTo(a.Unproven[0], a.Epoch, a)
+		}
 		// Each direction has its own connection. The one that carries the release can open later, as after the successor's reboot.
 		ready := heard && rec.cfg.Linked()[h.To.ID]
 		// A successor that is cut off from the other hosts can still write its status.
@@ -236,6 +239,20 @@ func (rec *Reconciler) beginOutage(h *openHandOver) {
 
 func mayDecline(s *state.Snapshot) bool {
 	return s.Settings != nil && s.Settings.FunctionalLevel >= version.Level4 && enforced(ruleDecline)
+}
+
+// startedAfterAll reports whether the owner should decline a hand-over that assumes that it cannot start the group.
+// Policy does not repeat that hand-over, because the decline reports the group as running.
+func (rec *Reconciler) startedAfterAll(h *openHandOver, withdrawal *v1alpha1.Assignment, s *state.Snapshot) bool {
+	if model.Reason(withdrawal.Reason) != model.ReasonNodeCannotRecord {
+		return false
+	}
+	report := rec.reportOf(h.key(), h.UID)
+	serving := report.Running != 0 && report.Failover == nil
+	undecided := report.Floor < h.Epoch && !h.stopping
+	// A host that cannot even record the decline has to give in, or the open hand-over would block all later moves.
+	inTime := rec.cfg.Clock.Now() < h.began+readyTimeout
+	return serving && undecided && inTime && mayDecline(s) && !rec.cfg.Evacuation.Closed.Load()
 }
 
 // patience returns how long the owner waits for a successor that is not ready.

@@ -71,6 +71,13 @@ func (s *situation) holders(g *v1alpha1.ResourceGroup) (ids []model.NodeID) {
 	return ids
 }
 
+// holdsAny reports whether a member runs a group, or may run one.
+func (s *situation) holdsAny(id model.NodeID) bool {
+	return slices.ContainsFunc(s.objects.Groups, func(g *v1alpha1.ResourceGroup) bool {
+		return slices.Contains(s.holders(g), id) || s.runsOn(id, g)
+	})
+}
+
 func wantedOnline(g *v1alpha1.ResourceGroup) bool {
 	return g.Spec.DesiredState != v1alpha1.DesiredOffline && g.DeletionTimestamp == nil
 }

@@ -80,7 +80,18 @@ func (j *Journal) indispensable(s *state.Snapshot, known *situation, served, dow
 	// Other members can know of failures that this node cannot see. But one that joined during the stall runs nothing, and
 	// its copy of the objects lacks the failovers that happened while it was away.
 	informed := j.informedView.Load()
-	return informed.HasMember(s.Self) && !slices.ContainsFunc(s.Waiting, informed.HasMember)
+	waiting := slices.DeleteFunc(slices.Clone(s.Waiting), func(m model.Member) bool {
+		return idleAndCutOff(s, known, m.ID)
+	})
+	onlyIdleWait := len(s.Waiting) > 0 && len(waiting) == 0
+	return onlyIdleWait || informed.HasMember(s.Self) && !slices.ContainsFunc(waiting, informed.HasMember)
+}
+
+// idleAndCutOff reports whether a peer holds no group and lacks the API access that this node has. Such a peer has no
+// failure of its own to report. Unlike informedView, this also works after a restart of the agent.
+func idleAndCutOff(s *state.Snapshot, known *situation, id model.NodeID) bool {
+	peer, _ := s.Peer(id)
+	return s.ReachesAPI && !peer.ReachesAPI && !known.holdsAny(id)
 }
 
 // informedMembers returns the view without the peers that have had neither API access nor a session since they joined.
@@ -103,10 +114,7 @@ func worthKeeping(known *situation, down groupSet) []model.NodeID {
 	}
 	var serving []model.NodeID
 	for _, m := range known.view.Members {
-		serves := func(g *v1alpha1.ResourceGroup) bool {
-			return slices.Contains(known.holders(g), m.ID) || known.runsOn(m.ID, g)
-		}
-		if slices.ContainsFunc(known.objects.Groups, serves) {
+		if known.holdsAny(m.ID) {
 			serving = append(serving, m.ID)
 		}
 	}
