@@ -160,8 +160,7 @@ func CurrentTrees(o *snapshot.Objects, s Silence) []GroupTree {
 	trees := Trees(o)
 	for _, notice := range unrecorded(o, s) {
 		for i := range trees {
-			trees[i].Reason = notice.Reason
-			trees[i].Message = notice.Message
+			trees[i].addNotice(&notice)
 		}
 	}
 	if causes := Stale(o, s); len(causes) > 0 {
@@ -172,6 +171,16 @@ func CurrentTrees(o *snapshot.Objects, s Silence) []GroupTree {
 		}
 	}
 	return trees
+}
+
+// addNotice shows the notice without hiding why a group is not ready.
+func (t *GroupTree) addNotice(notice *Finding) {
+	if !t.Ready && t.Message != "" {
+		t.Message += "; " + notice.Message
+		return
+	}
+	t.Reason = notice.Reason
+	t.Message = notice.Message
 }
 
 func markBranchesUnknown(branches []Branch, since *metav1.Time) {
@@ -193,8 +202,9 @@ func markBranchesUnknown(branches []Branch, since *metav1.Time) {
 func CurrentBalancers(o *snapshot.Objects, s Silence) []Balancer {
 	list, causes := Balancers(o), Stale(o, s)
 	if len(causes) == 0 {
+		notices := unrecorded(o, s)
 		for i := range list {
-			list[i].Findings = append(list[i].Findings, unrecorded(o, s)...)
+			list[i].Findings = append(list[i].Findings, notices...)
 		}
 		return list
 	}

@@ -66,6 +66,12 @@ func TestUnrecordedDecisions(t *testing.T) {
 	if tree := CurrentTrees(o, Silence{})[0]; tree.Reason != "DecisionsNotRecorded" || tree.Message == "" {
 		t.Errorf("tree: %+v", tree)
 	}
+	failed := GroupTree{Message: "the disk is missing"}
+	failed.Reason = "Failed"
+	failed.addNotice(&Finding{Reason: "DecisionsNotRecorded", Message: "not recorded"})
+	if failed.Reason != "Failed" || failed.Message != "the disk is missing; not recorded" {
+		t.Errorf("tree of a failed group: %+v", failed)
+	}
 	withBalancer := balanced()
 	withBalancer.Nodes = o.Nodes
 	findings := CurrentBalancers(withBalancer, Silence{})[0].Findings

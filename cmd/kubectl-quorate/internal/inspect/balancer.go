@@ -133,5 +133,10 @@ func balancerExit(list []overview.Balancer) error {
 			return cli.ExitError(cli.ExitFound)
 		}
 	}
+	for i := range list {
+		if slices.ContainsFunc(list[i].Findings, func(f overview.Finding) bool { return f.Unverified }) {
+			return cli.ExitError(cli.ExitFailed)
+		}
+	}
 	return nil
 }

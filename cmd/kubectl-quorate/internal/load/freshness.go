@@ -2,13 +2,16 @@ package load
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -95,11 +98,23 @@ func (in *Source) WarnIfStale(c *cobra.Command, clusters ...*snapshot.Objects) e
 		return err
 	}
 	for _, o := range clusters {
-		for _, f := range overview.Stale(o, in.Fresh.Silence(o.Name)) {
-			c.PrintErrf("warning: using the last known state of %s: %s (%s)\n", f.Object(), f.Message, f.Reason)
-		}
+		c.PrintErr(staleWarnings(o, in.Fresh.Silence(o.Name)))
 	}
 	return nil
+}
+
+func staleWarnings(o *snapshot.Objects, silence overview.Silence) string {
+	const format = "warning: using the last known state of %s: %s (%s)\n"
+	var text strings.Builder
+	for _, f := range overview.Stale(o, silence) {
+		fmt.Fprintf(&text, format, f.Object(), f.Message, f.Reason)
+	}
+	apiLags := silence.Host == "" && o.JournalPending()
+	if apiLags && text.Len() == 0 {
+		risk := problem.Cluster.Find(problem.DecisionsNotRecorded).Risk
+		return fmt.Sprintf(format, "qcl/"+o.Name, risk, problem.DecisionsNotRecorded)
+	}
+	return text.String()
 }
 
 // NewFreshness returns a Freshness that reads Leases with get.

@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -100,5 +102,20 @@ func TestLeaseAgeUsesOnlyTheServersClock(t *testing.T) {
 	}
 	if got, err := decodeLease(&http.Response{StatusCode: http.StatusForbidden}); err != nil || !got.forbidden {
 		t.Errorf("forbidden Lease: got %+v, %v", got, err)
+	}
+}
+
+func TestWarningAboutUnrecordedDecisions(t *testing.T) {
+	agent := &v1alpha1.AgentStatus{View: &v1alpha1.AgentView{Quorate: true, Members: []v1alpha1.AgentViewMember{{ID: 1}}}}
+	o := &snapshot.Objects{Name: "demo", Nodes: []*v1alpha1.Node{{Status: v1alpha1.NodeStatus{ID: 1, Agent: agent}}}}
+	if got := staleWarnings(o, overview.Silence{}); got != "" {
+		t.Errorf("without a journal: %q", got)
+	}
+	agent.Journal = &v1alpha1.AgentJournal{Pending: true}
+	if got := staleWarnings(o, overview.Silence{}); !strings.Contains(got, "qcl/demo: groups may have moved") {
+		t.Errorf("from the API: %q", got)
+	}
+	if got := staleWarnings(o, overview.Silence{Host: "node-a"}); got != "" {
+		t.Errorf("from a host, which knows its journal: %q", got)
 	}
 }
