@@ -344,6 +344,9 @@ func (l *Lab) call(ctx context.Context, path string, in, out any) error {
 	if errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ECONNREFUSED) {
 		return fmt.Errorf("lab %s: %w", l.layout.Name, ErrNotRunning)
 	}
+	if errors.Is(err, syscall.EACCES) { // while any lab runs, only root can tell which
+		return fmt.Errorf("lab %s: no such lab is running for this user: labs belong to root, so use sudo", l.layout.Name)
+	}
 	if err != nil {
 		return fmt.Errorf("lab %s: %w", l.layout.Name, err)
 	}
