@@ -25,7 +25,24 @@ const packLibvirt = `mkdir -p "$2/package"
 tar -C "$1/" -c --numeric-owner --exclude 'libLLVM*' --exclude 'libvirt_driver_[!q]*' --exclude 'perl*' \
   usr/sbin/libvirtd usr/sbin/virtlogd usr/bin/virsh usr/bin/qemu-system-x86_64 usr/lib/x86_64-linux-gnu usr/lib/libvirt \
   usr/share/qemu usr/share/seabios usr/share/libvirt etc/libvirt etc/passwd etc/group | tar -C "$2/package" -x --numeric-owner
+qemu=$2/package/usr/bin/qemu-system-x86_64
+mv "$qemu" "$2/package/usr/sbin/"; printf %s "$4" >"$qemu"; chmod 755 "$qemu"
 mkfs.ext4 -Fq -E lazy_itable_init=0 -d "$2" "$3" 1G; rm -r "$2"`
+
+// unalignedQEMU gives the guest 8 KiB more memory, which libvirt cannot do. If the size is a multiple of 256 KiB, the
+// emulator of QEMU 7.2 misses writes to memory during a migration, and a guest as slow as this one can crash.
+const unalignedQEMU = `#!/bin/sh
+for arg; do
+  shift
+  case "$previous $arg" in
+    "-m "*) arg=8200k ;;
+    "-object "*pc.ram*8388608*) arg=${arg%8388608*}8396800${arg#*8388608} ;;
+  esac
+  previous=$arg
+  set -- "$@" "$arg"
+done
+exec /usr/sbin/qemu-system-x86_64 "$@"
+`
 
 // startLibvirt also moves the host's address on the network lan to a bridge. libvirt keeps its defaults, so QEMU runs
 // as its own user with a private /dev. libvirt probes QEMU before the agent starts, because that would starve the
@@ -149,7 +166,7 @@ func startCounter(t *testing.T) *counter {
 	b.kubectl(t, "", "patch", "clusters.quorate.io", "demo", "--type=json", "-p", allowMachines)
 	for _, g := range b.guests {
 		pack := exec.CommandContext(g.ctx, "sh", "-ec", packLibvirt, "sh",
-			filepath.Join(g.bin, "stock-host-machines"), g.file("-files"), g.file("-state.img"))
+			filepath.Join(g.bin, "stock-host-machines"), g.file("-files"), g.file("-state.img"), unalignedQEMU)
 		pack.Stderr = os.Stderr
 		beside.Must(t, errors.Join(pack.Run(), os.Truncate(g.file("-data.img"), 16<<20)))
 		g.powerOn(t, startLibvirt)
