@@ -149,15 +149,32 @@ func flows(s drbd.Status) bool {
 
 // await reports whether done has become true. It gives up once the device has not been working for the limit.
 func (d *disk) await(ctx context.Context, limit time.Duration, working func(drbd.Status) bool, done func() bool) bool {
-	for active := time.Now(); !done(); {
-		if s, err := d.device.Status(); err == nil && working(s) {
-			active = time.Now()
+	works := func() bool {
+		s, err := d.device.Status()
+		return err == nil && working(s)
+	}
+	return awaitUnlessStalled(ctx, limit, works, done)
+}
+
+// awaitUnlessStalled polls done, which can take longer than the limit: a search for writers reads all open files of the
+// host. So a stall begins when it is first seen, and only a poll that begins after the limit can end the wait.
+func awaitUnlessStalled(ctx context.Context, limit time.Duration, works, done func() bool) bool {
+	var stalledSince time.Time
+	for {
+		switch {
+		case works():
+			stalledSince = time.Time{}
+		case stalledSince.IsZero():
+			stalledSince = time.Now()
 		}
-		if time.Since(active) >= limit || tick.Sleep(ctx, stallPoll) != nil {
+		lastPoll := !stalledSince.IsZero() && time.Since(stalledSince) >= limit
+		if done() {
+			return true
+		}
+		if lastPoll || tick.Sleep(ctx, stallPoll) != nil {
 			return false
 		}
 	}
-	return true
 }
 
 // takeAway shuts the file system down and detaches it. That needs I/O to finish, so it abandons a device that stalls. The shutdown

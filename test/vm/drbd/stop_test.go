@@ -2,7 +2,9 @@ package drbd
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -46,6 +48,20 @@ func wantUnacknowledged(t *testing.T, writer *exec.Cmd) {
 	}
 }
 
+// slowDownSearch opens many files in new processes, so that a search for writers takes as long as on a busy host.
+func slowDownSearch(t *testing.T) {
+	t.Helper()
+	null, err := os.Open(os.DevNull)
+	must(t, err)
+	for range 12 {
+		holder := exec.CommandContext(t.Context(), "sleep", "600")
+		holder.ExtraFiles = slices.Repeat([]*os.File{null}, 900)
+		must(t, holder.Start())
+		t.Cleanup(func() { _ = holder.Wait() })
+	}
+	must(t, null.Close())
+}
+
 // A forced detach with a local request in flight would end this test with a kernel panic.
 func TestGuestSlowDisk(t *testing.T) {
 	a, _ := newPair(t)
@@ -57,6 +73,7 @@ func TestGuestSlowDisk(t *testing.T) {
 		return writer
 	}
 	writer := busy(a.device())
+	slowDownSearch(t)
 	must(t, a.terminate())
 	_ = writer.Wait()
 	a.remap(slowTable) // waits for any aborted request
