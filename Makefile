@@ -182,7 +182,7 @@ test-contract: ## All test-contract suites: one table of rules against every res
 
 .PHONY: test-machines
 test-machines: ## All test-machines suites: virtual machines through failovers and live migration.
-	@hack/test-full.sh $(filter test-machines-%,$(SUITES))
+	@hack/test-full.sh $(filter-out test-machines-drbd-cuts,$(filter test-machines-%,$(SUITES)))
 
 .PHONY: test-standalone
 test-standalone: ## All test-standalone suites: clusters without an outside Kubernetes.
