@@ -117,7 +117,7 @@ func (p *planner) keepWithOwner(g *groupState, owner *nodeState) {
 	why := next.Node + " did not get ready, so the group stays on " + owner.Name + "; check the agent on " + next.Node
 	switch {
 	case a.Reason == model.ReasonNodeCannotRecord:
-		why = owner.Name + " has started the group after all, so the group stays there"
+		why = owner.Name + " runs the group and has declined the hand-over, so the group stays there"
 	case g.MovesLive:
 		a.Reason = model.ReasonMigrationFailed
 		why = migrationFailure(g, owner.ID) + "; the group stays on " + owner.Name
