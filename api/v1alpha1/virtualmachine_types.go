@@ -88,8 +88,8 @@ const (
 
 // Migration configures the planned moves of a guest.
 type Migration struct {
-	// policy is Live to move the running guest, and to leave it where it is if that fails; LiveOrRestart to restart it
-	// on the target in that case; or Restart to always shut it down and boot it on the target. Default Live.
+	// policy is Live to move the running guest, which stays if that fails; LiveOrRestart to restart it on the target in
+	// that case; or Restart to always restart it there. Default Live. Required if the domain's type is qemu (emulated).
 	// +optional
 	Policy MigrationPolicy `json:"policy,omitempty"`
 	// timeout limits the copy of the guest's memory. Default 5m.

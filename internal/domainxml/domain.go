@@ -87,6 +87,12 @@ func (d *Domain) UUID() string { return strings.ToLower(textOf(d.root, "uuid")) 
 // Hypervisor is kvm, or qemu for the emulator.
 func (d *Domain) Hypervisor() string { return attribute(d.root, ".", "type") }
 
+// EmulationRisk says why an emulated guest migrates live only on request.
+const EmulationRisk = "QEMU's emulator (domain type qemu) can corrupt the guest's memory in a live migration"
+
+// IsEmulated reports whether the guest runs without KVM.
+func (d *Domain) IsEmulated() bool { return d.Hypervisor() == "qemu" }
+
 // Machine is the machine type, such as pc-q35-7.2.
 func (d *Domain) Machine() string { return attribute(d.root, "os/type", "machine") }
 

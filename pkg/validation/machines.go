@@ -57,7 +57,19 @@ func (s *scope) machineFault(r *v1alpha1.Resource) (Finding, bool) {
 		message := "a virtual machine is monitored by the agent, which renews the lease of its ports: remove the field"
 		return aboutResource(r, "spec.separateMonitor", v1alpha1.ResourceReasonTypeNotSupported, message), true
 	}
-	return Finding{}, false
+	return emulatedWithoutPolicy(r, domain)
+}
+
+// emulatedWithoutPolicy keeps the default policy from putting a guest at risk. The emulator of QEMU 7.2 misses writes to
+// memory during a migration, and nothing reports that.
+func emulatedWithoutPolicy(r *v1alpha1.Resource, domain *domainxml.Domain) (Finding, bool) {
+	migration := r.Spec.VirtualMachine.Migration
+	hasPolicy := migration != nil && migration.Policy != ""
+	if hasPolicy || !domain.IsEmulated() {
+		return Finding{}, false
+	}
+	message := domainxml.EmulationRisk + ": set the policy to Restart, or to Live to accept that risk"
+	return aboutResource(r, machineField+".migration.policy", v1alpha1.ReasonInvalid, message), true
 }
 
 func (s *scope) machineDisk(r *v1alpha1.Resource, field, name string) (Finding, bool) {

@@ -40,6 +40,13 @@ func TestMachines(t *testing.T) {
 	}
 	for want, spoil := range map[string]func(*snapshot.Objects, *v1alpha1.VirtualMachine){
 		"": func(o *snapshot.Objects, _ *v1alpha1.VirtualMachine) { second(o, 2, v1alpha1.MigrationRestart) },
+		"migration.policy: QEMU's emulator": func(_ *snapshot.Objects, p *v1alpha1.VirtualMachine) {
+			p.Domain = strings.Replace(p.Domain, "kvm", "qemu", 1)
+		},
+		"or to Live to accept that risk": func(_ *snapshot.Objects, p *v1alpha1.VirtualMachine) {
+			p.Domain = strings.Replace(p.Domain, "kvm", "qemu", 1)
+			p.Migration = &v1alpha1.Migration{}
+		},
 		`shop-app: spec.virtualMachine.domain: the writable disk "vda"`: func(_ *snapshot.Objects, p *v1alpha1.VirtualMachine) {
 			p.Disks = nil
 		},

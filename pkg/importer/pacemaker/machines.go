@@ -202,6 +202,9 @@ func (im *importer) machineMigration(u *unit, p *primitive, g *guest) {
 	}
 	switch {
 	case !p.meta.takeBool("allow-migrate", false):
+	case g.domain.IsEmulated():
+		im.report.add(Changed, p.at, "use KVM, and set migration.policy to Live",
+			"%s restarts in a planned move despite allow-migrate, because %s", p.id, domainxml.EmulationRisk)
 	case g.domain.CopiesHostCPU():
 		im.report.add(Changed, p.at, "name a CPU model in the domain, and set migration.policy to Live",
 			"%s restarts in a planned move despite allow-migrate, because its domain copies the host's CPU", p.id)

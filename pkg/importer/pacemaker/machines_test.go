@@ -47,6 +47,7 @@ func TestVirtualDomain(t *testing.T) {
 		}},
 		{`value="true"`, `value="false"`, []string{restarts}},
 		{`"migration_transport" value="ssh"`, `"force_stop" value="1"`, []string{machine + `shutdownTimeout = "0s"`}},
+		{`type="kvm"`, `type="qemu"`, []string{restarts, "QEMU's emulator"}},
 		{"<os>", `<cpu mode="host-model"/><os>`, []string{restarts, "copies the host's CPU"}},
 		{"<os>", `<os firmware="efi">`, []string{
 			`Resource/vm spec.checkpoints = [{"path":"/var/lib/libvirt/qemu/nvram/vm_VARS.fd"}]`,

@@ -49,6 +49,7 @@ func defineDomain(c *e2etest.Test, vm *machinelab.Machine, content []byte) *orig
 		machine: &machine{Test: c, vm: vm, name: vm.Name}, host: c.Host(source), lun: vm.Disks[0].Spec.LoopbackDisk.File,
 		adopt: fmt.Sprintf("quorate create vm %[1]s --adopt %[1]s -n demo --network lan --hold 0s --timeout 4m", vm.Name),
 	}
+	o.adopt += " --migration Live"
 	domain := vm.Spec().Domain
 	if content != nil {
 		image := "/var/lib/libvirt/images/" + vm.Name + ".qcow2"

@@ -83,7 +83,7 @@ func TestLiveMoveInRoll(t *testing.T) {
 
 func TestLiveDeadline(t *testing.T) {
 	vm := newCounter()
-	vm.Spec().Migration = &v1alpha1.Migration{Timeout: &metav1.Duration{Duration: 8 * time.Second}}
+	vm.Spec().Migration.Timeout = &metav1.Duration{Duration: 8 * time.Second}
 	m := startCounter(bed.Begin(t), vm)
 	restore := m.throttle(source)
 	if record := m.requestMove(target)(); record.Outcome != v1alpha1.MoveFailed || !strings.Contains(record.Message, "timeout") {

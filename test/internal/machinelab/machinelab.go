@@ -73,6 +73,7 @@ func newMachine(id uint8, memoryMiB int, firmware, card string) *Machine {
 	m.Resource.Spec.VirtualMachine = &v1alpha1.VirtualMachine{
 		Domain:     fmt.Sprintf(domain, m.Name, m.UUID, memoryMiB, firmware, m.MAC, card),
 		Interfaces: []v1alpha1.VirtualMachineInterface{{MAC: m.MAC, Network: "lan"}},
+		Migration:  &v1alpha1.Migration{Policy: v1alpha1.MigrationLive},
 	}
 	m.AddDisk(int(id))
 	return m

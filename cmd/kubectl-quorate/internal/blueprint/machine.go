@@ -48,8 +48,9 @@ func migrationSection() Section {
 	live := string(v1alpha1.MigrationLive)
 	liveOrRestart := string(v1alpha1.MigrationLiveOrRestart)
 	return Section{Title: "Moves and shutdown", Advanced: true, Fields: []Field{{
-		Name: "migration", Label: "Planned moves", Type: OneOf, fallback: fixed(live),
-		Hint: "What a move or a drain does to the running guest.", paths: []string{"spec.virtualMachine.migration"},
+		Name: "migration", Label: "Planned moves", Type: OneOf, fallback: defaultMigration,
+		defaultText: "Live, or Restart for an emulated guest",
+		Hint:        "What a move or a drain does to the running guest.", paths: []string{"spec.virtualMachine.migration"},
 		Options: []Choice{
 			{live, "It migrates live, and stays where it is if that fails"},
 			{liveOrRestart, "It migrates live, and restarts on the target if that fails"},
@@ -66,6 +67,13 @@ func migrationSection() Section {
 	}}}
 }
 
+func defaultMigration(f *Form) string {
+	if domain, err := domainxml.Parse(f.typed(DomainField)); err == nil && domain.IsEmulated() {
+		return string(v1alpha1.MigrationRestart)
+	}
+	return string(v1alpha1.MigrationLive)
+}
+
 func buildMachine(d *draft) {
 	d.addGroup(v1alpha1.GroupModeFailover)
 	earlierErrors := len(d.Errors)
@@ -76,7 +84,7 @@ func buildMachine(d *draft) {
 	machine := &v1alpha1.VirtualMachine{
 		Domain:          domain.String(),
 		Interfaces:      d.machineInterfaces(domain),
-		Migration:       d.migration(),
+		Migration:       d.migration(domain),
 		ShutdownTimeout: d.duration("shutdown-timeout"),
 	}
 	var disks []*v1alpha1.Resource
@@ -191,10 +199,14 @@ func (d *draft) machineInterfaces(domain *domainxml.Domain) []v1alpha1.VirtualMa
 	return interfaces
 }
 
-func (d *draft) migration() *v1alpha1.Migration {
+func (d *draft) migration(domain *domainxml.Domain) *v1alpha1.Migration {
 	migration := v1alpha1.Migration{
 		Policy:  v1alpha1.MigrationPolicy(d.unlessDefault("migration", string(v1alpha1.MigrationLive))),
 		Timeout: d.duration("migration-timeout"),
+	}
+	if domain.IsEmulated() && migration.Policy != v1alpha1.MigrationRestart {
+		migration.Policy = v1alpha1.MigrationPolicy(d.get("migration"))
+		d.warn("migration", "%s: choose Restart if its data matters", domainxml.EmulationRisk)
 	}
 	if migration == (v1alpha1.Migration{}) {
 		return nil

@@ -67,6 +67,18 @@ func TestMachineKeepsItsIdentity(t *testing.T) {
 	}
 }
 
+func TestEmulatedGuestMigratesOnlyOnRequest(t *testing.T) {
+	for asked, want := range map[string]string{"": "Restart", "Live": "Live", "LiveOrRestart": "LiveOrRestart"} {
+		result := machineForm(t, "disk=/array/disk-3.img migration="+asked, "kvm", "qemu").Build()
+		if len(result.Errors) > 0 || !strings.Contains(string(result.YAML), "policy: "+want+"\n") {
+			t.Errorf("%q: want the policy %s: %v\n%s", asked, want, result.Errors, result.YAML)
+		}
+		if warned := strings.Contains(fmt.Sprint(result.Warnings), "corrupt"); warned != (asked != "") {
+			t.Errorf("%q: the warnings are %v", asked, result.Warnings)
+		}
+	}
+}
+
 func TestGeneratedIdentityDependsOnTheName(t *testing.T) {
 	domainOf := func(name string) string {
 		result := machineForm(t, "disk=/array/disk-3.img name="+name).Build()

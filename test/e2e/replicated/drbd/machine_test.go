@@ -92,6 +92,7 @@ spec:
   virtualMachine:
     disks: [{target: vda, resource: vm-disk}]
     interfaces: [{mac: "52:54:00:00:00:01", network: lan}]
+    migration: {policy: Live}
     domain: |
       <domain type='qemu'>
         <name>counter</name>
