@@ -124,6 +124,7 @@ func TestReboot(t *testing.T) {
 	if events, _ := c.TryQuorate("events", "-n", "demo"); !strings.Contains(events, "planned move from node-a") {
 		t.Errorf("the reboot was no planned move:\n%s", events)
 	}
+	awaitPodAgents(c)
 }
 
 // Without an active shutdown unit, a member would take groups during its own shutdown, and kill them.
@@ -137,6 +138,7 @@ func TestBootWithSlowShutdownUnit(t *testing.T) {
 	c.AwaitAgent("node-c", "it has quorum", func(s *nodeagent.LocalStatus) bool { return s.Keeping })
 	host.Run("systemctl is-active quorate-shutdown")
 	c.AwaitUp(c.Hosts...)
+	awaitPodAgents(c)
 }
 
 func TestColdStartWithAPIOnHost(t *testing.T) {
