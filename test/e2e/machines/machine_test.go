@@ -25,6 +25,8 @@ type machine struct {
 	*e2etest.Test
 	vm   *machinelab.Machine
 	name string
+	// strayBoot is the boot of a copy that the test starts by hand. The disk must refuse that copy's writes.
+	strayBoot uint32
 }
 
 // create creates a machine's objects. When the test ends, it deletes them, and no host may have anything left.
@@ -39,7 +41,9 @@ func create(c *e2etest.Test, vm *machinelab.Machine) *machine {
 }
 
 // in returns the same machine for a subtest or a cleanup.
-func (m *machine) in(c *e2etest.Test) *machine { return &machine{Test: c, vm: m.vm, name: m.name} }
+func (m *machine) in(c *e2etest.Test) *machine {
+	return &machine{Test: c, vm: m.vm, name: m.name, strayBoot: m.strayBoot}
+}
 
 func (m *machine) remove() {
 	if m.Failed() {
@@ -194,10 +198,14 @@ func (m *machine) awaitRunning(host string, boots uint32) {
 	}
 }
 
+func (m *machine) isRefusedStrayWrite(r machineguest.Report) bool {
+	return m.strayBoot != 0 && r.Boot == m.strayBoot && r.Kind == machineguest.Failed
+}
+
 // checkWrites compares what the guest has reported with itself and with its disk.
 func (m *machine) checkWrites() {
 	m.Helper()
-	reports := m.reports()
+	reports := slices.DeleteFunc(m.reports(), m.isRefusedStrayWrite)
 	summary, err := machineguest.Check(reports)
 	if err != nil {
 		m.Error(err)

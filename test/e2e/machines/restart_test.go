@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/internal/e2etest"
+	"github.com/quorate/quorate/test/internal/machineguest"
 	"github.com/quorate/quorate/test/internal/machinelab"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -140,11 +142,27 @@ func TestAdministratorUsesVirsh(t *testing.T) {
 		m.awaitBoot(2)
 		m.awaitRunning(source, 2)
 	})
+	m.strayBoot = 3
 	m.Step("start on the other host", func(c *e2etest.Test) {
 		m := m.in(c)
 		m.define(target)
 		out, err := m.Host(target).Try("virsh start $1", m.name)
 		m.Logf("virsh start: %s (%v)", out, err)
+		m.awaitRunning(source, 2)
+	})
+	// Maintenance keeps the agent from stopping the copy before it tries to write.
+	m.Step("write on the other host", func(c *e2etest.Test) {
+		m := m.in(c)
+		m.Patch(m.Group(m.name), `{"spec": {"maintenance": true}}`)
+		m.define(target)
+		old := len(m.reports())
+		m.virsh(target, "start")
+		m.Await("the copy tries to write", func(context.Context) (bool, string, error) {
+			isStray := func(r machineguest.Report) bool { return r.Boot == m.strayBoot }
+			return slices.ContainsFunc(m.reports()[old:], isStray), "", nil
+		})
+		m.virsh(target, "destroy")
+		m.Patch(m.Group(m.name), `{"spec": {"maintenance": false}}`)
 		m.awaitRunning(source, 2)
 	})
 }
