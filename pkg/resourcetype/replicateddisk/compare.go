@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// compareLimit is how long a promotion waits for a peer that is up, but has not attached its disk yet.
+	// compareLimit is how long a promotion waits for a peer that is up, but is slow or has not attached its disk yet.
 	compareLimit = 20 * time.Second
 	compareRetry = 100 * time.Millisecond
 )
@@ -147,6 +147,7 @@ func (d *disk) awaitEvidence(ctx context.Context) *evidence {
 		d.inst.Report("waiting to compare %s with the copy on %s", d.spec.Device, d.peer().Name)
 		time.Sleep(compareRetry)
 	}
+	d.inst.Log.Info("The peer has not described its copy in time, so the copies were not compared", "peer", d.peer().Name)
 	return nil
 }
 

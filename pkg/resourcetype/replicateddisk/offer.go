@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
-const callLimit = 5 * time.Second
+const verificationCallLimit = 5 * time.Second
 
 // request is an instance's question to its peer. Older agents ignore all fields.
 type request struct {
@@ -28,6 +28,18 @@ type request struct {
 	Snapshot bool `json:"snapshot,omitempty"`
 	// Verification is for the peer to store.
 	Verification *verification `json:"verification,omitempty"`
+}
+
+// limit is how long a peer may work on the request. Goal.Call gives up earlier on a peer that is silent.
+//
+// A repeated request starts from the beginning, so a peer that needs longer is never heard. Only a verification accepts
+// that risk, because its replica is in sync and must stay ready for a promotion.
+func (r request) limit() time.Duration {
+	verifies := r.Hash.Length > 0 || r.Verification != nil
+	if verifies {
+		return verificationCallLimit
+	}
+	return compareLimit
 }
 
 // offer is an instance's answer to its peer.
@@ -59,7 +71,7 @@ func (d *disk) ask(ctx context.Context, r request) (offer, error) {
 	if err != nil {
 		return o, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, callLimit)
+	ctx, cancel := context.WithTimeout(ctx, r.limit())
 	defer cancel()
 	raw, err = d.goal.Call(ctx, peer.Name, raw)
 	if err == nil {
