@@ -60,8 +60,8 @@ func (s *scope) machineFault(r *v1alpha1.Resource) (Finding, bool) {
 	return emulatedWithoutPolicy(r, domain)
 }
 
-// emulatedWithoutPolicy keeps the default policy from putting a guest at risk. The emulator of QEMU 7.2 misses writes to
-// memory during a migration, and nothing reports that.
+// emulatedWithoutPolicy keeps the default policy from putting a guest at risk. The emulator of QEMU 7.2 misses writes
+// to memory during a migration, and nothing reports that.
 func emulatedWithoutPolicy(r *v1alpha1.Resource, domain *domainxml.Domain) (Finding, bool) {
 	migration := r.Spec.VirtualMachine.Migration
 	hasPolicy := migration != nil && migration.Policy != ""
