@@ -2,6 +2,7 @@ package replicateddisk
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -147,7 +148,9 @@ func (d *disk) awaitEvidence(ctx context.Context) *evidence {
 		d.inst.Report("waiting to compare %s with the copy on %s", d.spec.Device, d.peer().Name)
 		time.Sleep(compareRetry)
 	}
-	d.inst.Log.Info("The peer has not described its copy in time, so the copies were not compared", "peer", d.peer().Name)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		d.inst.Log.Info("The peer has not answered in time, so the copies were not compared", "peer", d.peer().Name)
+	}
 	return nil
 }
 

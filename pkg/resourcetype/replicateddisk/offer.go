@@ -8,13 +8,19 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/blocks"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
-const verificationCallLimit = 5 * time.Second
+const (
+	verificationCallLimit = 5 * time.Second
+	// rereadLimit is less than half of compareLimit, so that the peer still hears the result of a slow last attempt.
+	rereadLimit = 8 * time.Second
+	rereadPause = 500 * time.Millisecond
+)
 
 // request is an instance's question to its peer. Older agents ignore all fields.
 type request struct {
@@ -103,7 +109,7 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 	case r.Snapshot:
 		err = d.serveSnapshot(ctx, stampOffset)
 	case r.Examine:
-		o = d.offerEvidence(ctx, stampOffset)
+		o, err = d.offerEvidence(ctx, stampOffset)
 	default:
 		o, err = d.offerConnection(ctx, stampOffset)
 	}
@@ -113,19 +119,38 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 	return json.Marshal(o)
 }
 
-// offerEvidence omits a copy that cannot be read, because it could not be promoted either.
-func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) offer {
+// offerEvidence omits a copy that stays unreadable, because it could not be promoted either. That answer lets the peer
+// promote a copy that may lack writes, so neither a transient error nor a cancelled request may cause it.
+func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) (offer, error) {
+	deadline := time.Now().Add(rereadLimit)
+	for {
+		o, readErr := d.readEvidence(ctx, stampOffset)
+		if readErr == nil {
+			return o, nil
+		}
+		if err := tick.Sleep(ctx, rereadPause); err != nil {
+			return offer{}, err
+		}
+		if time.Now().After(deadline) {
+			d.inst.Log.Error(readErr, "This copy cannot be read, so the peer's copy may be promoted instead")
+			return o, nil
+		}
+	}
+}
+
+// readEvidence returns what it could read, also with an error.
+func (d *disk) readEvidence(ctx context.Context, stampOffset int64) (offer, error) {
 	started := d.started.Load()
 	s, err := d.device.Status()
 	if err != nil || !s.Attached() || s.Disk == drbd.Inconsistent {
-		return offer{Starting: !started}
+		return offer{Starting: !started}, nil
 	}
 	e, _, err := d.examine(ctx, stampOffset)
 	if err != nil {
-		return offer{}
+		return offer{}, err
 	}
 	c, err := d.localCopy(ctx)
-	return offer{Copy: &e, Complete: err == nil && c.intact() && !d.mayHaveMissedWrites(c)}
+	return offer{Copy: &e, Complete: err == nil && c.intact() && !d.mayHaveMissedWrites(c)}, err
 }
 
 func (d *disk) offerConnection(ctx context.Context, stampOffset int64) (o offer, err error) {

@@ -1,12 +1,33 @@
 package drbd
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/vm/guest"
 )
+
+// failReads makes the reads of the node's generations fail whose ordinal number matches the shell pattern.
+func (n *node) failReads(pattern string) (repair func()) {
+	const script = `#!/bin/sh
+if [ "$*" = "get-gi %d" ]; then
+	read -r count <"$0.count"
+	echo $((count + 1)) >"$0.count"
+	case $count in %s) exit 20; esac
+fi
+exec %s "$@"
+`
+	dir := n.t.TempDir()
+	text := fmt.Appendf(nil, script, n.minor, pattern, sh(n.t, "command -v drbdsetup"))
+	must(n.t, os.WriteFile(dir+"/drbdsetup", text, 0o755))
+	must(n.t, os.WriteFile(dir+"/drbdsetup.count", []byte("1\n"), 0o600))
+	path := os.Getenv("PATH")
+	n.t.Setenv("PATH", dir+":"+path)
+	return func() { n.t.Setenv("PATH", path) }
+}
 
 // The replica's disk refuses a write that the primary acknowledges, and both hosts fail before anything is recorded.
 func TestGuestCrashedReplicaWaits(t *testing.T) {
@@ -28,6 +49,13 @@ func TestGuestCrashedReplicaWaits(t *testing.T) {
 	a.down = false
 	if !a.reconcile().Ready || b.reconcile().Ready {
 		t.Fatal("the former primary is not preferred")
+	}
+	for pattern, wantReady := range map[string]bool{"1": false, "2": false, "*": true} {
+		repair := a.failReads(pattern)
+		if ready := b.reconcile().Ready; ready != wantReady {
+			t.Errorf("read %s of the former primary has failed, and the replica reports Ready=%t", pattern, ready)
+		}
+		repair()
 	}
 	a.lead()
 	wantText(t, b.backing, "acknowledged")
