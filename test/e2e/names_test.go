@@ -128,7 +128,10 @@ func leads(c *e2etest.Test, want ...string) {
 // registered waits until the resource says so of its name, or says that it is not, with the words.
 func registered(c *e2etest.Test, well bool, words string) {
 	c.Helper()
-	c.Within(15*time.Second).AwaitResource("trade-name", fmt.Sprintf("Registered is %t: %s", well, words), func(r *v1alpha1.Resource) bool {
+	// After a burst of changes, an agent publishes its problems once in 15 s. The manager then sets the condition.
+	const deadline = 20 * time.Second
+	what := fmt.Sprintf("Registered is %t: %s", well, words)
+	c.Within(deadline).AwaitResource("trade-name", what, func(r *v1alpha1.Resource) bool {
 		condition := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ResourceConditionRegistered)
 		return condition != nil && meta.IsStatusConditionTrue(r.Status.Conditions, condition.Type) == well && strings.Contains(condition.Message, words)
 	})
