@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 type switchedAPI struct {
@@ -26,7 +27,8 @@ func (a *switchedAPI) Reader() *apicache.Reader {
 	return apicache.NewCopyReader(&a.objects, nil)
 }
 
-func TestIsolationOutlastsTheAPI(t *testing.T) {
+// withReachedPeer returns a watcher with one peer, whose status says Reached and which does not reply over the mesh.
+func withReachedPeer(now *time.Duration) (*ReachWatcher, *switchedAPI) {
 	peer := &v1alpha1.Node{Status: v1alpha1.NodeStatus{ID: 2, Agent: &v1alpha1.AgentStatus{
 		Interfaces: []v1alpha1.AgentInterface{{Network: "lan", Reach: v1alpha1.NetworkReached}},
 	}}}
@@ -36,11 +38,50 @@ func TestIsolationOutlastsTheAPI(t *testing.T) {
 	s.View = &membership.View{Members: []model.Member{{ID: 2}}}
 	s.Peers = []membership.PeerStatus{{ID: 2}}
 	w := NewReachWatcher(ReachConfig{
-		Now: func() time.Duration { return time.Hour }, Snapshot: func() *state.Snapshot { return s }, API: api,
+		Now: func() time.Duration { return *now }, Snapshot: func() *state.Snapshot { return s }, API: api,
 		Objects: api.Reader,
 	})
-	lan := &reach{}
-	w.networks = map[string]*reach{"lan": lan}
+	w.networks = map[string]*reach{"lan": {}}
+	return w, api
+}
+
+func TestStatusFromBeforeAnOutageStopsNothing(t *testing.T) {
+	const outage, caughtUp, agreed = 30 * time.Second, 40 * time.Second, 3 * time.Second
+	for name, tc := range map[string]struct {
+		ownAPI, peerAPI, silent, olderPeer bool
+		givesUpAt                          time.Duration
+	}{
+		"no outage":                     {ownAPI: true, peerAPI: true, givesUpAt: agreed},
+		"neither reaches the API":       {givesUpAt: caughtUp},
+		"this host cannot read":         {peerAPI: true, givesUpAt: caughtUp},
+		"the peer cannot publish":       {ownAPI: true, givesUpAt: caughtUp},
+		"the peer's heartbeats are old": {ownAPI: true, peerAPI: true, silent: true, givesUpAt: caughtUp},
+		"an older peer cannot publish":  {ownAPI: true, olderPeer: true, givesUpAt: agreed},
+	} {
+		var now time.Duration
+		w, api := withReachedPeer(&now)
+		s := w.cfg.Snapshot()
+		if !tc.olderPeer {
+			s.Settings.FunctionalLevel = version.Level4
+		}
+		for now < time.Minute && w.Isolated("lan", resourcetype.Identity{}) == nil {
+			now += time.Second
+			over := now > outage
+			api.up = tc.ownAPI || over
+			s.Peers[0].ReachesAPI = tc.peerAPI || over
+			s.Peers[0].Silent = tc.silent && !over
+			w.noteAPIAccess()
+			w.networks["lan"].look(now, probeResult{})
+		}
+		if now != tc.givesUpAt {
+			t.Errorf("%s: the host gave up its addresses at %s, want %s", name, now, tc.givesUpAt)
+		}
+	}
+}
+
+func TestIsolationOutlastsTheAPI(t *testing.T) {
+	w, api := withReachedPeer(new(time.Hour))
+	lan := w.networks["lan"]
 	want := func(when string, apiUp, fails bool) {
 		api.up = apiUp
 		if err := w.Isolated("lan", resourcetype.Identity{}); (err != nil) != fails {

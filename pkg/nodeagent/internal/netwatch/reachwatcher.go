@@ -64,6 +64,8 @@ type ReachWatcher struct {
 
 	mu       sync.Mutex
 	networks map[string]*reach
+	// outdatedUntil is when each peer's status may be trusted again.
+	outdatedUntil map[model.NodeID]time.Duration
 	// probes belong to Run.
 	probes     map[string]*probe
 	hasGateway atomic.Bool
@@ -71,7 +73,7 @@ type ReachWatcher struct {
 
 // NewReachWatcher returns a watcher that knows no network yet.
 func NewReachWatcher(cfg ReachConfig) *ReachWatcher {
-	return &ReachWatcher{cfg: cfg, probes: map[string]*probe{}}
+	return &ReachWatcher{cfg: cfg, probes: map[string]*probe{}, outdatedUntil: map[model.NodeID]time.Duration{}}
 }
 
 // Run checks the networks every second, and at once when a link changes, until ctx ends.
@@ -91,6 +93,7 @@ func (w *ReachWatcher) lookAtAll(host *hostNetwork) {
 	if s == nil {
 		return
 	}
+	w.noteAPIAccess()
 	if err := host.look(time.Now()); err != nil {
 		w.cfg.Log.V(1).Info("Failed to list the host's interfaces", "reason", err.Error())
 		return
@@ -319,7 +322,7 @@ func (w *ReachWatcher) reachOf(n *v1alpha1.Node, network string, own *reach) v1a
 	if report, recent := own.reportOf(model.NodeID(n.Status.ID), w.cfg.Now()); recent {
 		return report.Reach
 	}
-	if trusted := own.alone || w.cfg.API.Reachable(); !trusted || n.Status.Agent == nil {
+	if trusted := own.alone || w.statusIsCurrent(model.NodeID(n.Status.ID)); !trusted || n.Status.Agent == nil {
 		return ""
 	}
 	for _, i := range n.Status.Agent.Interfaces {
