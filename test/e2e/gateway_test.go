@@ -76,7 +76,8 @@ func TestGroupFollowsGateway(t *testing.T) {
 				c.Must(c.Heal(c.Ctx, link))
 			}
 			// The Node of a host that had lost the API still shows the time before the fault.
-			c.AwaitNode(owner, "reaches the network again", func(n *v1alpha1.Node) bool {
+			const afterFlapping = 75 * time.Second // the agent waits for up to 64 s
+			c.Within(afterFlapping).AwaitNode(owner, "reaches the network again", func(n *v1alpha1.Node) bool {
 				return slices.ContainsFunc(n.Status.Agent.Interfaces, func(i v1alpha1.AgentInterface) bool {
 					return i.Reach == v1alpha1.NetworkReached && i.ReachSince.After(began)
 				})
