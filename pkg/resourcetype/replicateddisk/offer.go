@@ -142,7 +142,9 @@ func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) (offer, err
 func (d *disk) readEvidence(ctx context.Context, stampOffset int64) (offer, error) {
 	started := d.started.Load()
 	s, err := d.device.Status()
-	if err != nil || !s.Attached() || s.Disk == drbd.Inconsistent {
+	// Status fails if DRBD is not loaded or another resource has the minor. No copy is attached then.
+	hasCopy := err == nil && s.Attached() && s.Disk != drbd.Inconsistent
+	if !hasCopy {
 		return offer{Starting: !started}, nil
 	}
 	e, _, err := d.examine(ctx, stampOffset)
