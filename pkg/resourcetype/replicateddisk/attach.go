@@ -64,10 +64,12 @@ func (d *disk) attach(ctx context.Context, s drbd.Status) error {
 		return err
 	}
 	if !content.Metadata {
+		d.lacksMetadata.Store(true)
 		if err := d.prepare(ctx, content, current); err != nil {
 			return err
 		}
 	}
+	d.lacksMetadata.Store(false)
 	d.attachedAt, d.inspectAfter, d.body = time.Now(), time.Time{}, nil
 	return d.attachDevice(ctx)
 }

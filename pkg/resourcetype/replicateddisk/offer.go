@@ -8,19 +8,13 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/blocks"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
-const (
-	verificationCallLimit = 5 * time.Second
-	// rereadLimit is less than half of compareLimit, so that the peer still hears the result of a slow last attempt.
-	rereadLimit = 8 * time.Second
-	rereadPause = 500 * time.Millisecond
-)
+const verificationCallLimit = 5 * time.Second
 
 // request is an instance's question to its peer. Older agents ignore all fields.
 type request struct {
@@ -61,7 +55,7 @@ type offer struct {
 	Complete bool `json:"complete,omitempty"`
 	// Restored is set by a primary whose copy has gone back in time without DRBD's knowledge.
 	Restored bool `json:"restored,omitempty"`
-	// Starting is true if the instance has not tried to attach its device yet.
+	// Starting is true if the device may hold a copy, but is not attached yet.
 	Starting bool     `json:"starting,omitempty"`
 	Sums     []uint64 `json:"sums,omitempty"`
 }
@@ -119,40 +113,25 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 	return json.Marshal(o)
 }
 
-// offerEvidence omits a copy that stays unreadable, because it could not be promoted either. That answer lets the peer
-// promote a copy that may lack writes, so neither a transient error nor a cancelled request may cause it.
+// offerEvidence answers "no copy" only if the copy is known to be lost, because that lets the peer promote one that may
+// lack writes. A copy that cannot be attached or read may be complete, so the peer treats this host as if it were down.
 func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) (offer, error) {
-	deadline := time.Now().Add(rereadLimit)
-	for {
-		o, readErr := d.readEvidence(ctx, stampOffset)
-		if readErr == nil {
-			return o, nil
-		}
-		if err := tick.Sleep(ctx, rereadPause); err != nil {
-			return offer{}, err
-		}
-		if time.Now().After(deadline) {
-			d.inst.Log.Error(readErr, "This copy cannot be read, so the peer's copy may be promoted instead")
-			return o, nil
-		}
-	}
-}
-
-// readEvidence returns what it could read, also with an error.
-func (d *disk) readEvidence(ctx context.Context, stampOffset int64) (offer, error) {
-	started := d.started.Load()
 	s, err := d.device.Status()
-	// Status fails if DRBD is not loaded or another resource has the minor. No copy is attached then.
-	hasCopy := err == nil && s.Attached() && s.Disk != drbd.Inconsistent
-	if !hasCopy {
-		return offer{Starting: !started}, nil
+	switch {
+	case err != nil:
+		return offer{}, err
+	case !s.Attached():
+		lost := d.lacksMetadata.Load() || d.marker(failed).isSet()
+		return offer{Starting: !lost}, nil
+	case s.Disk == drbd.Inconsistent:
+		return offer{}, nil
 	}
 	e, _, err := d.examine(ctx, stampOffset)
 	if err != nil {
 		return offer{}, err
 	}
 	c, err := d.localCopy(ctx)
-	return offer{Copy: &e, Complete: err == nil && c.intact() && !d.mayHaveMissedWrites(c)}, err
+	return offer{Copy: &e, Complete: c.intact() && !d.mayHaveMissedWrites(c)}, err
 }
 
 func (d *disk) offerConnection(ctx context.Context, stampOffset int64) (o offer, err error) {

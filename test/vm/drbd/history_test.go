@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk"
 	"github.com/quorate/quorate/test/vm/guest"
 )
 
@@ -47,21 +48,56 @@ func TestGuestCrashedReplicaWaits(t *testing.T) {
 		t.Fatal("a replica without an acknowledged write may be promoted")
 	}
 	a.down = false
+	wantWaiting := func(fault string) {
+		t.Helper()
+		if state := b.reconcile(); state.Ready || !state.Forcible {
+			t.Errorf("%s on the former primary, and the replica reports %+v", fault, state)
+		}
+	}
+	a.Type = replicateddisk.New() // as after a reboot
+	sh(t, "mv %[1]s %[1]s.late", a.backing)
+	a.reconcile()
+	wantWaiting("the device has not appeared yet")
+	sh(t, "mv %[1]s.late %[1]s", a.backing)
 	if !a.reconcile().Ready || b.reconcile().Ready {
 		t.Fatal("the former primary is not preferred")
 	}
-	for pattern, wantReady := range map[string]bool{"1": false, "2": false, "*": true} {
+	for _, pattern := range []string{"1", "2", "*"} {
 		repair := a.failReads(pattern)
-		if ready := b.reconcile().Ready; ready != wantReady {
-			t.Errorf("read %s of the former primary has failed, and the replica reports Ready=%t", pattern, ready)
-		}
+		wantWaiting("read " + pattern + " has failed")
 		repair()
 	}
+	sh(t, "rm /run/drbd/drbd-minor-%d.conf", a.minor)
+	wantWaiting("the minor has lost its link")
 	a.lead()
 	wantText(t, b.backing, "acknowledged")
 	a.stop()
 	a.down = true
 	must(t, b.promote(false))
+}
+
+// An empty answer allows the peer to promote a copy that may lack writes.
+func TestGuestOnlyALostCopyIsDenied(t *testing.T) {
+	a, b := newPair(t)
+	wantDenied := func(want bool, device string) {
+		t.Helper()
+		answer, err := b.goal().Call(t.Context(), a.inst.NodeName, []byte(`{"examine":true}`))
+		if denied := string(answer) == `{"size":0}`; denied != want {
+			t.Errorf("the answer for a device that is %s: %s, %v", device, answer, err)
+		}
+	}
+	sh(t, "mv %[1]s %[1]s.late", a.backing)
+	a.reconcile()
+	wantDenied(false, "missing")
+	sh(t, "touch %s/disk-failed", a.goal().StateDir)
+	wantDenied(true, "known to have failed")
+	sh(t, "rm %s/disk-failed; mv %[2]s.late %[2]s", a.goal().StateDir, a.backing)
+	sh(t, "echo foreign | dd of=%s conv=fsync", a.backing)
+	a.reconcile()
+	wantDenied(true, "overwritten")
+	sh(t, "drbdsetup new-resource other; drbdsetup new-minor other %d 0", a.minor)
+	wantDenied(false, "behind an unidentified minor")
+	sh(t, "drbdsetup down other")
 }
 
 func TestGuestRevertedRawDisk(t *testing.T) {
