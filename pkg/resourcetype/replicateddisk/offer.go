@@ -52,10 +52,11 @@ type offer struct {
 	// Copy is set by such a primary, and on request by any instance with a complete copy.
 	Copy *evidence `json:"copy,omitempty"`
 	// Complete is set with a requested Copy that is known to have every write which it should have.
+	// Without Copy, it means that a detached device may have them all.
 	Complete bool `json:"complete,omitempty"`
 	// Restored is set by a primary whose copy has gone back in time without DRBD's knowledge.
 	Restored bool `json:"restored,omitempty"`
-	// Starting is true if the device may hold a copy, but is not attached yet.
+	// Starting is true if the instance has not tried to attach its device yet.
 	Starting bool     `json:"starting,omitempty"`
 	Sums     []uint64 `json:"sums,omitempty"`
 }
@@ -114,15 +115,17 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 }
 
 // offerEvidence answers "no copy" only if the copy is known to be lost, because that lets the peer promote one that may
-// lack writes. A copy that cannot be attached or read may be complete, so the peer treats this host as if it were down.
+// lack writes. A copy that cannot be attached or read may be complete, so a crashed replica keeps waiting for it.
+// Other replicas do not wait for a detached device, because that would delay the failover after each forced stop.
 func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) (offer, error) {
+	started := d.started.Load()
 	s, err := d.device.Status()
 	switch {
 	case err != nil:
 		return offer{}, err
 	case !s.Attached():
 		lost := d.lacksMetadata.Load() || d.marker(failed).isSet()
-		return offer{Starting: !lost}, nil
+		return offer{Starting: !started, Complete: !lost}, nil
 	case s.Disk == drbd.Inconsistent:
 		return offer{}, nil
 	}

@@ -32,6 +32,9 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 				state.Message = noSnapshotsNote
 			}
 		}
+		if ctx.Err() == nil {
+			d.started.Store(true)
+		}
 		return err
 	})
 	state.Guarantee = resourcetype.GuaranteeSynchronous

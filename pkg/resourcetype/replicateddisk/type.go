@@ -52,6 +52,8 @@ type memory struct {
 	content      drbd.Content
 	inspectAfter time.Time
 	attachedAt   time.Time
+	// started is true once a Reconcile has tried to attach the device.
+	started atomic.Bool
 	// lacksMetadata is true from an inspection that finds no DRBD metadata until the device is attached.
 	lacksMetadata atomic.Bool
 	// body is the inspection of an attached device whose metadata an administrator has created.

@@ -76,27 +76,28 @@ func TestGuestCrashedReplicaWaits(t *testing.T) {
 	must(t, b.promote(false))
 }
 
-// An empty answer allows the peer to promote a copy that may lack writes.
+// A denial allows the peer to promote a copy that may lack writes. The answer "starting" would delay every failover.
 func TestGuestOnlyALostCopyIsDenied(t *testing.T) {
 	a, b := newPair(t)
-	wantDenied := func(want bool, device string) {
+	const denied, mayBeComplete, failure = `{"size":0}`, `{"size":0,"complete":true}`, ""
+	wantAnswer := func(want, device string) {
 		t.Helper()
 		answer, err := b.goal().Call(t.Context(), a.inst.NodeName, []byte(`{"examine":true}`))
-		if denied := string(answer) == `{"size":0}`; denied != want {
+		if string(answer) != want {
 			t.Errorf("the answer for a device that is %s: %s, %v", device, answer, err)
 		}
 	}
 	sh(t, "mv %[1]s %[1]s.late", a.backing)
 	a.reconcile()
-	wantDenied(false, "missing")
+	wantAnswer(mayBeComplete, "missing")
 	sh(t, "touch %s/disk-failed", a.goal().StateDir)
-	wantDenied(true, "known to have failed")
+	wantAnswer(denied, "known to have failed")
 	sh(t, "rm %s/disk-failed; mv %[2]s.late %[2]s", a.goal().StateDir, a.backing)
 	sh(t, "echo foreign | dd of=%s conv=fsync", a.backing)
 	a.reconcile()
-	wantDenied(true, "overwritten")
+	wantAnswer(denied, "overwritten")
 	sh(t, "drbdsetup new-resource other; drbdsetup new-minor other %d 0", a.minor)
-	wantDenied(false, "behind an unidentified minor")
+	wantAnswer(failure, "behind an unidentified minor")
 	sh(t, "drbdsetup down other")
 }
 
