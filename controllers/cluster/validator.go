@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/chronicle"
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
@@ -27,11 +28,11 @@ import (
 
 const (
 	// calm is how long after an event the facts are looked at, so that what changes together is validated once.
-	calm = 5 * time.Second
+	calm = timing.ValidationCalm
 	// validationGap is how long a validation stands at least, unless somebody asks for another.
 	validationGap = 5 * time.Minute
 	// steady is how long the facts have to be the same: while hosts start, each agent tells the next thing a little later.
-	steady = 15 * time.Second
+	steady = timing.ValidationSteady
 	// mostTrials bounds what a manager tries out by itself, in groups times nodes: a second of one core.
 	mostTrials = 1000
 )

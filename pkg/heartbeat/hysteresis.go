@@ -1,12 +1,16 @@
 package heartbeat
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/timing"
+)
 
 const (
 	// flapWait is how long something that has flapped must be well before it is called so; it doubles with each flap up to
 	// maxFlapWait.
 	flapWait    = time.Second
-	maxFlapWait = 64 * time.Second
+	maxFlapWait = timing.MaxFlapWait
 	// calmAfter is how long something must have been well for its flaps to be forgotten.
 	calmAfter = 5 * time.Minute
 )

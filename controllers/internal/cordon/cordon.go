@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,11 +14,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 )
 
 // pollInterval is how often the cordoned nodes are listed. The manager's cache holds only the Kubernetes nodes with the enrolment
 // label, and a second watch would need permission to read nodes even where no Cluster sets the option.
-const pollInterval = 2 * time.Second
+const pollInterval = timing.CordonInterval
 
 type reconciler struct {
 	client client.Client

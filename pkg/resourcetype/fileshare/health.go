@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 )
 
 const (
 	// probeTimeout is how long a busy server may take to answer a health check.
-	probeTimeout = 15 * time.Second
+	probeTimeout = timing.ShareProbeTimeout
 	// maxSkipped is how many subdirectories that are not shared a status message names.
 	maxSkipped = 3
 )

@@ -15,12 +15,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
 const (
 	// changeTimeout is share.timeout outside Online and Offline, which have the pending timeout.
-	changeTimeout = time.Minute
+	changeTimeout = timing.ShareChangeTimeout
 	// stopTimeout is how long a server may take to exit before it is killed.
 	stopTimeout = 5 * time.Second
 )

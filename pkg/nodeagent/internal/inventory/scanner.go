@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/kube"
@@ -28,7 +29,7 @@ import (
 )
 
 const (
-	scanInterval = 5 * time.Second
+	scanInterval = timing.InventoryInterval
 	// scanTimeout is how long a look at disks and tools may take; a disk that hangs longer is shown as it was.
 	scanTimeout = 4 * time.Second
 )

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -15,7 +16,7 @@ import (
 
 const (
 	// backupRest replaces copyRest without autonomy. The copy then serves only to rebuild a lost API.
-	backupRest = 10 * time.Second
+	backupRest = timing.BackupRest
 	// PreviousSuffix is added to the name of the file that has the last copy from before objects were deleted, or the Cluster was
 	// created again.
 	PreviousSuffix = ".previous"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -19,9 +20,9 @@ const (
 	// reachInterval is the time between two looks.
 	reachInterval = time.Second
 	// reachConfirm is how long nobody must have been heard on a network for it to be Isolated.
-	reachConfirm = 3 * time.Second
+	reachConfirm = timing.ReachConfirm
 	// reachAgree is how long it must have been Isolated, while another node reaches it, for resources to fail.
-	reachAgree = 2 * time.Second
+	reachAgree = timing.ReachAgree
 	// agreedChecks replace reachAgree: in that many consecutive checks, a neighbour has answered only other nodes.
 	agreedChecks = 4
 	// reachReturn is how long somebody must be heard again for it to be Reached; longer for one that flaps (heartbeat.Hysteresis).

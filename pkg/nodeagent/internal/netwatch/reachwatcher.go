@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
@@ -29,7 +30,7 @@ import (
 
 const (
 	// gatewayGrace is how long the gateways may be silent before that is a problem.
-	gatewayGrace = 5 * time.Second
+	gatewayGrace = timing.GatewayGrace
 	// heardSlack is how old the word of the heartbeats may be.
 	heardSlack = 2 * state.SnapshotInterval
 )

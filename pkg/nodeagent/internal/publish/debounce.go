@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -18,7 +19,7 @@ const (
 	// lazyBurst such changes are written as they come, later ones once in lazyInterval: links, interfaces and problems that come and
 	// go for hours must not load the API server.
 	lazyBurst    = 8
-	lazyInterval = 15 * time.Second
+	lazyInterval = timing.LazyStatusInterval
 )
 
 // debounce is how long the write of a change may wait that nothing is decided from. When a node dies, all others see links go down

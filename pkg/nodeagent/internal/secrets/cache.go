@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/smbconf"
 	"github.com/quorate/quorate/pkg/dnsupdate"
@@ -29,7 +30,7 @@ import (
 
 const (
 	// secretRefresh is how soon a change is noticed.
-	secretRefresh = 15 * time.Second
+	secretRefresh = timing.SecretRefresh
 	// readTimeout is how long the API server may take for a Secret.
 	readTimeout = 3 * time.Second
 	// FileName is in the state directory: the Secrets that resources and fencing levels of this cluster name.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -20,7 +21,7 @@ import (
 )
 
 const (
-	interval = 5 * time.Second
+	interval = timing.StrayInterval
 	// checksPerInterval bounds the work of an idle agent. With more resources, each one is checked less often.
 	checksPerInterval = 32
 	// wakeSpacing keeps a burst of changes from listing the objects again for each one.
