@@ -87,6 +87,27 @@ func TestStreamOpensAfterFailedHandshakes(t *testing.T) {
 	}
 }
 
+// A busy sender stalls between the handshake and its first frame. That step is not repeated, so the peer must wait.
+func TestSlowSenderOpensAStream(t *testing.T) {
+	m, accepted := streamPair(t, nil)
+	m.mu.Lock()
+	receiver := m.peers[2]
+	m.mu.Unlock()
+
+	c, err := receiver.reachForStream(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(greetTimeout + greetTimeout/2)
+
+	s, err := openStream(t.Context(), c, "memory")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+	(<-accepted).Close()
+}
+
 func TestTruncatedStreamIsAnError(t *testing.T) {
 	m, accepted := streamPair(t, nil)
 	s, err := m.DialStream(t.Context(), 2, "memory")
