@@ -356,8 +356,14 @@ func TestTwoLabs(t *testing.T) {
 func TestCrash(t *testing.T) {
 	for name, victims := range map[string][]string{
 		"daemon": {"internal-daemon"}, "keeper": {"internal-keeper"}, "both": {"internal-keeper", "internal-daemon"},
+		"owner": {"owner"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			owner, err := os.StartProcess("/bin/sleep", []string{"sleep", "120"}, &os.ProcAttr{})
+			must(t, err)
+			defer owner.Kill()
+			t.Setenv("QUORATE_LAB_OWNER", fmt.Sprint(owner.Pid))
+
 			l := start(t, "test-crash-"+name, 2)
 			exec(t, l, "node-a", "sh", "-c", mountDisk)
 			exec(t, l, "node-b", "sh", "-c", "setsid sleep 1000 >/dev/null 2>&1 </dev/null &")
@@ -368,10 +374,11 @@ func TestCrash(t *testing.T) {
 				t.Fatalf("loop devices of the lab: %v, want one", loops)
 			}
 			pids := processes(t, l.Name())
+			pids["owner"] = owner.Pid
 			for _, victim := range victims {
 				must(t, syscall.Kill(pids[victim], syscall.SIGKILL))
 			}
-			if name != "daemon" {
+			if victims[0] == "internal-keeper" {
 				must(t, l.Down(t.Context())) // no keeper is left to clean up
 			}
 			layout, err := protocol.NewLayout(l.Name())

@@ -115,6 +115,7 @@ func run(layout protocol.Layout) error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("starting the lab's daemon: %w", err)
 	}
+	go endWithOwner(cmd.Process)
 	ended, released := make(chan struct{}), make(chan error, 1)
 	go func() { released <- release(cmd.Process.Pid, ended) }()
 	err = cmd.Wait()
