@@ -5,11 +5,14 @@ import (
 	"testing"
 )
 
-var seeds = flag.Uint64("sim.seeds", 200, "the number of storms")
+var (
+	seeds     = flag.Uint64("sim.seeds", 200, "the number of storms")
+	firstSeed = flag.Uint64("sim.first", 0, "seed of the first storm")
+)
 
 func TestStorm(t *testing.T) {
 	var omitted, landed int
-	for seed := range *seeds {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		w := storm(seed, false)
 		if w.violation != "" {
 			t.Fatalf("seed %d: %s", seed, w.violation)

@@ -15,11 +15,13 @@ import (
 // worlds is how many random histories a run of the tests tries; -policy.worlds=20000 makes a soak of it.
 var worlds = flag.Int("policy.worlds", 80, "random clusters to try, and a twentieth of the random snapshots")
 
+var firstSeed = flag.Uint64("policy.first", 0, "the first seed")
+
 // TestRandomWorlds lets random things happen to random clusters. After each of them the plan keeps its invariants, plans and agents
 // reach a fixed point (nothing flaps), and no group runs twice; when all troubles end, every wanted group that any node may take is
 // online (L1).
 func TestRandomWorlds(t *testing.T) {
-	for seed := range uint64(*worlds) {
+	for seed := *firstSeed; seed < *firstSeed+uint64(*worlds); seed++ {
 		if !randomWorld(t, seed, false) {
 			return
 		}
@@ -29,7 +31,7 @@ func TestRandomWorlds(t *testing.T) {
 // TestRandomWorldsWithRules is TestRandomWorlds with affinities, sites and promotable groups.
 func TestRandomWorldsWithRules(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(*worlds / 5) {
+	for seed := *firstSeed; seed < *firstSeed+uint64(*worlds/5); seed++ {
 		if !randomWorld(t, seed, true) {
 			return
 		}
@@ -99,7 +101,7 @@ func FuzzPlan(f *testing.F) {
 
 // TestRandomSnapshots runs the body of FuzzPlan over a fixed range, so that every `go test` does.
 func TestRandomSnapshots(t *testing.T) {
-	for seed := range uint64(20 * *worlds) {
+	for seed := *firstSeed; seed < *firstSeed+uint64(20**worlds); seed++ {
 		s, now := polictest.RandomSnapshot(rand.New(rand.NewPCG(seed, 1)))
 		if wrong := polictest.Check(s, now); len(wrong) > 0 {
 			t.Fatalf("snapshot (%d, 1):\n%s", seed, strings.Join(wrong, "\n"))
@@ -110,7 +112,7 @@ func TestRandomSnapshots(t *testing.T) {
 // TestRandomSnapshotsWithRules adds placement rules that contradict each other too.
 func TestRandomSnapshotsWithRules(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(4 * *worlds) {
+	for seed := *firstSeed; seed < *firstSeed+uint64(4**worlds); seed++ {
 		rng := rand.New(rand.NewPCG(seed, 2))
 		s, now := polictest.RandomSnapshot(rng)
 		polictest.AddRandomRules(s, rng)

@@ -103,7 +103,8 @@ func intervalStorm(seed uint64) error {
 }
 
 func TestR8kIntervalChanges(t *testing.T) {
-	for seed := range *seedsFlag / 40 {
+	for i := range *seedsFlag / 40 {
+		seed := *firstFlag - 1 + i
 		if err := intervalStorm(seed); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}

@@ -13,6 +13,7 @@ import (
 var (
 	seedFlag  = flag.Uint64("sim.seed", 0, "run this seed only")
 	seedsFlag = flag.Uint64("sim.seeds", 1000, "number of seeds")
+	firstFlag = flag.Uint64("sim.first", 1, "the first seed")
 	traceFlag = flag.Bool("sim.trace", false, "print all that happens")
 )
 
@@ -50,7 +51,7 @@ func TestStormLostDisks(t *testing.T) {
 	runSeeds(t, weights, false, *seedsFlag/5)
 }
 
-// runSeeds runs seeds 1 to n, on two goroutines, each world in one.
+// runSeeds runs n seeds, on two goroutines, each world in one.
 func runSeeds(t *testing.T, weights Weights, live bool, n uint64) {
 	if *seedFlag != 0 {
 		var trace io.Writer
@@ -66,7 +67,7 @@ func runSeeds(t *testing.T, weights Weights, live bool, n uint64) {
 	for lane := range uint64(lanes) {
 		t.Run(fmt.Sprint("lane", lane), func(t *testing.T) {
 			t.Parallel()
-			for seed := lane + 1; seed <= n; seed += lanes {
+			for seed := *firstFlag + lane; seed < *firstFlag+n; seed += lanes {
 				if err := storm(seed, weights, live, nil); err != nil {
 					t.Fatalf("seed %d: %v\nrun again: go test ./test/sim -run '%s' -sim.seed=%d -sim.trace", seed, err, t.Name(), seed)
 				}

@@ -13,6 +13,7 @@ import (
 var (
 	seedFlag  = flag.Uint64("sim.seed", 0, "run this seed only, and print all that happens")
 	seedsFlag = flag.Uint64("sim.seeds", 60, "number of seeds")
+	firstFlag = flag.Uint64("sim.first", 1, "the first seed")
 )
 
 // TestStorm: through a storm of faults, with applications that fail and settings that change, nobody is answered twice; afterwards everybody is
@@ -24,7 +25,7 @@ func TestStorm(t *testing.T) {
 		}
 		return
 	}
-	for seed := uint64(1); seed <= *seedsFlag; seed++ {
+	for seed := *firstFlag; seed < *firstFlag+*seedsFlag; seed++ {
 		if err := storm(seed, nil); err != "" {
 			t.Errorf("seed %d: %s", seed, err)
 		}

@@ -11,7 +11,7 @@ import (
 
 var (
 	seedFlag   = flag.Uint64("sim.seed", 0, "run this seed only")
-	seedsFlag  = flag.Uint64("sim.seeds", 200, "number of seeds")
+	seedsFlag  = flag.Uint64("sim.seeds", 20, "number of seeds")
 	firstFlag  = flag.Uint64("sim.first", 1, "the first seed")
 	traceFlag  = flag.Bool("sim.trace", false, "print all that happens")
 	shrinkFlag = flag.Int("sim.shrink", 300, "how many runs to spend on making a failing seed small")

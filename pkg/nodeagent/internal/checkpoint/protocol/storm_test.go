@@ -7,7 +7,10 @@ import (
 	"time"
 )
 
-var seeds = flag.Uint64("sim.seeds", 100, "number of storms")
+var (
+	seeds     = flag.Uint64("sim.seeds", 100, "number of storms")
+	firstSeed = flag.Uint64("sim.first", 0, "seed of the first storm")
+)
 
 // storm injects random faults into a cluster whose shape depends on the seed, then heals it and expects a safe save.
 func storm(seed uint64) *world {
@@ -109,7 +112,7 @@ func TestFallingEpoch(t *testing.T) {
 
 func TestStorm(t *testing.T) {
 	starts := 0
-	for seed := range *seeds {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		w := storm(seed)
 		if w.violation != "" {
 			t.Fatalf("seed %d: %s", seed, w.violation)
