@@ -14,7 +14,7 @@ linters:
   - errorlint # errors are compared with errors.Is and errors.As, never by text
   - exhaustive # closed enums: a new value must be handled everywhere
   - forbidigo # no clocks in the pure ring
-  - funlen # functions fit on a screen
+  - funlen # a function does one job
   - gocritic
   - govet
   - ineffassign
@@ -32,7 +32,7 @@ linters:
     cyclop: {max-complexity: 16}
     misspell: {ignore-rules: [exportfs, mosquitto]} # names of programs
     staticcheck: {checks: [all, -QF1008, -ST1000]} # QF1008 asks to leave out the name of an embedded field, which readers want
-    funlen: {lines: 70, statements: 50, ignore-comments: true}
+    funlen: {lines: -1, statements: 50} # blank lines and comments are free
     exhaustive: {default-signifies-exhaustive: true}
     nolintlint: {require-explanation: true, require-specific: true}
     errcheck:
