@@ -6,8 +6,11 @@ cd "$ROOT"
 
 [ "${INSTALL:-}" != standalone ] || fail "the demo has no standalone form: see make lab INSTALL=standalone"
 find_root || true # hack/lab.sh reports it
-if hack/lab.sh "$1" ./cmd/{agent,kubectl-quorate,lab,manager,onhost} ./test/visits; then
-  exec "${as_root[@]}" env QUORATE_BIN="$BIN" KUBEBUILDER_ASSETS="$BIN/controlplane" "$BIN/quorate-lab" demo "${@:2}"
+if hack/lab.sh "$1" ./cmd/{agent,lab,manager,onhost} ./test/visits; then
+  # No failover needs the CLI, so it compiles while the demo runs.
+  demo=("${as_root[@]}" env QUORATE_BIN="$BIN" KUBEBUILDER_ASSETS="$BIN/controlplane" "$BIN/quorate-lab" demo "${@:2}")
+  together '"${demo[@]}"' 'nice -n 19 hack/build.sh ./cmd/kubectl-quorate >/dev/null'
+  exit
 elif [ $? -ne "$UNFIT" ]; then
   exit 1
 fi

@@ -33,6 +33,9 @@ find_root() {
   as_root=(sudo -E env "PATH=$PATH")
 }
 
+# together FIRST SECOND: runs two commands at once. A background job would ignore Ctrl-C, but a pipeline does not.
+together() { eval "$1" >&3 3>&- | eval "$2"; } 3>&1
+
 # unpack_debian PACKAGE: unpacks a package into $TOOL_CACHE/debian/PACKAGE. That needs no root and starts no service.
 unpack_debian() (
   out="$TOOL_CACHE/debian/$1"
@@ -56,15 +59,15 @@ free_space() {
 }
 
 # build_programs VERSION OUTPUT PACKAGE...: compiles the project's programs. The agent has a tag of its own, which leaves
-# out Kubernetes' core types (pkg/overview/story.go).
+# out Kubernetes' core types (pkg/overview/story.go). The demo's other programs share the tag, so that one build makes all.
 build_programs() {
-  local flags=(-ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$1" -o "$2") all package agent='' others=()
+  local flags=(-ldflags "-s -w -X github.com/quorate/quorate/pkg/version.Version=$1" -o "$2") all package tagged=() others=()
   all="${*:3}"
   for package in ${all/.\/cmd\/.../$(dirname ./cmd/*/main.go)}; do
-    if [[ "$package" == */cmd/agent ]]; then agent="$package"; else others+=("$package"); fi
+    if [[ $package =~ /(agent|lab|manager|onhost|visits)$ ]]; then tagged+=("$package"); else others+=("$package"); fi
   done
-  [ "${#others[@]}" = 0 ] || go_build "${flags[@]}" "${others[@]}" || return
-  [ -z "$agent" ] || go_build "${flags[@]}" -tags grpcnotrace,gomailnotpl,quorateagent "$agent"
+  [ "${#tagged[@]}" = 0 ] || go_build "${flags[@]}" -tags grpcnotrace,gomailnotpl,quorateagent "${tagged[@]}" || return
+  [ "${#others[@]}" = 0 ] || go_build "${flags[@]}" "${others[@]}"
 }
 
 # go_build ARGUMENT...: go build, with a line of progress every 15 seconds.

@@ -22,7 +22,10 @@ hack/preflight.sh "$hosts"
 say "[2/$steps] checking Debian packages"
 hack/setup.sh lab "${packages[@]}"
 say "[3/$steps] building Quorate"
-hack/build.sh "${@:2}"
+# The downloads need little processor time, so the compiler starts with the standard library meanwhile.
+programs=("${@:2}")
+together 'hack/controlplane.sh packaged || true' 'together "go list -deps ./cmd/lab ./cmd/manager >/dev/null" "go_build net/http" &&
+  hack/build.sh "${programs[@]}"'
 say "[4/$steps] finding or building etcd, kube-apiserver, kubectl${parts[*]:+, the kubelet and helm}"
 hack/controlplane.sh "${parts[@]}"
 if [ "$hosts" = kubelet ]; then

@@ -3,6 +3,7 @@ package demo
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,8 +12,14 @@ import (
 
 // live shows what `kubectl quorate status --watch` tells, line by line, until the returned function is called.
 func (d *demo) live(ctx context.Context) (stop func(), err error) {
+	plugin := filepath.Join(d.Up.BinDir, "kubectl-quorate")
+	if _, err := os.Stat(plugin); errors.Is(err, os.ErrNotExist) {
+		d.say("kubectl quorate is still compiling; the next demo shows its live status here")
+		return func() {}, nil
+	}
+
 	ctx, cancel := context.WithCancel(ctx)
-	command := exec.CommandContext(ctx, filepath.Join(d.Up.BinDir, "kubectl-quorate"), "status", "--watch")
+	command := exec.CommandContext(ctx, plugin, "status", "--watch")
 	command.Env = append(os.Environ(), "KUBECONFIG="+d.lab.Kubeconfig())
 	lines, err := command.StdoutPipe()
 	if err == nil {
