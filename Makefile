@@ -20,7 +20,7 @@ PURE := ./pkg/model/... ./pkg/membership/... ./pkg/quorum/... ./pkg/policy/... .
 N ?= 5
 HOSTS ?= $(if $(filter helm,$(INSTALL)),kubelet,plain)
 # make help lists these, in at most 24 lines of 80 columns.
-MAIN_TARGETS := demo test test-unit build verify help-all lab dist ci test-full generate fmt clean
+MAIN_TARGETS := demo test test-unit build verify help-all lab dist ci test-full search generate fmt clean
 
 ##@ Start here
 
@@ -30,7 +30,7 @@ demo: ## Watch real failovers (HOSTS=kubelet: with Helm; KEEP=1: keep lab).
 
 .PHONY: test
 test: ## Set up and run the short tests and real failovers (STAGES=...).
-	@VERSION='$(VERSION)' hack/test-short.sh $(STAGES)
+	@hack/test.sh run $(STAGES)
 
 .PHONY: test-unit
 test-unit: ## Test only the decision code and the API types; needs no root.
@@ -50,7 +50,7 @@ help: ## List the main targets.
 
 .PHONY: help-all
 help-all: ## List every target: set-up, test suites, benchmarks and releases.
-	@awk -f hack/help.awk $(MAKEFILE_LIST)
+	@awk -v selections='$(SELECTIONS)' -f hack/help.awk $(MAKEFILE_LIST)
 
 ##@ Set-up (other targets run these as needed)
 
@@ -155,65 +155,66 @@ stock-host-machines: setup nfpm
 stock-host-debian13: setup nfpm
 	@hack/stock-host.sh debian13
 
+.PHONY: next-postgresql race-agent
+next-postgresql:
+	@hack/next-postgresql.sh
+
+race-agent: build gcc
+	@hack/race-agent.sh --build
+
 gcc:
 	@hack/setup.sh gcc:/usr/bin/gcc libc6-dev:/usr/include/stdlib.h
 
 include hack/dist.mk
 
-##@ Test suites (RUN=name picks tests)
-
-##< hack/test-suites.txt
-SUITES := $(shell hack/suites.sh target 'test-.*')
-
-.PHONY: $(SUITES)
-.SECONDEXPANSION:
-$(SUITES): $$(shell hack/suites.sh needs $$@)
-	@$(SUITE_VARIABLES) hack/test.sh --suite $@
-
-test-ui: SUITE_VARIABLES = QUORATE_SCREENSHOTS='$(abspath $(SCREENSHOTS))'
-
-.PHONY: test-replicated
-test-replicated: ## All test-replicated suites.
-	@hack/test-full.sh $(filter-out test-replicated-postgres,$(filter test-replicated-%,$(SUITES)))
-
-.PHONY: test-contract
-test-contract: ## All test-contract suites: one table of rules against every resource type.
-	@hack/test-full.sh $(filter-out test-contract-hosts,$(filter test-contract-%,$(SUITES)))
-
-.PHONY: test-machines
-test-machines: ## All test-machines suites: virtual machines through failovers and live migration.
-	@hack/test-full.sh $(filter-out test-machines-drbd-cuts,$(filter test-machines-%,$(SUITES)))
-
-.PHONY: test-standalone
-test-standalone: ## All test-standalone suites: clusters without an outside Kubernetes.
-	@hack/test-full.sh $(filter test-standalone-%,$(SUITES))
-
-.PHONY: test-debian13
-test-debian13: ## All test-debian13 suites: Debian 13 hosts, alone and together with Debian 12.
-	@hack/test-full.sh $(filter test-debian13-%,$(SUITES))
-
-.PHONY: test-upgrade
-test-upgrade: ## Both test-upgrade suites.
-	@hack/test-full.sh $(filter test-upgrade-%,$(SUITES))
-
-.PHONY: test-fuzz
-test-fuzz: ## Both test-fuzz suites.
-	@hack/test-full.sh $(filter test-fuzz-%,$(SUITES))
-
-.PHONY: explore
-explore: test-explore ## The same as test-explore.
+##@ Tiers of tests (docs/development/testing.md)
 
 .PHONY: test-full
-test-full: ## Every suite not yet passed on this commit (AGAIN=1: all); hours.
-	@hack/test-full.sh $(if $(filter-out 0 no false,$(AGAIN)),,--continue)
+test-full: ## Run the release gate's tests that have no pass yet; hours.
+	@hack/test.sh gate$(if $(PART),-$(PART))
+
+.PHONY: search
+search: ## Look for new bugs with new seeds, for MINUTES=60.
+	@MINUTES=$(or $(MINUTES),60) hack/test.sh search $(STAGES)
 
 .PHONY: test-status
-test-status: ## List each suite's recorded result for this commit; fails unless all have passed.
-	@hack/test-full.sh --status
+test-status: ## List what keeps this checkout from a release; fails unless the gate has passed.
+	@hack/test.sh status
+
+.PHONY: test-affected
+test-affected: ## List the gate's tests that the changes since SINCE=origin/main can affect. make test-full SINCE=... runs them.
+	@SINCE=$(or $(SINCE),origin/main) hack/test.sh list gate
+
+.PHONY: test-explain
+test-explain: ## Record WHY='the cause' for the failures of TEST=name.
+	@hack/test.sh explain
+
+.PHONY: test-budgets
+test-budgets: ## Compare each tier's recorded durations with its budget.
+	@hack/test.sh budgets
 
 .PHONY: ci
 ci: ## Run the tests and checks that every change must pass.
 	@.ci/run
+
+##@ Selections of tests (RUN=name picks tests; hack/test.sh list NAME shows them)
+
+# Each tier and each name in hack/tests.txt is a target. A family selects all names that begin with it.
+FAMILIES := test-contract test-debian13 test-machines test-replicated test-standalone test-upgrade
+SELECTIONS := $(sort $(FAMILIES) $(addprefix test-,$(shell awk -F ' [|]' '/^[a-z].* [|]/ { print $$1, $$3 }' hack/tests.txt)))
+##< the selections
+
+.PHONY: $(SELECTIONS)
+$(SELECTIONS):
+	@hack/test.sh run $(@:test-%=%)
+
+.PHONY: test-formats
+test-compat: test-formats
+test-formats: ## The tests that read the frozen samples of each release.
+	@RUN=^TestFrozen hack/test.sh run short ci
+
+.PHONY: explore
+explore: test-explore ## The same as test-explore.
 
 ##@ Searches for bugs
 
@@ -325,7 +326,7 @@ bench-policy: setup build ## Time decisions about 64 nodes and 100 to 30,000 gro
 .PHONY: screenshot
 screenshot: build controlplane servers ## Regenerate docs/console.svg: the console's overview after a failover in the lab.
 	@hack/setup.sh browser poppler-utils:/usr/bin/pdftocairo
-	@QUORATE_PICTURE=$(CURDIR)/docs/console.svg RUN=TestConsoleShareFailover hack/test.sh e2e:ui
+	@QUORATE_PICTURE=$(CURDIR)/docs/console.svg RUN=TestConsoleShareFailover hack/test.sh ui
 
 .PHONY: generate
 generate: ## Regenerate deep copies, CRDs and apply configurations.

@@ -9,3 +9,4 @@ if ! program=$(command -v argocd); then
   program=$TOOL_CACHE/conda/argocd-cli-3.4-4/bin/argocd
 fi
 install -D "$program" "$BIN/argocd" # the lab's hosts could not follow a link
+ln -sfn "$program" "$BIN/.argocd" # the test runner watches links

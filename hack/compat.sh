@@ -2,7 +2,6 @@
 # Compares this tree with the releases in test/compat/releases.txt (docs/reference/compatibility.md).
 #   compat.sh                          everything, like make test-compat
 #   compat.sh api [VERSION]            only the exported Go API; the other checks are ordinary Go tests
-#   compat.sh packages                 lists the packages that may have format tests
 #   compat.sh freeze VERSION [COMMIT]  records COMMIT (default: HEAD) as a release, and writes its samples (as root: it runs a lab)
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
@@ -13,12 +12,6 @@ releases=test/compat/releases.txt
 module="$(go list -m)"
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
-
-# Some tests use internal/testsupport/frozen through a helper, so indirect imports count.
-format_packages() {
-  go list -test -f "{{range .Deps}}{{if eq . \"$module/internal/testsupport/frozen\"}}{{\$.ImportPath}}{{end}}{{end}}" ./... |
-    sed -n "s|^$module\(.*\)\.test\$|.\1|p"
-}
 
 check_api() {
   local version=$1 commit released changes
@@ -56,7 +49,7 @@ freeze() {
     ':!*_test.go' ':!*/testdata/*' ':!internal/testsupport/frozen')"
   [ -z "$changed" ] || fail "samples must come from the released code, but these files differ from it:"$'\n'"$changed"
   # The gate fails if a test skips, which would leave a format without a sample.
-  QUORATE_FREEZE="$work/samples" hack/test.sh formats
+  QUORATE_FREEZE="$work/samples" make --no-print-directory test-formats
   chmod -R a+rX "$work/samples"
   mv -T "$work/samples" "$samples/${commit:0:8}"
   rm -rf "$samples/unreleased"
@@ -65,9 +58,8 @@ freeze() {
 }
 
 case "${1:-all}" in
-all) hack/test.sh formats compat ;;
+all) make --no-print-directory test-compat ;;
 api) for version in ${2:-$(cut -d' ' -f1 $releases)}; do check_api "$version"; done ;;
-packages) format_packages ;;
 freeze) freeze "${2:-}" "${3:-HEAD}" ;;
-*) fail "usage: hack/compat.sh [api [VERSION] | packages | freeze VERSION [COMMIT]]" ;;
+*) fail "usage: hack/compat.sh [api [VERSION] | freeze VERSION [COMMIT]]" ;;
 esac

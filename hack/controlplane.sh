@@ -3,7 +3,7 @@
 #   hack/controlplane.sh           etcd, kube-apiserver and kubectl: a valid KUBEBUILDER_ASSETS
 #   hack/controlplane.sh helm      also helm
 #   hack/controlplane.sh kubelet   also kubelet, kube-proxy, kube-scheduler and kube-controller-manager
-#   hack/controlplane.sh etcdutl   also etcdutl, which restores snapshots of etcd
+#   hack/controlplane.sh etcdutl   etcdutl, which restores snapshots of etcd, and a source build for it in bin/source/controlplane
 #   hack/controlplane.sh package   only bin/quorate-controlplane-GOARCH, which the quorate package ships; always from source
 #   hack/controlplane.sh packaged  the programs of the quorate package, but never from source: fails if one is missing
 # Several parts may be named. Packaged programs are used where possible; QUORATE_TOOLS=source builds all from source.
@@ -69,9 +69,9 @@ use_packaged() {
   [ "${QUORATE_TOOLS:-}" != source ] && "link_packaged_$1"
 }
 
-# A kubelet from source must not be newer than the API server, nor etcdutl newer than etcd.
+# A kubelet from source must not be newer than the API server.
 match_source_builds() {
-  if [ -e "$BIN/controlplane/kubernetes" ] || [ -e "$BIN/controlplane/etcdutl" ]; then QUORATE_TOOLS=source; fi
+  if [ -e "$BIN/controlplane/kubernetes" ]; then QUORATE_TOOLS=source; fi
 }
 
 [[ ${QUORATE_TOOLS:-} =~ ^(source)?$ ]] || fail "QUORATE_TOOLS=$QUORATE_TOOLS is not known: use QUORATE_TOOLS=source, or unset it"
@@ -87,7 +87,11 @@ for part in "$@"; do
   case "$part" in
     kubelet) extra_programs=("${pod_programs[@]}") ;;
     helm) use_packaged helm "${helm_source[@]}" || build_tool "${helm_source[@]}" ;;
-    etcdutl) build_tool "$ROOT/hack/etcdutl" go.etcd.io/etcd/etcdutl/v3 controlplane/etcdutl ;;
+    etcdutl)
+      # etcdutl must not be newer than etcd. The other tests keep the programs that they have passed with.
+      BIN=$BIN/source QUORATE_TOOLS=source
+      build_tool "$ROOT/hack/etcdutl" go.etcd.io/etcd/etcdutl/v3 controlplane/etcdutl
+      ;;
     *) fail "unknown part '$part': there are kubelet, helm and etcdutl" ;;
   esac
 done

@@ -9,7 +9,7 @@ dist: ## Build the artifacts into dist/ (docs/install.md#artifacts).
 	@$(DIST_VARIABLES) hack/dist.sh
 
 .PHONY: release release-check release-sign release-publish release-tools
-release: ## Check, build, sign and publish TAG=v1.2.3, if every suite has passed (docs/development/releasing.md).
+release: ## Check, build, sign and publish TAG=v1.2.3, if the gate has passed (docs/development/releasing.md).
 	@hack/release.sh all
 
 release-check: ## Release step: check that TAG agrees with the commit, its version, the chart and the changelog.
@@ -30,7 +30,7 @@ github-container:
 	@chown -R "$$(id -u)" .
 
 github-matrix:
-	@echo "suites=[$$(hack/suites.sh target 'short|long' | sed 's/.*/"&"/' | paste -sd,)]" >>"$${GITHUB_OUTPUT:?}"
+	@echo "suites=[$$(awk '$$1 == "budget" { print "\"test-" $$2 "\"" }' hack/tests.txt | paste -sd,)]" >>"$${GITHUB_OUTPUT:?}"
 
 .PHONY: packages
 packages: build ## Build only the quorate and quorate-arbiter debs, for this machine and uncompressed, into bin/packages.
@@ -41,7 +41,9 @@ packages: build ## Build only the quorate and quorate-arbiter debs, for this mac
 packages-next: packages
 	@VERSION=v999.0.0 hack/packages.sh $(BIN)/packages/next $(BIN)/.build-next
 
-test-dist: SUITE_VARIABLES = $(DIST_VARIABLES)
+.PHONY: dist-for-tests
+dist-for-tests: dist-test-tools
+	@$(DIST_VARIABLES) PLATFORMS="$(or $(PLATFORMS),linux/$$(go env GOHOSTARCH))" hack/dist.sh
 
 .PHONY: dist-test-tools
 dist-test-tools:

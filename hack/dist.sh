@@ -130,7 +130,7 @@ build_chart() {
   cp -r charts/quorate "$work/chart"
   sed -i "/^image:/,/^\$/ { s|^  repository: .*|  repository: \"${image%:*}\"|; s|^  tag: .*|  tag: \"${image##*:}\"| }" "$work/chart/values.yaml"
   find "$work/chart" -exec touch -d "@$(source_date)" {} +
-  "$BIN/controlplane/helm" package "$work/chart" --version "$semver" --app-version "$version" --destination "$out" >/dev/null ||
+  "$BIN/helm" package "$work/chart" --version "$semver" --app-version "$version" --destination "$out" >/dev/null ||
     fail "helm could not package the chart: see above"
 }
 
@@ -158,7 +158,7 @@ mkdir "$out"
 
 build_nfpm
 build_tool "$ROOT/hack/kustomize" sigs.k8s.io/kustomize/kustomize/v5 kustomize
-build_tool "$ROOT/hack/helm" helm.sh/helm/v4/cmd/helm controlplane/helm
+build_tool "$ROOT/hack/helm" helm.sh/helm/v4/cmd/helm helm
 say "packaging the chart and install.yaml"
 build_chart
 build_manifest

@@ -1,4 +1,5 @@
-# Prints make help from the "##@ heading" and "target: ## text" lines of the makefiles. A "##< FILE" line stands for a table of suites.
+# Prints make help from the "##@ heading" and "target: ## text" lines of the makefiles. A "##<" line stands for the targets
+# in the variable "selections".
 # The variable "only" limits the list to the targets that it names.
 function entry(target, text) {
   if (only && !index(" " only " ", " " target " ")) return
@@ -8,6 +9,6 @@ function entry(target, text) {
 }
 /^##@ / { heading = substr($0, 5) }
 /^##< / {
-  while ((getline row <$2) > 0) if (row ~ /^test/ && split(row, cell, / *[|] */)) entry(cell[1], cell[5])
+  for (i = 1; i <= split(selections, names, " "); i++) entry(names[i], "")
 }
 /^[a-z0-9-]+:.*## / { entry(substr($0, 1, index($0, ":") - 1), substr($0, index($0, "## ") + 3)) }

@@ -1,20 +1,20 @@
 #!/usr/bin/env bash
 # Usage: hack/mutants.sh [SEEDS]
-# Runs every mutant that needs no root, and prints one line for each. The stage postgres-mutants runs those of PostgreSQL.
+# Runs every mutant that needs no root, and prints one line for each. make test-postgres-mutants runs those of PostgreSQL.
 # SEEDS is the number of seeds for each directed scenario of the cluster simulation.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
-. hack/test-stages.sh
 
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 status=0
-for package in "${MUTANT_PACKAGES[@]}"; do
+for file in $(find ./internal ./pkg ./test/sim -name mutation_test.go | sort); do
+  package=${file%/*}
   flags=()
   [[ $package != ./test/sim/cluster || -z ${1:-} ]] || flags=(-sim.mutant-seeds "$1")
   say "$package"
   failed=
-  go test -tags "$MUTANT_TAGS" -vet=off -count=1 -timeout 2h -v -run "$MUTANT_TESTS" "$package" "${flags[@]}" >"$log" 2>&1 || failed=1
+  go test -tags grpcnotrace,gomailnotpl,mutation -vet=off -count=1 -timeout 2h -v -run '^Test(Mutation|Mutants|NoWaitForLostManager)$' "$package" "${flags[@]}" >"$log" 2>&1 || failed=1
   # A mutant's last log line says how it was found.
   awk '
     $1 == "===" { test = $3 }

@@ -10,4 +10,5 @@ for name in kube-apiserver kube-controller-manager; do
   file="$(obtain_program "$name" "1.$((minor - 1))" "1.$minor")" ||
     fail "$name 1.$((minor - 1)) is missing: put it on the PATH, or install micromamba"
   cp "$file" "$BIN/packages/previous/"
+  ln -sfn "$file" "$BIN/.previous-$name" # the test runner watches links
 done

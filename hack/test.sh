@@ -1,87 +1,75 @@
 #!/usr/bin/env bash
-# Usage: hack/test.sh [--check] [STAGE...]
-#        hack/test.sh --suite TARGET
-# Runs stages of hack/test-stages.sh one after the other through the test gate; by default those of `make test`. The make
-# targets build what the stages need. RUN selects tests, and VERBOSE=1 prints the output of passing tests too. --check only
-# checks the names of the stages.
+# Usage: hack/test.sh [run|search|list|status|budgets|explain] [SELECTION...]
+# Sets up and runs tests of hack/tests.txt (docs/development/testing.md). A selection is a tier, "gate", a row's name or
+# a package such as ./test/e2e/twonode.
+#   run       runs the tests that have not passed with their present inputs
+#   search    runs the tests with new seeds, again and again, for MINUTES
+#   list      lists the tests with their tiers and durations
+#   status    lists what keeps this checkout from a release, and fails if there is anything
+#   budgets   compares the recorded durations with the tiers' budgets
+#   explain   records WHY as the cause of the failures of TEST
+# Variables: PACKAGES and RUN select tests as for go test. SINCE=COMMIT selects those that later changes can affect.
+# AGAIN=1 ignores earlier passes, MINUTES limits the time, and VERBOSE=1 prints the output of passing tests too.
+
+command=run
+[[ ! ${1:-} =~ ^(run|search|list|status|budgets|explain)$ ]] || { command=$1 && shift; }
+if [[ $command =~ status|budgets|explain ]]; then
+  # Only runs without settings count for the gate.
+  settings=$(grep -oP '\$\{?\K[A-Z_]+' "$(dirname "$0")/tests.txt"; compgen -v QUORATE_ | grep -vxE 'QUORATE_(RESULTS|TOOL_CACHE)')
+  # shellcheck disable=SC2086 # one argument for each variable
+  unset AGAIN PACKAGES RUN SINCE INSTALL GOFLAGS CGO_ENABLED $settings
+  set -- gate search
+fi
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
-for file in hack/test-stages*.sh; do . "$file"; done
-
-export PATH="$PATH:/usr/sbin:/sbin"
-export KUBEBUILDER_ASSETS="$BIN/controlplane" QUORATE_BIN="$BIN"
-results="${RESULTS:-$BIN/test-results.json}"
-status=0
-
-# gate [FLAGS] -- COMMAND: a failure does not stop the run, so that one run shows all failures.
-gate() { "$BIN/testgate" -results "$results" -skips hack/test-skips.txt ${VERBOSE:+-v} ${RUN:+-filtered} "$@" || status=1; }
-
-# The linter runs go vet. The compiler and the linker yield to running tests, and collect garbage only when they must.
-go_test() {
-  gate -require "${required:-}" -- "${as_root[@]}" go test -json -vet=off -count=1 -timeout "${TIMEOUT:-25m}" \
-    -toolexec 'nice env GOGC=off GOMEMLIMIT=1GiB' "$@" ${RUN:+-run "$RUN"}
-}
-
-in_guest() { gate -- "$BIN/quorate-vm" test --json --limit "${TIMEOUT:-25m}" ${RUN:+--run "$RUN"} "$@"; }
-
-# only PACKAGE TEST...: runs these tests, and fails if one is missing or skipped.
-only() {
-  local package=$1 required
-  shift
-  [ -n "${RUN:-}" ] || required="$*"
-  go_test "$package" -run "^($(IFS='|' && echo "$*"))\$"
-}
-
-# packages PATTERN...: lists the packages that have tests or cannot be loaded.
-packages() { go list -e -f '{{if or .TestGoFiles .XTestGoFiles .Error}}{{.ImportPath}}{{end}}' "$@" | sed "s|^$(go list -m)|.|"; }
-
-# tests_in DIRECTORY: lists tests from the source, because go test -list would start the package's lab.
-tests_in() { sed -nE 's/^func ((Test|Fuzz)\w*)\(.*/\1/p' "$1"/*_test.go | grep -vx TestMain; }
-
-# load_suite TARGET: exports the suite's settings, and lists its stages in suite_stages.
-load_suite() {
-  local word
-  suite_stages=()
-  [ "$(hack/suites.sh kind "$1")" != long ] || export QUORATE_TEST_FULL=1
-  for word in $(hack/suites.sh stages "$1"); do
-    case "$word" in
-      *=*) eval "export $word" ;;
-      *) eval "suite_stages+=(\"$word\")" ;;
-    esac
-  done
-  [ ${#suite_stages[@]} -gt 0 ] || fail "hack/test-suites.txt has no suite $1"
-}
-
-check_only=
-if [ "${1:-}" = --check ]; then check_only=yes && shift; fi
-if [ "${1:---suite}" = --suite ]; then
-  load_suite "${2:-test}"
-  set -- "${suite_stages[@]}"
-fi
-stages=$(compgen -A function stage_ | sed 's/^stage_//; s/_/-/g')
-for stage; do
-  grep -qFx -- "${stage%%:*}" <<<"$stages" || fail "there is no stage $stage; choose from: ${stages//$'\n'/ }"
-done
 check_install
-[ -z "$check_only" ] || exit 0
+[ $# -gt 0 ] || set -- "$([ "$command" = search ] && echo search || echo short)"
+[[ ! ${AGAIN:-} =~ ^(0|no|false)$ ]] || unset AGAIN
+export QUORATE_RESULTS=${QUORATE_RESULTS:-${TOOL_CACHE%/*}/results} QUORATE_BEGAN
+QUORATE_BEGAN=$(date +%s%N)
 
-find_root || [ -n "${QUORATE_TEST_PARTIAL:-}" ] || say "running without root: tests that need it will fail; make test leaves them out"
-go build -o "$BIN/testgate" ./hack/internal/testgate
-: >"$results"
-times=()
-for stage; do
-  say "$stage"
-  began=$SECONDS
-  IFS=: read -ra words <<<"$stage"
-  "stage_${words[0]//-/_}" "${words[@]:1}"
-  times+=("$((SECONDS - began))" "$stage")
-done
-if [ -n "${QUORATE_TEST_PARTIAL:-}" ] && [ "${CI:-}" = true ]; then
-  gate -fail "CI=true requires root, the kernel features and the packages; make preflight setup names what is missing"
+build_runner() { go build -buildvcs=false -o "$BIN/testrun" ./hack/internal/testrun; }
+
+# if_possible COMMAND...: if the machine is unfit for the command, tests may skip for what they need.
+if_possible() {
+  "$@" && return
+  [ $? -eq "$UNFIT" ] || exit 1
+  [ "${CI:-}" != true ] || fail "CI=true requires root, the kernel features and the packages that are missing above"
+  [ -n "${QUORATE_TEST_PARTIAL:-}" ] || say "running the tests that this machine supports; the summary lists the others"
+  export QUORATE_TEST_PARTIAL=1
+}
+
+# provide SELECTION...: makes what the pending tests need, and compiles their packages meanwhile.
+provide() {
+  local needs
+  needs=$("$BIN/testrun" needs "$@")
+  { read -ra targets; read -ra packages || true; } <<<"$needs"
+  [ "${targets[*]}" != "$provided" ] || return 0
+  provided=${targets[*]}
+
+  [[ " $provided " != *" build "* ]] || if_possible together hack/setup.sh hack/build.sh
+  if_possible hack/setup.sh
+  [[ " $provided " != *" prometheus "* ]] || if_possible hack/prometheus.sh
+  [ -z "${QUORATE_TEST_PARTIAL:-}" ] || mapfile -t targets < <(printf '%s\n' "${targets[@]}" | grep -xE 'controlplane|helm')
+  say "setting up, and compiling the tests"
+  together 'make --silent -o build -o setup setup-if-possible "${targets[@]}"' \
+    'GOGC=off GOMEMLIMIT=1GiB nice go list -e -test -export "${packages[@]}" ./hack/internal/testrun >/dev/null'
+}
+
+if [[ $command != run && $command != search ]]; then
+  build_runner
+  exec "$BIN/testrun" "$command" "$@"
 fi
-printf '\nStages:\n'
-printf '%12ds  %s\n' "${times[@]}" "$SECONDS" total
-gate
-[ -z "${QUORATE_TEST_PARTIAL:-}" ] ||
-  say "this run was incomplete: ${results#"$ROOT"/} lists each test left out, and make preflight setup names what is missing"
-exit "$status"
+
+unset QUORATE_TEST_PARTIAL
+find_root || true # the preflight reports it
+if_possible hack/preflight.sh test
+if_possible hack/setup.sh ca-certificates:/etc/ssl/certs/ca-certificates.crt # for Go's downloads
+build_runner
+
+# The set-up can replace a helper program. That voids more results, and their tests can need more.
+provided=
+provide "$@"
+provide "$@"
+"${as_root[@]}" find "$QUORATE_RESULTS" -mindepth 1 -maxdepth 1 -mtime +60 -exec rm -rf {} + 2>/dev/null || true
+exec "${as_root[@]}" "$BIN/testrun" "$command" "$@"

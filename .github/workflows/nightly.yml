@@ -1,4 +1,4 @@
-# Runs each suite of make test-full in a job of its own. A release calls this too.
+# Runs each part of the release gate in a job of its own. A release calls this too.
 name: Nightly
 on:
   schedule:

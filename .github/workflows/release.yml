@@ -1,4 +1,4 @@
-# The steps of make release, with the suites in parallel (docs/development/releasing.md).
+# The steps of make release, with the gate's parts in parallel (docs/development/releasing.md).
 name: Release
 on:
   push:

@@ -25,11 +25,15 @@ func shell(t *testing.T, script string) string {
 	return string(out)
 }
 
-// TestSuiteTable: each row names stages and make targets that exist.
-func TestSuiteTable(t *testing.T) {
-	out := shell(t, `for suite in $(hack/suites.sh target); do hack/test.sh --check --suite "$suite"; done; make -n $(hack/suites.sh target)`)
-	if !strings.Contains(out, "hack/test.sh --suite test-ci") {
-		t.Error(out)
+// TestTable: the runner accepts the table, each row has a name of its own, and the make targets that the rows need exist.
+func TestTable(t *testing.T) {
+	out := shell(t, `export QUORATE_RESULTS=$QUORATE_TOOL_CACHE
+		go build -o "$QUORATE_TOOL_CACHE/testrun" ./hack/internal/testrun
+		needs=$("$QUORATE_TOOL_CACHE/testrun" needs gate search)
+		make -n ${needs%%$'\n'*} >/dev/null
+		awk -F ' [|] *' '/^[a-z].* [|]/ { split($3, names, " "); print names[1] }' hack/tests.txt | sort | uniq -d`)
+	if out != "" {
+		t.Errorf("several rows of hack/tests.txt begin with these names:\n%s", out)
 	}
 }
 

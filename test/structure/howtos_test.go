@@ -27,7 +27,7 @@ func TestHowTosAreTyped(t *testing.T) {
 		return string(text)
 	}
 	table := read(root + "/test/e2e/howto/pages_test.go")
-	suites := read(root + "/hack/test-suites.txt")
+	suites := read(root + "/hack/tests.txt")
 	paths, err := filepath.Glob(root + "/docs/how-to/*.md")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no how-tos were found: %v", err)
@@ -45,8 +45,8 @@ func TestHowTosAreTyped(t *testing.T) {
 			t.Errorf("%s claims the forms %q, but whether test/e2e/howto types it is %t", path, forms, typed)
 		}
 		for _, claimed := range forms {
-			if !strings.Contains(suites, "on:"+claimed+":e2e:howto") {
-				t.Errorf("%s claims %s, for which hack/test-suites.txt has no suite", path, claimed)
+			if !strings.Contains(suites, "on:"+claimed+" | test/e2e/howto |") {
+				t.Errorf("%s claims %s, for which hack/tests.txt has no row", path, claimed)
 			}
 		}
 	}

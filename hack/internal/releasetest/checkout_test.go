@@ -12,19 +12,31 @@ import (
 
 const root = "../../.."
 
-const fakeSuites = `test-a | short | | a | A.
-test-b | long | | QUORATE_LAPS=${LAPS:-3} b | B.
-test-c | long | | c | C.
-test-part | part | | a | A selection.
+// fakeTable has a test that only computes, a lab test, and a check.
+const fakeTable = `budget short 1
+budget gate-1 1
+short  | cpu | a | | a | | go_test
+gate-1 | lab | b | build | test/e2e/b | | QUORATE_LAPS=${LAPS:-3} go_test
+gate-1 | cpu | c | @scripts | | | printf c >>~/ran
 `
 
-// fakeTest replaces hack/test.sh. It logs each suite, and runs the command in $DURING_B as test-b.
-const fakeTest = `#!/bin/bash
-printf %s "${2#test-}" >>~/ran
-[ "$2" != test-b ] || eval "$DURING_B"
+// fakeTest is a test file. Each of its tests logs its letter, and runs the script in $DURING_ and that letter.
+const fakeTest = `package test
+
+import (
+	"os/exec"
+	"testing"
+)
+
+func run(t *testing.T, letter string) {
+	out, err := exec.Command("bash", "-c", "printf "+letter+" >>~/ran; eval \"$DURING_"+letter+"\"").CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+}
 `
 
-// checkout is a git repository with the real Makefile and scripts, fake suites, and no tags.
+// checkout is a git repository with the real Makefile and scripts, fake tests, and no tags.
 type checkout struct {
 	t   *testing.T
 	dir string
@@ -39,16 +51,20 @@ func newCheckout(t *testing.T) checkout {
 	home := t.TempDir()
 	c := checkout{t: t, dir: t.TempDir()}
 	c.env = []string{"SOURCE=" + source, "HOME=" + home, "PATH=" + c.dir + "/fakes:" + os.Getenv("PATH")}
-	c.env = append(c.env, "GOPROXY=off", "GOCACHE="+strings.TrimSpace(output(t, "go", "env", "GOCACHE")))
+	c.env = append(c.env, "QUORATE_NO_SUDO=1", "GOPROXY=off", "GOCACHE="+strings.TrimSpace(output(t, "go", "env", "GOCACHE")))
 	c.run(`go telemetry off # its background process would write to HOME after the test
 		git init -q; git config user.name test; git config user.email test@example.com
 		to=$PWD; cd "$SOURCE"
-		cp --parents Makefile .gitignore hack/*.{sh,mk,awk,txt} hack/internal/testgate/*.go "$to"`)
-	c.write("go.mod", "module example.com/product\n\ngo 1.26.0\n")
+		cp --parents Makefile .gitignore hack/*.{sh,mk,awk,txt} hack/internal/testrun/*.go "$to"
+		rm -f "$to"/hack/internal/testrun/*_test.go`)
+	c.write("go.mod", "module github.com/quorate/quorate\n\ngo 1.26.0\n")
 	c.write("pkg/version/VERSION", "v1.3.0-dev\n")
-	c.write("hack/test-suites.txt", fakeSuites)
-	c.write("hack/test.sh", fakeTest)
-	c.write("hack/setup.sh", "#!/bin/sh\n")
+	c.write("hack/tests.txt", fakeTable)
+	c.write("a/a_test.go", fakeTest+`func TestA(t *testing.T) { run(t, "a") }`)
+	c.write("test/e2e/b/b_test.go", fakeTest+`func TestB(t *testing.T) { run(t, "b") }`)
+	for _, script := range []string{"setup", "preflight", "build"} {
+		c.write("hack/"+script+".sh", "#!/bin/sh\n")
+	}
 	c.commit()
 	return c
 }

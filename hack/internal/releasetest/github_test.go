@@ -91,7 +91,7 @@ func TestPublishingWaitsForEverySuite(t *testing.T) {
 	if publish := jobs["publish"]; publish.If != "" || !slices.ContainsFunc(publish.Needs, runsSuites) {
 		t.Errorf("publish must depend on the suites, without a condition: %+v", publish)
 	}
-	newCheckout(t).run("GITHUB_OUTPUT=out make github-matrix; cat out", `suites=["test-a","test-b","test-c"]`)
+	newCheckout(t).run("GITHUB_OUTPUT=out make github-matrix; cat out", `suites=["test-short","test-gate-1"]`)
 }
 
 type update struct {

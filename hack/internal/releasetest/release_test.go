@@ -81,12 +81,13 @@ func TestUserVerifiesARelease(t *testing.T) {
 
 func TestReleaseNeedsEveryCheck(t *testing.T) {
 	c := newRelease(t)
-	c.fails("DURING_B=false make test-full", "2 of 3")
-	c.fails("make test-full RUN=One; "+withKey+"make release RUN=One", "needs every suite to pass")
-	c.run("make test-full")
+	c.fails("DURING_b=false make test-full", "2 passed, 1 failed")
+	c.fails("make test-full LAPS=1; "+withKey+"make release LAPS=1", "needs the gate to pass")
+	c.fails("make test-full; "+withKey+"make release", "needs the gate to pass")
+	c.run("make test-explain TEST=TestB WHY='a full disk'")
 	c.fails(withKey+"make release BROKEN=verify", "verify] Error")
 	c.fails(withKey+"make release BROKEN=vulncheck", "vulncheck] Error")
-	c.fails("echo >>go.mod"+retag+"; "+withKey+"make release", "needs every suite to pass")
+	c.fails("echo >>go.mod"+retag+"; "+withKey+"make release", "needs the gate to pass")
 	c.run("test ! -e ~/request")
 }
 

@@ -1,0 +1,204 @@
+package releasetest
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// ran checks which tests have run since the last call, in any order.
+func (c checkout) ran(want string) {
+	c.t.Helper()
+	letters := strings.Split(c.run("touch ~/ran; cat ~/ran; : >~/ran"), "")
+	slices.Sort(letters)
+	if got := strings.Join(letters, ""); got != want {
+		c.t.Errorf("the tests %q ran, want %q", got, want)
+	}
+}
+
+func TestFailureNeedsAPassAndAnExplanation(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.fails("DURING_b='echo rows were lost; false' make test-full", "rows were lost")
+	c.ran("abc")
+	c.fails("make test-status", "2 of the gate's 3 tests")
+
+	c.run("make test-full", "3 passed, 0 failed")
+	c.ran("b")
+	c.fails("make test-status", "RUN='^TestB$' hack/test.sh b")
+	c.fails("make test-explain TEST=TestB", "WHY")
+	c.run("make test-explain TEST=TestB WHY='a full disk' test-status", "The gate has passed")
+
+	c.fails("DURING_b=false make test-full AGAIN=1", "1 failed")
+	c.ran("abc")
+	c.fails("make test-explain TEST=TestB WHY='a full disk' test-status", "2 of the gate's 3 tests")
+}
+
+func TestChangeRerunsWhatItCanAffect(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.write("lib/lib.go", "package lib\n")
+	c.write("lib/lib_test.go", "package lib\n")
+	c.write("product/product.go", "package product\n")
+	c.write("cmd/agent/main.go", "package main\nimport _ \"github.com/quorate/quorate/product\"\n")
+	c.write("docs/read.md", "")
+	c.write("a/more_test.go", `package test
+import ("os"; "testing"; _ "github.com/quorate/quorate/lib")
+func TestReads(t *testing.T) { os.ReadFile("../docs/read.md"); os.ReadDir("../samples") }`)
+	c.run("mkdir bin; echo 1 | tee ~/etcd >~/other; ln -s ~/etcd bin/etcd; make test-full")
+	c.ran("abc")
+
+	for _, step := range []struct{ change, want string }{
+		{"echo >docs/other.md; echo >>lib/lib_test.go", ""},
+		{"echo >>lib/lib.go", "a"},
+		{"echo >>docs/read.md", "a"},
+		{"mkdir samples; touch samples/new.yaml", "a"},
+		{"echo >>product/product.go", "b"},
+		{"echo >>hack/stock-host.sh", "b"},
+		{"echo 2 >~/etcd", "b"},
+		{"ln -sf ~/other bin/etcd", "b"},
+		{"mkdir scripts; touch scripts/new.sh", "c"},
+		{"echo >>go.mod", "abc"},
+	} {
+		c.commit()
+		affected := c.run(step.change + "; make test-affected SINCE=HEAD")
+		for _, letter := range step.want {
+			if !strings.Contains(step.change, "~/") && !strings.Contains(affected, "("+string(letter)+")") {
+				t.Errorf("after %q, make test-affected lacks %c:\n%s", step.change, letter, affected)
+			}
+		}
+		if step.want == "" && affected != "" {
+			t.Errorf("after %q, make test-affected lists:\n%s", step.change, affected)
+		}
+		c.run("make test-full")
+		c.ran(step.want)
+	}
+
+	c.commit()
+	c.run("git clone -q . ~/clone; make -C ~/clone test-status", "The gate has passed")
+}
+
+func TestUpgradedPackageCausesARerun(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.write("fakes/dpkg-query", "#!/bin/sh\ncat ~/packages\n")
+	for _, step := range []struct{ packages, want string }{
+		{`postgresql\t15.1\n`, "b"},
+		{`chromium\t1\npostgresql\t15.1\n`, ""},
+		{`chromium\t1\npostgresql\t15.2\n`, "b"},
+	} {
+		c.run("printf '" + step.packages + "' >~/packages; make test-b")
+		c.ran(step.want)
+	}
+}
+
+func TestDamagedRecordCausesARerun(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.run("make test")
+	const newest = `file=$(ls ~/.cache/quorate/results/*/[0-9]*-* | tail -n 1); `
+	for _, damage := range []string{`sed -i s/fail/pass/ $file`, `truncate -s 20 $file`, `: >$file`} {
+		c.fails("DURING_a=false make test AGAIN=1; :", "1 failed")
+		c.run(newest + damage + "; : >~/ran; make test")
+		c.ran("a")
+	}
+}
+
+func TestSettingsHaveTheirOwnResults(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.run("echo 'lab-helm: ; @:' >>Makefile; sed -i '/^lab-helm: build/d' Makefile")
+	for _, setting := range []string{"INSTALL=helm", "LAPS=1", "QUORATE_UPGRADE_FROM=v1.0.0", "GOFLAGS=-short"} {
+		c.run("make test-b " + setting)
+		c.ran("b")
+		c.fails("make test-status "+setting, "0 of the gate's 3 tests")
+	}
+}
+
+func TestEditDuringARunEarnsNoResult(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.run(`DURING_a='echo >>a_test.go; git checkout -q .' make test`, "are not recorded, because a/a_test.go has changed")
+	c.fails("make test-status", "0 of the gate's 3 tests")
+}
+
+func TestKilledRunLeavesNoProcessAndNoResult(t *testing.T) {
+	t.Parallel()
+	for _, signal := range []string{"INT", "KILL"} {
+		c := newCheckout(t)
+		c.run("make test-a test-c; : >~/ran")
+
+		// exec keeps the process id from the script to the runner.
+		c.fails(`export RUNNER=$$ DURING_b='echo $$ $QUORATE_LAB_OWNER >~/pids; kill -`+signal+` $RUNNER; exec sleep 300'
+			exec hack/test.sh gate`, "running 1 of 3 jobs")
+		c.run(`for pid in $(cat ~/pids); do
+			timeout 60 sh -c "while grep -qs '^State:.[^Z]' /proc/$pid/status; do sleep 0.1; done"
+		done`)
+		c.ran("b")
+
+		c.fails("make test-status", "2 of the gate's 3 tests")
+		c.run("make test-full test-status", "The gate has passed")
+		c.ran("b")
+	}
+}
+
+func TestSearchDrawsNewSeedsAndPrintsTheReplay(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.write("hack/tests.txt", fakeTable+"search | cpu | seeds | | | | echo $SEED >>~/seeds; [ ! -e ~/bug ]\n")
+	c.run("make test-full test-seeds; make search STAGES=seeds MINUTES=0.05")
+	c.run(`[ $(wc -l <~/seeds) -ge 2 ] && [ -z "$(sort ~/seeds | uniq -d)" ]`)
+
+	out, _ := c.try("touch ~/bug; make test-seeds")
+	replay := "RUN='^seeds$' SEED=" + c.run("tail -n 1 ~/seeds") + " hack/test.sh seeds"
+	if !strings.Contains(out, replay) {
+		t.Errorf("want %q in:\n%s", replay, out)
+	}
+	c.run("rm ~/bug; " + replay + `; [ -n "$(uniq -d ~/seeds)" ]`)
+	c.fails("make test-status", replay)
+}
+
+func TestTwoLabsRunAtOnce(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	// Each of the first two jobs can end only while the other runs. No job may start while another runs alone.
+	const meet = `[ ! -e ~/alone ]; touch ~/%; timeout 120 sh -c 'until [ -e ~/x ] && [ -e ~/y ]; do sleep 0.1; done'; touch ~/met`
+	c.write("hack/tests.txt", fakeTable+
+		"short | lab | x | | | | "+strings.ReplaceAll(meet, "%", "x")+"\n"+
+		"short | lab | y | | | | "+strings.ReplaceAll(meet, "%", "y")+"\n"+
+		"short | lab | third | | | | [ -e ~/met ]\n"+
+		"short | alone | z | | | | touch ~/alone; sleep 1; rm ~/alone; [ ! -e ~/x ]\n")
+	c.run("make test", "5 passed, 0 failed")
+}
+
+func TestTierOverItsBudget(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.run("make test test-budgets", "short      0 of   1 minutes, and 0 jobs without a duration")
+	c.fails("sed -i 's/budget short 1/budget short 0/' hack/tests.txt; make test-budgets", "the tier short exceeds its budget")
+}
+
+func TestMistakesInTheTable(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	for row, want := range map[string]string{
+		"short | cpu | x | | a | + TestRenamed | go_test": "tests.txt:6: TestRenamed matches nothing",
+		"short | cpu | x | | a | TestA | go_test":         "tests.txt:6: TestA matches nothing that earlier rows have left",
+		"short | cpu | x | | gone | | go_test":            "tests.txt:6: gone matches nothing",
+		"short | gpu | x | | a | + | go_test":             `tests.txt:6: there is no bed "gpu"`,
+		"long | cpu | x | | a | + | go_test":              "tests.txt:6: the tier long has no budget",
+		"short | cpu | x":                                 "tests.txt:6: write seven columns",
+	} {
+		c.write("hack/tests.txt", fakeTable+row)
+		c.fails("make test", want)
+	}
+
+	c.write("hack/tests.txt", fakeTable)
+	c.fails("make test STAGES=nothing", "there is no tier, name or package nothing")
+	c.fails("make test RUN=TestGone", "RUN=TestGone matches none")
+	c.fails("make test MINUTES=soon", "MINUTES=soon is not a duration")
+	c.fails("echo 'sometimes x' >hack/test-skips.txt; make test", "test-skips.txt:1: write always")
+	c.write("new/new_test.go", fakeTest+"func TestNew(t *testing.T) {}")
+	c.fails("git checkout -q hack; make test", "no row runs TestNew of new")
+	c.ran("")
+}

@@ -1,3 +1,0 @@
-package unbuilt
-
-var _ = missing

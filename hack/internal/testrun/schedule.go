@@ -1,0 +1,140 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"sync"
+	"time"
+)
+
+// job is one command. It runs one lab package, or all other packages of a row.
+type job struct {
+	units []*unit
+	cost  cost
+}
+
+func (j *job) slots() int { return slotsOf[j.units[0].bed] }
+
+func (j *job) String() string {
+	if len(j.units) > 1 {
+		return fmt.Sprintf("%d packages (%s)", len(j.units), j.units[0].names[0])
+	}
+	return j.units[0].String()
+}
+
+// jobs groups the units. Jobs that need the whole machine come first, so that no slot stays idle while one of them
+// waits for its turn. The others follow, longest first, so that the run does not end with one long job.
+func (r *runner) jobs(units []*unit) []*job {
+	var jobs []*job
+	for i, u := range units {
+		if i == 0 || u.line != units[i-1].line || u.tier != units[i-1].tier || u.isLab() {
+			jobs = append(jobs, &job{})
+		}
+		last := jobs[len(jobs)-1]
+		last.units = append(last.units, u)
+	}
+
+	for _, j := range jobs {
+		j.cost = r.costOf(j)
+	}
+	slices.SortStableFunc(jobs, func(a, b *job) int {
+		unknownFirst := func(j *job) float64 { return cmp.Or(j.cost.Seconds, 1e9) }
+		return cmp.Or(cmp.Compare(b.slots(), a.slots()), cmp.Compare(unknownFirst(b), unknownFirst(a)))
+	})
+	return jobs
+}
+
+// dispatch runs two queues, each with two slots: one for the jobs that depend on the real clock, and one for those that
+// only compute. The second kind has the lowest priority, and so uses the time in which the first kind waits.
+func (r *runner) dispatch(ctx context.Context, jobs []*job, repeat bool) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	var running sync.WaitGroup
+	for _, computes := range []bool{false, true} {
+		queue := slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return computes != (j.slots() == 0) })
+		slots := make(chan struct{}, 2)
+		start := func(j *job) {
+			taken := max(1, j.slots())
+			for range taken {
+				slots <- struct{}{}
+			}
+			running.Go(func() {
+				if err := r.runJob(ctx, j); err != nil {
+					cancel(errors.Join(errBroken, err))
+				}
+				for range taken {
+					<-slots
+				}
+			})
+		}
+
+		running.Go(func() {
+			for again := true; again; again = repeat && slices.ContainsFunc(queue, fits(ctx)) {
+				for _, j := range queue {
+					start(j)
+				}
+			}
+		})
+	}
+	running.Wait()
+
+	if err := context.Cause(ctx); errors.Is(err, errBroken) {
+		return err
+	}
+	return nil
+}
+
+var errBroken = errors.New("cannot run tests or record their results")
+
+// fits reports whether a job can be expected to end before the run's time limit.
+func fits(ctx context.Context) func(*job) bool {
+	return func(j *job) bool {
+		deadline, limited := ctx.Deadline()
+		return ctx.Err() == nil && (!limited || time.Until(deadline).Seconds() > j.cost.Seconds)
+	}
+}
+
+// runPending runs the tests that have not passed with their present inputs.
+func (r *runner) runPending(ctx context.Context) error {
+	all := r.jobs(r.units)
+	jobs := slices.DeleteFunc(slices.Clone(all), func(j *job) bool {
+		return !slices.ContainsFunc(j.units, func(u *unit) bool { return len(r.pending(u)) > 0 })
+	})
+	fmt.Fprintf(r.out, "==> running %d of %d jobs; the others have passed with the same inputs (AGAIN=1 runs all)\n", len(jobs), len(all))
+
+	r.forgetSearches()
+	if err := r.dispatch(ctx, jobs, false); err != nil {
+		return err
+	}
+	return r.summarize(true)
+}
+
+// search runs the selected jobs in a random order, and again with new seeds, until the time is up.
+func (r *runner) search(ctx context.Context) error {
+	if os.Getenv("MINUTES") == "" {
+		return errors.New("say how long to search, as in: make search MINUTES=60")
+	}
+	jobs := r.jobs(r.units)
+	rand.Shuffle(len(jobs), func(a, b int) { jobs[a], jobs[b] = jobs[b], jobs[a] })
+
+	r.forgetSearches()
+	if err := r.dispatch(ctx, jobs, true); err != nil {
+		return err
+	}
+	return r.summarize(false)
+}
+
+// forgetSearches keeps the results of earlier seeds out of this run's summary.
+func (r *runner) forgetSearches() {
+	for _, u := range r.units {
+		if u.tier == tierSearch {
+			u.records = nil
+		}
+	}
+}
