@@ -1,11 +1,13 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
@@ -15,7 +17,10 @@ func TestAddressConflict(t *testing.T) {
 	e2etest.Long(t)
 	c := bed.Begin(t)
 	before := c.Ask(shop)
-	time.Sleep(11 * time.Second) // the announcements of the start would hide a missing defence
+
+	// The announcements of the start would hide a missing defence.
+	time.Sleep(slices.Max(ipaddress.DefaultTiming().Announce) + e2etest.Allowance)
+
 	rival, observer := c.Host(lab.Client), c.Host(c.Others(before.Host)[0])
 	mac := func(h e2etest.Host) string {
 		return strings.TrimSpace(h.Run("ip -br link show lan0 | awk '{print $3}'"))

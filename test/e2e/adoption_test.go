@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/resourcetype/networkname"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 )
@@ -167,7 +168,8 @@ func TestEverythingIsAdopted(t *testing.T) {
 		time.Sleep(time.Second + time.Duration(i)*137*time.Millisecond)
 		c.Host(home).Exec("pkill", signal, "-f", "quorate-agent run")
 	}
-	time.Sleep(7 * time.Second) // longer than any owner waits before it removes what it had in DNS, and than every quick check
+	// An owner may remove its DNS records late, and a quick check may still fail.
+	time.Sleep(max(networkname.DefaultTiming().Grace, v1alpha1.DefaultLooksAliveInterval) + e2etest.Allowance)
 	quiet(t, web, webProbe)
 	quiet(t, ocf, ocfProbe)
 	if n := missed(); n > 0 {

@@ -32,7 +32,7 @@ func anew(c *e2etest.Test, sample string, s site) {
 	manifests := c.ReadFile(filepath.Join(samples, sample))
 	c.Delete(manifests)
 	c.Apply(manifests)
-	c.AwaitOnline(s.Group, s.Home)
+	c.Within(e2etest.DampingLimit).AwaitOnline(s.Group, s.Home)
 }
 
 // The clients' network is gone on every host, as with a switch that is dead: there is nowhere to go. The groups stay where they are,
@@ -69,7 +69,7 @@ func TestNoCableAnywhere(t *testing.T) {
 		c.Must(c.CableOut(c.Ctx, host, "lan", false))
 	}
 	for _, s := range []site{shop, news} {
-		c.AwaitOnline(s.Group, "")
+		c.Within(e2etest.DampingLimit).AwaitOnline(s.Group, "")
 		c.Ask(s)
 	}
 	t.Logf("all answer %s after the switch was mended", time.Since(mended).Round(100*time.Millisecond))
@@ -122,7 +122,7 @@ func TestNetworkDeadForAll(t *testing.T) {
 		lanCut(c, host, true)
 	}
 	c.AwaitReach(v1alpha1.NetworkIsolated, hosts...)
-	time.Sleep(longer(4*time.Second, 20*time.Second))
+	time.Sleep(longer(isolationReaction, isolationReaction+5*time.Second))
 	for _, s := range []site{shop, news} {
 		g := c.Group(s.Group)
 		if g.Status.State != v1alpha1.GroupOnline {

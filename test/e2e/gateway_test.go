@@ -9,10 +9,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
+
+// isolationReaction is long enough for resources to fail on a host whose network has fallen silent.
+const isolationReaction = timing.ReachConfirm + timing.ReachAgree + e2etest.Allowance
 
 // nameGateway makes the clients' host the gateway of their network until the test ends.
 func nameGateway(c *e2etest.Test) {
@@ -76,8 +80,7 @@ func TestGroupFollowsGateway(t *testing.T) {
 				c.Must(c.Heal(c.Ctx, link))
 			}
 			// The Node of a host that had lost the API still shows the time before the fault.
-			const afterFlapping = 75 * time.Second // the agent waits for up to 64 s
-			c.Within(afterFlapping).AwaitNode(owner, "reaches the network again", func(n *v1alpha1.Node) bool {
+			c.Within(e2etest.DampingLimit).AwaitNode(owner, "reaches the network again", func(n *v1alpha1.Node) bool {
 				return slices.ContainsFunc(n.Status.Agent.Interfaces, func(i v1alpha1.AgentInterface) bool {
 					return i.Reach == v1alpha1.NetworkReached && i.ReachSince.After(began)
 				})
@@ -94,10 +97,10 @@ func TestGatewayDeadForAll(t *testing.T) {
 	c.Defer(func(c *e2etest.Test) { c.Host(lab.Client).Run("ip link set lan0 arp on") })
 	c.Host(lab.Client).Run("ip link set lan0 arp off")
 	awaitStatus(c, "no gateway of network lan", true)
-	time.Sleep(10 * time.Second)
+	time.Sleep(isolationReaction)
 	c.Host(lab.Client).Run("ip link set lan0 arp on")
 	awaitStatus(c, "no gateway of network lan", false)
-	time.Sleep(8 * time.Second)
+	time.Sleep(timing.GatewayGrace + e2etest.Allowance)
 	if now := epochs(c); now != before {
 		t.Errorf("groups have moved: %s before, %s after", before, now)
 	}

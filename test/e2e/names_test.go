@@ -17,7 +17,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/dnsupdate/dnsupdatetest"
+	"github.com/quorate/quorate/pkg/resourcetype/networkname"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -83,10 +85,13 @@ func nameServer(c *e2etest.Test, secret string) *dnsupdatetest.BIND {
 	return b
 }
 
+// afterDNSGrace is longer than a former owner waits before it removes its records.
+var afterDNSGrace = networkname.DefaultTiming().Grace + e2etest.Allowance
+
 // says waits until a name has these values and no others.
 func says(c *e2etest.Test, b *dnsupdatetest.BIND, name string, rrtype uint16, want ...string) {
 	c.Helper()
-	c.Within(15*time.Second).Await(fmt.Sprintf("%s %s is %v", name, dns.TypeToString[rrtype], want), func(context.Context) (bool, string, error) {
+	c.Within(afterDNSGrace).Await(fmt.Sprintf("%s %s is %v", name, dns.TypeToString[rrtype], want), func(context.Context) (bool, string, error) {
 		got, err := b.Ask(name, rrtype)
 		return err == nil && slices.Equal(got, want), fmt.Sprint(got, err), nil
 	})
@@ -128,8 +133,8 @@ func leads(c *e2etest.Test, want ...string) {
 // registered waits until the resource says so of its name, or says that it is not, with the words.
 func registered(c *e2etest.Test, well bool, words string) {
 	c.Helper()
-	// After a burst of changes, an agent publishes its problems once in 15 s. The manager then sets the condition.
-	const deadline = 20 * time.Second
+	// After a burst of changes, an agent limits how often it publishes its problems. The manager then sets the condition.
+	const deadline = timing.LazyStatusInterval + e2etest.Allowance
 	what := fmt.Sprintf("Registered is %t: %s", well, words)
 	c.Within(deadline).AwaitResource("trade-name", what, func(r *v1alpha1.Resource) bool {
 		condition := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ResourceConditionRegistered)
@@ -179,7 +184,7 @@ func TestNetworkName(t *testing.T) {
 	first := cut(c, s, "node-b")
 	marked(c, b, s.Group)
 	leads(c, "10.77.2.104")
-	time.Sleep(6 * time.Second) // longer than any owner waits before it removes what it had
+	time.Sleep(afterDNSGrace)
 	if n := missed(); n > 0 {
 		t.Errorf("%d times a client was told that there is no such name", n)
 	}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 )
@@ -56,7 +57,7 @@ func settle(c *e2etest.Test) {
 // damped, so they are written long after the links are whole again.
 func atRest(c *e2etest.Test) {
 	c.Helper()
-	const calm = 10 * time.Second
+	const calm = timing.LazyStatusInterval + e2etest.Allowance
 	last, since := everything(c), time.Now()
 	for begin := time.Now(); time.Since(since) < calm; time.Sleep(time.Second) {
 		now := everything(c)
@@ -65,7 +66,7 @@ func atRest(c *e2etest.Test) {
 		if written != "" || !meta.IsStatusConditionTrue(demo.Status.Conditions, v1alpha1.ClusterConditionNetworksUp) {
 			last, since = now, time.Now()
 		}
-		if time.Since(begin) > 2*time.Minute {
+		if time.Since(begin) > e2etest.DampingLimit+2*calm {
 			c.Fatalf("something is written again and again while nothing happens; the last time:\n%s", written)
 		}
 	}

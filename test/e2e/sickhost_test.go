@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/diskhealth"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/monitoring"
@@ -35,7 +37,8 @@ func smallDisks(c *e2etest.Test) {
 func awaitHostProblem(c *e2etest.Test, reason string, present bool) {
 	c.Helper()
 	begun := time.Now()
-	c.Within(30*time.Second).AwaitNode(sickHost, fmt.Sprint("problem ", reason, " ", present), func(n *v1alpha1.Node) bool {
+	const deadline = diskhealth.HungAfter + timing.LazyStatusInterval + e2etest.Allowance
+	c.Within(deadline).AwaitNode(sickHost, fmt.Sprint("problem ", reason, " ", present), func(n *v1alpha1.Node) bool {
 		return snapshot.HasProblem(n.Status.Agent, reason) == present
 	})
 	c.Logf("%s is %t after %v", reason, present, time.Since(begun))

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
@@ -23,10 +25,12 @@ func TestAgentRestartOnFrozenStateDisk(t *testing.T) {
 	smallDisks(c)
 	before := c.Ask(news)
 	// An agent with a pending write cannot exit (docs/concepts/host-faults.md). Earlier changes cause late writes: of the Secret cache
-	// after up to 15 s, and of the copy of the objects when the manager has validated the cluster again.
-	onSickHost(c, "sleep 17")
-	c.Within(2*recovery).Await("the copy of the objects is 35 s old", func(ctx context.Context) (bool, string, error) {
-		out, err := c.Exec(ctx, sickHost, "find", "/var/lib/quorate/journal.gz", "-newermt", "35 seconds ago")
+	// at its next refresh, and of the copy of the objects when the manager has validated the cluster again.
+	time.Sleep(timing.SecretRefresh + e2etest.Allowance)
+	const lastCopy = timing.ValidationCalm + timing.ValidationSteady + timing.BackupRest + e2etest.Allowance
+	ago := fmt.Sprintf("%.0f seconds ago", lastCopy.Seconds())
+	c.Within(2*recovery).Await("the objects were last copied "+ago, func(ctx context.Context) (bool, string, error) {
+		out, err := c.Exec(ctx, sickHost, "find", "/var/lib/quorate/journal.gz", "-newermt", ago)
 		return out == "", out, err
 	})
 	onSickHost(c, "fsfreeze -f /tmp/state")

@@ -13,7 +13,8 @@ import (
 func TestLostNamespace(t *testing.T) {
 	e2etest.Long(t)
 	c := bed.BeginUnaudited(t, "the statuses are not maintained")
-	const impatient = "agent.extraArgs[1]=--outlive-pod=15s"
+	const outlivePod = 15 * time.Second
+	impatient := "agent.extraArgs[1]=--outlive-pod=" + outlivePod.String()
 	values := install.Values{Cluster: "demo", ResetButton: "/dev/lab-sysrq-trigger"}
 	helmInstall := append(values.Arguments(c.AdminKubeconfig(), e2etest.Chart()), "--set", impatient, "--wait")
 	check := undisturbed(c)
@@ -21,7 +22,7 @@ func TestLostNamespace(t *testing.T) {
 	key := c.AdminKubectl("get", "secret/demo-heartbeat-key", "-n", "quorate-system", "-o", "jsonpath={.data.key}")
 
 	c.AdminKubectl("delete", "namespace", "quorate-system")
-	time.Sleep(25 * time.Second)
+	time.Sleep(outlivePod + e2etest.Allowance)
 	if out, _ := c.TryQuorate("status", "--kubeconfig", c.AdminKubeconfig()); !strings.Contains(out, "demo: Unknown") {
 		t.Errorf("status without managers and pods:\n%s", out)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/machineguest"
@@ -17,7 +18,7 @@ const (
 	source = machinelab.Source
 	target = machinelab.Target
 	// reaction is longer than a lease and a health check, so that a wrong reaction to a fault has time to show.
-	reaction = 8 * time.Second
+	reaction = v1alpha1.DefaultLooksAliveInterval + 3*time.Second
 )
 
 var (

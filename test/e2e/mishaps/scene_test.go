@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/test/internal/e2etest"
 )
@@ -83,7 +84,8 @@ func (s *scene) waitStatus(limit time.Duration, what string, ok func(health over
 // statusNames waits until status reports a problem whose description contains the text.
 func (s *scene) statusNames(want string) {
 	s.Helper()
-	s.waitStatus(30*time.Second, "names "+want, func(health overview.Health, text string) bool {
+	const deadline = timing.InventoryInterval + timing.LazyStatusInterval + e2etest.Allowance
+	s.waitStatus(deadline, "names "+want, func(health overview.Health, text string) bool {
 		return health != overview.Healthy && strings.Contains(text, want)
 	})
 }

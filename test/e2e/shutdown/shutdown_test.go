@@ -10,7 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
 
@@ -147,7 +149,7 @@ func cordon(s *scene) {
 	host.SetName(nodeA)
 	s.Must(admin.Create(s.Ctx, host))
 	s.patchSpec(admin, host, nodeA, `{"unschedulable":true}`)
-	time.Sleep(3 * time.Second) // longer than the manager's poll interval
+	time.Sleep(timing.CordonInterval + e2etest.Allowance)
 	n := s.Node(nodeA)
 	if n.Status.State != v1alpha1.NodeUp {
 		s.Errorf("without drainOnCordon a cordoned node is %s", n.Status.State)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
@@ -49,7 +50,7 @@ func TestGatewayTellsWhoIsCutOff(t *testing.T) {
 		c.Must(c.Cut(c.Ctx, lab.Link{A: cut, B: other, Network: "lan"}))
 	}
 	c.AwaitReach(v1alpha1.NetworkIsolated, hosts...)
-	time.Sleep(4 * time.Second)
+	time.Sleep(timing.ReachAgree + e2etest.Allowance)
 	g := c.Group(beside.BranchSite.Group)
 	if g.Status.State != v1alpha1.GroupOnline || g.Status.Assignment.Node != cut {
 		t.Errorf("without a gateway the group is %s on %s, want it where it was", g.Status.State, g.Status.Assignment.Node)

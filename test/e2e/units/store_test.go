@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/test/internal/e2etest"
 )
@@ -33,7 +34,7 @@ func TestLocalFilesAndMistakes(t *testing.T) {
 	c.Step("a new possible owner keeps its own unit", func(c *e2etest.Test) {
 		c.Patch(c.Resource("store"), `{"spec": {"possibleOwners": null}}`)
 		s.awaitProblem(c, "node-b", v1alpha1.ProblemStrayCopy)
-		time.Sleep(6 * time.Second) // another check
+		time.Sleep(timing.StrayInterval + e2etest.Allowance) // another check
 		c.Host("node-b").Run(`systemctl is-active store; test -z "$(systemctl show -P DropInPaths store)"`)
 	})
 	c.Step("a failed reload is reported", func(c *e2etest.Test) {

@@ -188,6 +188,9 @@ func (c *Test) AwaitNode(name, what string, ok func(*v1alpha1.Node) bool) *v1alp
 // AwaitReach waits until each host reports a state for the clients' network.
 func (c *Test) AwaitReach(want v1alpha1.NetworkReach, hosts ...string) {
 	c.Helper()
+	if want == v1alpha1.NetworkReached {
+		c = c.Within(max(c.patience, DampingLimit))
+	}
 	for _, host := range hosts {
 		c.AwaitNode(host, "lan is "+string(want), func(n *v1alpha1.Node) bool {
 			return slices.ContainsFunc(n.Status.Agent.Interfaces, func(i v1alpha1.AgentInterface) bool { return i.Network == "lan" && i.Reach == want })

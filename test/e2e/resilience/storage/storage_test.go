@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/test/e2e/beside"
 	"github.com/quorate/quorate/test/internal/e2etest"
@@ -77,10 +78,11 @@ func TestArrayPause(t *testing.T) {
 	awaitVisible(c, false, c.Hosts...)
 
 	// The owner is the last to get its paths back, by more than the interval of the other hosts' disk checks.
+	// The full allowance would use up pauseTimeout.
 	for _, host := range c.Hosts[1:] {
 		c.Must(c.DiskHeal(c.Ctx, host, 0))
 	}
-	time.Sleep(6 * time.Second)
+	time.Sleep(timing.InventoryInterval + time.Second)
 	c.Must(c.DiskHeal(c.Ctx, shop.Home, 0))
 	awaitVisible(c, true, c.Hosts...)
 

@@ -9,7 +9,9 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/proc"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/test/internal/e2etest"
 )
 
 // forEachServer calls test with an offline share of each protocol, and the name of its server's process.
@@ -90,7 +92,7 @@ func TestStartHasThePendingTimeout(t *testing.T) {
 			return // the limit is shared code, and one long wait shows it
 		}
 		share.PendingTimeout = 5 * time.Minute
-		time.AfterFunc(65*time.Second, restore)
+		time.AfterFunc(timing.ShareChangeTimeout+e2etest.Allowance, restore)
 		must(t, shares.Online(t.Context(), share))
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/timing"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/fileserver"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -52,7 +54,7 @@ func TestSessionSurvivesABlackout(t *testing.T) {
 
 // TestSessionSurvivesAStoragePause stops the array for longer than a health check waits, while a client's request is in progress.
 func TestSessionSurvivesAStoragePause(t *testing.T) {
-	const pause = 18 * time.Second
+	const pause = timing.ShareProbeTimeout + e2etest.Allowance
 	c := bed.Begin(t)
 	r := newShare(files, "paused", nil)
 	r.Spec.LooksAliveInterval, r.Spec.IsAliveInterval = everySecond, everySecond
