@@ -29,9 +29,7 @@ var bed = &e2etest.Suite{
 	},
 	Sites: e2etest.Demo,
 	Prepare: func(c *e2etest.Test) {
-		c.AwaitUp(c.Hosts...)
 		c.Patch(c.DemoCluster(), `{"spec": {"quarantine": {"threshold": 0}}}`) // the tests kill each host again and again
-		c.Forgive()
 	},
 }
 

@@ -26,7 +26,6 @@ type scene struct {
 func TestRecovery(t *testing.T) {
 	e2etest.Long(t)
 	bed := e2etest.Up(t, e2etest.Suite{Options: lab.Options{Name: "recovery"}, Sites: e2etest.Demo, Prepare: func(c *e2etest.Test) {
-		c.Forgive()
 		(&scene{c}).shows("status", "demo: Healthy") // a move is refused until the agents have seen the previous repair
 	}})
 	for _, tc := range []struct {

@@ -18,7 +18,7 @@ func site(group, address, home string) beside.Site {
 	return beside.Site{Group: group, URL: "http://" + address + "/", Address: address, Home: home}
 }
 
-var bed = &e2etest.Suite{Options: lab.Options{Name: "spare", Hosts: 4}, Samples: "three-plus-one", Sites: sites, Prepare: (*e2etest.Test).Forgive}
+var bed = &e2etest.Suite{Options: lab.Options{Name: "spare", Hosts: 4}, Samples: "three-plus-one", Sites: sites}
 
 func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 

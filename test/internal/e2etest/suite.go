@@ -49,7 +49,7 @@ type Suite struct {
 	ForeignHosts []string
 	// Sites are moved to their home nodes when the lab starts, and before each test.
 	Sites []beside.Site
-	// Timeout limits each test. The default is four minutes.
+	// Timeout limits each test. The default is four minutes. Begin adds [DampingLimit] for its own wait.
 	Timeout time.Duration
 	// Patience limits each wait. The default is [beside.Recovery].
 	Patience time.Duration
@@ -57,6 +57,10 @@ type Suite struct {
 	Prepare func(*Test)
 	// OnProgress receives the lab's progress while it starts.
 	OnProgress func(lab.Progress)
+
+	// used is set once a test has begun. downAtBegin is what the Nodes showed as down when the latest test began.
+	used        bool
+	downAtBegin []string
 }
 
 // Full reports whether the long tests run.
@@ -212,6 +216,7 @@ func (s *Suite) stop(code *int) {
 }
 
 // Begin starts a test once all nodes are Up and the suite's sites are at home. A violation that the live audit finds fails the test.
+// Begin also ends any quarantine, and waits for the flap damping that earlier tests have caused.
 func (s *Suite) Begin(t *testing.T) *Test {
 	t.Helper()
 	c := s.begin(t)
@@ -231,13 +236,14 @@ func (s *Suite) BeginUnaudited(t *testing.T, reason string) *Test {
 
 func (s *Suite) begin(t *testing.T) *Test {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(s.Timeout, 4*time.Minute))
+	ctx, cancel := context.WithTimeout(context.Background(), DampingLimit+cmp.Or(s.Timeout, 4*time.Minute))
 	t.Cleanup(cancel)
 	c := &Test{T: t, Bed: s.Bed, Ctx: ctx, patience: s.patience(), dumped: &sync.Once{}, form: s.Options.Install}
 	c.Defer((*Test).RepairLab)
 	if c.form == form.Helm {
 		c.Defer((*Test).checkNeighbours)
 	}
+	s.clearLeftovers(c)
 	if s.Prepare != nil {
 		s.Prepare(c)
 	}

@@ -14,7 +14,7 @@ import (
 
 const agentBinary = "/opt/quorate/bin/quorate-agent"
 
-var bed = &e2etest.Suite{Options: lab.Options{Name: "causes"}, Sites: e2etest.Demo, Prepare: (*e2etest.Test).Forgive, Patience: 90 * time.Second}
+var bed = &e2etest.Suite{Options: lab.Options{Name: "causes"}, Sites: e2etest.Demo, Patience: 90 * time.Second}
 
 func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
