@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -20,9 +21,12 @@ import (
 	"github.com/quorate/quorate/test/lab"
 )
 
-// longer is the time that a misfortune lasts: short in `make test`, long in `make test-full`.
+// longFaults reports whether the faults of this file have their full length and load.
+func longFaults() bool { return e2etest.Full() && os.Getenv("QUORATE_SHORT_FAULTS") == "" }
+
+// longer is the time that a misfortune lasts.
 func longer(short, long time.Duration) time.Duration {
-	if e2etest.Full() {
+	if longFaults() {
 		return long
 	}
 	return short
@@ -81,7 +85,7 @@ func stayed(t *testing.T, s site, p *lab.Probe) {
 func hog(c *e2etest.Test) {
 	c.Helper()
 	loops := "1 2"
-	if e2etest.Full() {
+	if longFaults() {
 		loops = "1 2 3 4"
 	}
 	script := "for i in " + loops + "; do timeout 120 sh -c 'while :; do :; done' & done; wait"

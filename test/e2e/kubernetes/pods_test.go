@@ -1,10 +1,8 @@
 package kubernetes
 
 import (
-	"cmp"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -54,13 +52,13 @@ func TestReleasePods(t *testing.T) {
 	c := bed.Begin(t)
 	enableRelease(c)
 	create(c, writer)
-	faults, err := strconv.Atoi(cmp.Or(os.Getenv("FAULTS"), "30"))
-	c.Must(err)
+	faults := 1
 	if e2etest.Full() {
 		c.Step("healthy kubelet", healthyKubelet)
-	} else {
-		faults = 1
+		faults = 30
 	}
+	faults = e2etest.Count(t, "QUORATE_FAULTS", faults)
+
 	client, err := c.Probe(c.Ctx, lab.ProbeOptions{URL: beside.Shop.URL, Interval: 50 * time.Millisecond})
 	c.Must(err)
 	c.Must(client.Answered(c.Ctx))

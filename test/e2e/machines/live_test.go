@@ -1,9 +1,6 @@
 package machines
 
 import (
-	"cmp"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -17,10 +14,7 @@ import (
 
 // Each move begins as soon as the last one is recorded, while its source may still be cleaning up.
 func TestLiveMove(t *testing.T) {
-	moves, err := strconv.Atoi(cmp.Or(os.Getenv("QUORATE_MOVES"), "50"))
-	if err != nil || moves < 1 {
-		t.Fatalf("QUORATE_MOVES must be a positive number, not %q", os.Getenv("QUORATE_MOVES"))
-	}
+	moves := e2etest.Count(t, "QUORATE_MOVES", 50)
 	m := startCounter(bed.Begin(t), newCounter())
 	began := time.Now()
 	owner := source

@@ -91,7 +91,7 @@ func TestRandomSequence(t *testing.T) {
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	var sequence []mishap
-	for range 50 {
+	for range e2etest.Count(t, "QUORATE_MISHAPS", 50) {
 		sequence = append(sequence, catalogue[random.IntN(len(catalogue))])
 		if random.IntN(4) == 0 {
 			sequence = append(sequence, powerCut)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -45,18 +44,11 @@ var (
 	boxed   = variant{group: "ledger", sample: "postgresql-container.yaml", address: "10.77.2.123", disk: "disk-8.img", user: "999", boxed: true}
 )
 
-// cuts is how many power cuts to make; long says that it is more than the few of `make test`.
+// cuts is how many power cuts to make; long says that all variants and the control run.
 func cuts(t *testing.T) (n int, long bool) {
 	t.Helper()
-	text := os.Getenv("QUORATE_POWER_CUTS")
-	if text == "" {
-		return quickCuts, false
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 {
-		t.Fatalf("QUORATE_POWER_CUTS=%q: it is the number of power cuts, such as 20", text)
-	}
-	return n, true
+	const variable = "QUORATE_POWER_CUTS"
+	return e2etest.Count(t, variable, quickCuts), e2etest.Full() || os.Getenv(variable) != ""
 }
 
 func (v variant) directory() string { return "/srv/quorate/" + v.group }

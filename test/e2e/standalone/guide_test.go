@@ -1,14 +1,11 @@
 package standalone
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -78,9 +75,8 @@ func TestGuide(t *testing.T) {
 }
 
 func TestPowerCuts(t *testing.T) {
+	cuts := e2etest.Count(t, "QUORATE_POWER_CUTS", 20)
 	c, g := followGuide(t)
-	cuts, err := strconv.Atoi(cmp.Or(os.Getenv("QUORATE_POWER_CUTS"), "20"))
-	c.Must(err)
 	g.storeOnDisk(c)
 	for i := range cuts {
 		outages, err := g.CutPower(c.Ctx)

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/machineguest"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
@@ -109,10 +110,7 @@ spec:
         </devices>
       </domain>`
 
-const (
-	counterID = 1
-	liveMoves = 10
-)
+const counterID = 1
 
 // counter is the guest, as a client of its network sees it.
 type counter struct {
@@ -209,7 +207,7 @@ func (c *counter) writes(t *testing.T) (latest machineguest.Report) {
 
 func (c *counter) moveLive(t *testing.T, source *guest) {
 	first := c.writes(t)
-	for move := range liveMoves {
+	for move := range e2etest.Count(t, "QUORATE_MOVES", 10) {
 		start := time.Now()
 		c.kubectl(t, "", "quorate", "move", "vm", source.peer.name)
 		if c.mirrored(t, "vm") != source.peer {

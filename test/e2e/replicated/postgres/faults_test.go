@@ -2,12 +2,11 @@ package postgres
 
 import (
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/test/internal/e2etest"
 	pg "github.com/quorate/quorate/test/internal/replicatedpg"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -94,19 +93,6 @@ func pause(random *rand.Rand, limit time.Duration) {
 	time.Sleep(time.Duration(random.Int64N(int64(limit))))
 }
 
-func setting(t *testing.T, name string, otherwise int) int {
-	t.Helper()
-	text := os.Getenv(name)
-	if text == "" {
-		return otherwise
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 {
-		t.Fatalf("%s=%q: use a positive number", name, text)
-	}
-	return n
-}
-
 // No acknowledged write is lost, there are never two primaries, and every host rejoins by itself. Every fifth fault happens while the
 // API server is down.
 func TestFaults(t *testing.T) {
@@ -114,7 +100,14 @@ func TestFaults(t *testing.T) {
 	for _, f := range faults {
 		round = append(round, slices.Repeat([]fault{f}, f.share)...)
 	}
-	seed, count := setting(t, "QUORATE_FAULT_SEED", 1), setting(t, "QUORATE_FAULTS", 2*len(round))
+	seed := e2etest.Count(t, "QUORATE_FAULT_SEED", 1)
+	count := e2etest.Count(t, "QUORATE_FAULTS", 2*len(round))
+
+	// A run that is shorter than a round repeats no kind of fault before it has had them all.
+	if count < len(round) {
+		round = slices.Clone(faults)
+	}
+
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	s := newScene(t)
 	for n := range count {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/testsupport/need"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	pg "github.com/quorate/quorate/test/internal/replicatedpg"
 )
 
@@ -40,7 +41,8 @@ func mishaps() []mishap {
 func TestDataSafety(t *testing.T) {
 	need.Test(t, need.Programs("pgbackrest"))
 	all := mishaps()
-	seed, count := setting(t, "QUORATE_FAULT_SEED", 1), setting(t, "QUORATE_FAULTS", len(all))
+	seed := e2etest.Count(t, "QUORATE_FAULT_SEED", 1)
+	count := e2etest.Count(t, "QUORATE_FAULTS", len(all))
 	random := rand.New(rand.NewPCG(uint64(seed), 1))
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	s := newScene(t)

@@ -1,14 +1,11 @@
 package failover
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -21,10 +18,7 @@ import (
 
 // TestClientsWriteThroughFailovers keeps one set of clients, open files and locks through all of its steps.
 func TestClientsWriteThroughFailovers(t *testing.T) {
-	cuts, err := strconv.Atoi(cmp.Or(os.Getenv("QUORATE_POWER_CUTS"), "20"))
-	if err != nil || cuts < 1 {
-		t.Fatalf("QUORATE_POWER_CUTS=%q: use a number of power cuts, such as 20", os.Getenv("QUORATE_POWER_CUTS"))
-	}
+	cuts := e2etest.Count(t, "QUORATE_POWER_CUTS", 20)
 	c := bed.Begin(t)
 	cl := startClients(c)
 	c.OnFailure(cl.logServers)
