@@ -21,6 +21,8 @@ type fixture struct {
 	libvirt bool
 	// A server takes probes. A balanced type needs a load-balanced group. A replicated type has an instance on each node.
 	server, balanced, replicated bool
+	// exclusive is set if two checks of the type would disturb each other, because they share a port, a subnet or a hook.
+	exclusive bool
 	// subnet and port replace the defaults for $ADDRESS and $PORT.
 	subnet string
 	port   int
@@ -133,10 +135,12 @@ func offNetwork(subnet, symptom string) fault {
 
 func fileShare(protocol string, port int, directory, program, settings, use string) *fixture {
 	return &fixture{
-		kind: v1alpha1.TypeFileShare, variant: "FileShare" + protocol, server: true, port: port,
+		kind: v1alpha1.TypeFileShare, variant: "FileShare" + protocol, server: true, port: port, exclusive: true,
 		install: "wrap " + directory + program,
 		prepare: "intercept " + program + " *$NAME* start",
-		support: []support{address, {"-disk", "{type: LoopbackDisk, loopbackDisk: {file: $DISK, size: 16Mi, mountPath: $MOUNT, resize: None}}"}},
+		// The checks of LoopbackDisk hold or break every run of e2fsck, so this disk skips it.
+		support: []support{address, {"-disk", `type: LoopbackDisk
+loopbackDisk: {file: $DISK, size: 16Mi, mountPath: $MOUNT, resize: None, fsck: Skip}`}},
 		spec: "dependsOn: [{name: $NAME-ip}, {name: $NAME-disk}]\n" +
 			"fileShare: {protocol: " + protocol + ", path: $MOUNT/share, shareName: share, " + settings + "}",
 		use:     use,
@@ -293,7 +297,7 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 		exempt:  map[string]string{anyOf: promoted},
 	},
 	{
-		kind: v1alpha1.TypeLoopbackDisk, warning: diskFull, local: true,
+		kind: v1alpha1.TypeLoopbackDisk, warning: diskFull, local: true, exclusive: true,
 		install: "wrap /usr/sbin/e2fsck",
 		prepare: `truncate -s 0 $STATE/e2fsck.hooks; intercept e2fsck '*' fsck
 [ "$(hostname)" != node-a ] || mkfs.ext4 -q $DISK`,
@@ -310,7 +314,7 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 		exempt:       map[string]string{anyOf: reserved},
 	},
 	{
-		kind: v1alpha1.TypeIPAddress, editable: true, subnet: "10.77.4.",
+		kind: v1alpha1.TypeIPAddress, editable: true, subnet: "10.77.4.", exclusive: true,
 		spec:    "ipAddress: {network: addresses, address: $ADDRESS/24}",
 		use:     "ping -c 1 -W 2 $ADDRESS",
 		outages: []string{dropAddress},
@@ -324,7 +328,7 @@ sleep 2; kill -TERM $(listeners $ADDRESS $PORT)`,
 		},
 	},
 	{
-		kind: v1alpha1.TypeNetworkLoadBalancer, editable: true, balanced: true, subnet: "10.77.5.",
+		kind: v1alpha1.TypeNetworkLoadBalancer, editable: true, balanced: true, subnet: "10.77.5.", exclusive: true,
 		support: []support{{"-echo", `{type: GenericApplication, genericApplication: {command: [/bin/busybox, nc, -ll, -p, "$PORT", -e, /bin/cat]}}`}},
 		spec: `dependsOn: [{name: $NAME-echo}]
 networkLoadBalancer:
@@ -349,7 +353,7 @@ until grep -q begin $STATE/$NAME.stop.log; do sleep 0.2; done`,
 		exempt:  map[string]string{output: noProgram},
 	},
 	{
-		kind:    v1alpha1.TypeNetworkName,
+		kind: v1alpha1.TypeNetworkName, exclusive: true,
 		support: []support{address},
 		spec:    onAddress + "networkName: {name: name$OCTET, dns: {server: 10.77.2.250, zone: example.org, required: true}}",
 		use:     "busybox nslookup -type=a name$OCTET.example.org 10.77.2.250 | grep -Fw $ADDRESS",

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -33,9 +34,17 @@ type bed struct {
 	pause, settle time.Duration
 
 	cells, disks atomic.Int32
+	// starting is held by the check whose turn it is to start.
+	starting sync.Mutex
 }
 
 func (b *bed) runs(f *fixture) bool { return f.inGuest == b.emulated && f.libvirt == b.libvirt }
+
+// stagger separates the starts of checks, because starting all at once would overload a small machine.
+func (b *bed) stagger() {
+	b.starting.Lock()
+	time.AfterFunc(b.pause, b.starting.Unlock)
+}
 
 func (b *bed) shortTimeout() string { return "pendingTimeout: " + (2 * b.settle).String() }
 
@@ -123,7 +132,7 @@ func startHosts(t *testing.T, root string) (*bed, *e2etest.Test) {
 			Systemd: true, HostRoot: filepath.Join(os.Getenv("QUORATE_BIN"), root),
 		},
 		Samples:  clusterFile(t, "11", "12", "1s"),
-		Timeout:  15 * time.Minute,
+		Timeout:  25 * time.Minute,
 		Patience: 2 * time.Minute,
 	})
 	c := b.BeginUnaudited(t, "each rule has its own audit")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/observe"
 )
 
@@ -35,7 +36,7 @@ var rules = []rule{
 		func(f *fixture) []check { return only(f.warning.cause != "", "warning", checkWarning) },
 	}},
 	// The operator's timeout is honoured. No default caps it.
-	{name: timeouts, phases: []phase{
+	{name: timeouts, waits: true, phases: []phase{
 		eachOperation(checkLongTimeout),
 		func(f *fixture) []check { return only(f.slowStart() != nil, "short", checkShortTimeout) },
 	}},
@@ -62,7 +63,7 @@ var rules = []rule{
 		},
 	}},
 	// A repaired service returns by itself within a minute. A retry period that the operator has set keeps its meaning.
-	{name: retries, phases: []phase{
+	{name: retries, waits: true, phases: []phase{
 		func(f *fixture) []check {
 			return only(f.broken.cause != "" && len(f.outages) > 0, "default", checkRetry)
 		},
@@ -81,7 +82,8 @@ var rules = []rule{
 }
 
 var (
-	longOperation = flag.Duration("contract.hold", 310*time.Second, "length of a slow operation; the default exceeds every built-in timeout")
+	longOperation = flag.Duration("contract.hold", v1alpha1.DefaultDeadlockTimeout+e2etest.Allowance,
+		"length of a slow operation; the default exceeds every built-in timeout")
 	// After this time, a back-off that doubles from one second without a cap waits for more than two minutes.
 	longOutage = flag.Duration("contract.outage", 135*time.Second, "how long a service stays broken")
 )

@@ -7,10 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"text/tabwriter"
-	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
@@ -26,6 +24,8 @@ type rule struct {
 	phases []phase
 	// unaudited says why the live audit cannot watch the rule.
 	unaudited string
+	// waits is set if the rule mostly waits, and none of its checks calls together. Such rules run at the same time.
+	waits bool
 }
 
 // phase returns the checks that a fixture has the scripts for.
@@ -111,20 +111,33 @@ func (b *bed) runTable(t *testing.T) {
 	t.Helper()
 	own := slices.DeleteFunc(slices.Clone(fixtures), func(f *fixture) bool { return !b.runs(f) })
 	outcome := &results{ran: map[string]int{}, failed: map[string]int{}}
+
+	var waiting []rule
 	for _, r := range rules {
-		t.Run(r.name, func(t *testing.T) {
-			test := b.watch(t, r)
-			for _, p := range r.phases {
-				b.runPhase(test, own, p, func(f *fixture, failed bool) { outcome.record(r.name+f.String(), failed) })
-			}
-		})
+		if r.waits && !b.emulated { // emulated guests have no CPU to spare
+			waiting = append(waiting, r)
+		}
+	}
+
+	for _, r := range rules {
+		switch {
+		case !r.waits || b.emulated:
+			t.Run(r.name, func(t *testing.T) { b.runRule(b.watch(t, r), r, own, outcome) })
+		case r.name == waiting[0].name:
+			b.runOverlapped(t, waiting, own, outcome)
+		}
 	}
 	t.Log(outcome.table(own))
 }
 
+func (b *bed) runRule(test *e2etest.Test, r rule, own []*fixture, outcome *results) {
+	for _, p := range r.phases {
+		b.runPhase(test, own, p, func(f *fixture, failed bool) { outcome.record(r.name+f.String(), failed) })
+	}
+}
+
 func (b *bed) runPhase(test *e2etest.Test, own []*fixture, p phase, record func(*fixture, bool)) {
 	var running sync.WaitGroup
-	var started atomic.Int64
 	shared := &sharedStep{}
 	shared.waiting.Add(1)
 	for _, f := range own {
@@ -135,7 +148,7 @@ func (b *bed) runPhase(test *e2etest.Test, own []*fixture, p phase, record func(
 				defer arrive()
 				test.Step(f.String()+"/"+c.name, func(test *e2etest.Test) {
 					test.Cleanup(func() { record(f, test.Failed()) })
-					time.Sleep(time.Duration(started.Add(1)-1) * b.pause) // starting all at once would overload a small machine
+					b.stagger()
 					cell := b.newCell(test, f)
 					cell.together = func(step func()) {
 						arrive()
