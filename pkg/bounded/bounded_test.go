@@ -26,7 +26,9 @@ func TestDo(t *testing.T) {
 }
 
 // TestHung leaves calls behind, no more than the limit on one object, and accepts calls again when they have returned.
-func TestHung(t *testing.T) {
+func TestHung(t *testing.T) { synctest.Test(t, testHung) }
+
+func testHung(t *testing.T) {
 	release := make(chan struct{})
 	returned := make(chan struct{}, maxHung)
 	hang := func() (int, error) { <-release; returned <- struct{}{}; return 0, nil }
