@@ -51,3 +51,29 @@ func TestR17RepeatedExclusionsGrow(t *testing.T) {
 		}
 	}
 }
+
+// Broken connections decide first who leaves, so a complaint about an idle member can exclude one that serves.
+func TestR17VoteChangeSparesServingMembers(t *testing.T) {
+	const self, peer, awaited model.NodeID = 1, 2, 3
+
+	for name, tc := range map[string]struct {
+		serving, unlinked model.NodeID
+		wantSpared        bool
+	}{
+		"the awaited member serves":                     {serving: awaited, wantSpared: true},
+		"a peer serves":                                 {serving: peer},
+		"a peer serves, and has a broken connection":    {serving: peer, unlinked: peer, wantSpared: true},
+		"this node serves, and has one":                 {serving: self, unlinked: peer, wantSpared: true},
+		"the broken connection is the awaited member's": {serving: self, unlinked: awaited},
+	} {
+		c := newCluster(t, 3).form()
+		m := c.machines[self]
+		m.cfg.ExcludeBlockers = true
+		m.SetWait("served groups", Wait{Serving: []model.NodeID{tc.serving}}, c.now)
+		m.SetLinks(map[model.NodeID]bool{peer: tc.unlinked != peer, awaited: tc.unlinked != awaited})
+
+		if got := m.spares(awaited, c.now); got != tc.wantSpared {
+			t.Errorf("%s: the awaited member is spared: %t, want %t", name, got, tc.wantSpared)
+		}
+	}
+}
