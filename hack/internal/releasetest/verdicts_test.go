@@ -61,6 +61,7 @@ func TestVerdicts(t *testing.T) {
 		"failed teardown":     {row: "sample | + TestPass | MAIN=teardown go_test", totals: "0 passed, 1 failed", says: "clean-up failed"},
 		"failed command":      {row: "sample | + TestPass | go_test; false", totals: "0 passed, 1 failed", says: "the command"},
 		"unbuilt":             {row: "unbuilt | + | go_test", totals: "0 passed, 1 failed", says: "undefined: missing"},
+		"in a guest":          {row: `sample | + TestPass | go_test | sed 's/sample"/sample (guest)"/'`, totals: "2 passed, 0 failed"},
 		"no events":           {row: "sample | + TestPass | true", totals: "0 passed, 1 failed", says: "the command"},
 		"missing program":     {row: "sample | + TestNeeds | go_test", totals: "0 passed, 1 failed", says: "unexpected skip: needs the program"},
 		"skipped package":     {row: "sample | + TestPass | MAIN=needs go_test", totals: "0 passed, 1 failed", says: "unexpected skip: needs the program"},

@@ -64,7 +64,7 @@ func readEvents(from io.Reader, log, failures io.Writer) map[string]*packageRun 
 		}
 		_, _ = io.WriteString(log, event.Output)
 
-		name := strings.TrimPrefix(event.Package, module)
+		name := strings.TrimSuffix(strings.TrimPrefix(event.Package, module), " (guest)")
 		if runs[name] == nil {
 			runs[name] = &packageRun{running: map[string][]byte{}}
 		}
