@@ -115,7 +115,7 @@ func (l *live) work(h *host) {
 
 func TestStormOnRealMembership(t *testing.T) {
 	starts := 0
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	for seed := *firstStorm; seed < *firstStorm+*seeds; seed++ {
 		l := newLive(sim.Options{
 			Seed: seed, Nodes: max(2, 1+int(seed%4)), StaticVotes: seed/4%2 == 0, Witness: seed/8%4 != 0, Drift: true,
 			Blackout: time.Duration(seed%3) * 2 * time.Second,

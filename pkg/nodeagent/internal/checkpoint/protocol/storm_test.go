@@ -8,8 +8,8 @@ import (
 )
 
 var (
-	seeds     = flag.Uint64("sim.seeds", 100, "number of storms")
-	firstSeed = flag.Uint64("sim.first", 0, "seed of the first storm")
+	seeds      = flag.Uint64("sim.seeds", 100, "number of storms")
+	firstStorm = flag.Uint64("sim.first", 0, "seed of the first storm")
 )
 
 // storm injects random faults into a cluster whose shape depends on the seed, then heals it and expects a safe save.
@@ -112,7 +112,7 @@ func TestFallingEpoch(t *testing.T) {
 
 func TestStorm(t *testing.T) {
 	starts := 0
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	for seed := *firstStorm; seed < *firstStorm+*seeds; seed++ {
 		w := storm(seed)
 		if w.violation != "" {
 			t.Fatalf("seed %d: %s", seed, w.violation)
