@@ -1,14 +1,13 @@
 #!/usr/bin/env bash
-# Runs golangci-lint: a packaged build if there is one, because compiling it takes minutes, and otherwise that of hack/lint.
+# Runs golangci-lint: conda-forge's build, because compiling it takes minutes. Without micromamba, it builds hack/lint.
 . "$(dirname "$0")/env.sh"
 . "$ROOT/hack/packaged.sh"
 cd "$ROOT"
 
-source_build=("$ROOT/hack/lint" github.com/golangci/golangci-lint/v2/cmd/golangci-lint golangci-lint "-s -w")
-download=yes
-[ ! -x "$(tool_path "${source_build[@]}")" ] || download=no
-if [ "${QUORATE_TOOLS:-}" = source ] || ! linter=$(obtain_program golangci-lint 2.12 3); then
-  build_tool "${source_build[@]}"
+if [ "${QUORATE_TOOLS:-}" != source ] && unpack_conda golangci-lint 2.12 3; then
+  linter=$TOOL_CACHE/conda/golangci-lint-2.12-3/bin/golangci-lint
+else
+  build_tool "$ROOT/hack/lint" github.com/golangci/golangci-lint/v2/cmd/golangci-lint golangci-lint
   linter=$BIN/golangci-lint
 fi
 

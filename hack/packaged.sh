@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Finds ready-made builds of etcd, the Kubernetes programs, helm and the linter: on the PATH, from Debian, or from conda-forge.
+# Finds ready-made builds of etcd, the Kubernetes programs and helm: on the PATH, from Debian, or from conda-forge.
 
 # program_version NAME FILE: prints MAJOR.MINOR.PATCH.
 program_version() {
@@ -43,7 +43,7 @@ unpack_conda() (
 
 # Debian has no kube-apiserver or helm, and its kubectl is too old. conda-forge's kubernetes-server has all other programs.
 declare -A debian_package=([etcd]=etcd-server)
-declare -A conda_package=([etcd]=etcd [kubectl]=kubernetes-client [helm]=kubernetes-helm [golangci-lint]=golangci-lint)
+declare -A conda_package=([etcd]=etcd [kubectl]=kubernetes-client [helm]=kubernetes-helm)
 
 # obtain_program NAME LOWEST BELOW: like find_program, but tries Debian and then conda-forge if $download is yes.
 obtain_program() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"go/ast"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -20,7 +21,7 @@ import (
 const module = "github.com/quorate/quorate/"
 
 var (
-	testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w*)\(\w* ?\*testing\.[TF]\)`)
+	testFunction = regexp.MustCompile(`^(Test|Fuzz)($|[^a-z])`)
 	testFile     = regexp.MustCompile(`_test\.go$|/testdata/`)
 	// everyInput matches the files that every test depends on.
 	everyInput = regexp.MustCompile(`^(go\.(mod|sum)|hack/test-job\.sh)$`)
@@ -113,7 +114,12 @@ func (t *tree) addGoFile(file string, content []byte) {
 	}
 	p := t.packages[dir]
 
-	syntax, _ := parser.ParseFile(token.NewFileSet(), file, content, parser.ImportsOnly) // the compiler reports errors
+	mode := parser.ImportsOnly
+	if strings.HasSuffix(file, "_test.go") && !inTestdata {
+		mode = parser.SkipObjectResolution
+	}
+	syntax, _ := parser.ParseFile(token.NewFileSet(), file, content, mode) // the compiler reports errors
+
 	imports := &p.imports
 	if testFile.MatchString(file) {
 		imports = &p.testImports
@@ -126,9 +132,10 @@ func (t *tree) addGoFile(file string, content []byte) {
 		}
 	}
 
-	if strings.HasSuffix(file, "_test.go") && !inTestdata {
-		for _, match := range testFunction.FindAllSubmatch(content, -1) {
-			p.tests = append(p.tests, string(match[1]))
+	for _, declaration := range syntax.Decls {
+		f, ok := declaration.(*ast.FuncDecl)
+		if ok && f.Recv == nil && testFunction.MatchString(f.Name.Name) && f.Name.Name != "TestMain" {
+			p.tests = append(p.tests, f.Name.Name)
 		}
 	}
 }
