@@ -171,7 +171,7 @@ include hack/dist.mk
 
 .PHONY: test-full
 test-full: ## Run the release gate's tests that have no pass yet; hours.
-	@hack/test.sh gate$(if $(PART),-$(PART))
+	@hack/test.sh run gate$(if $(PART),-$(PART))
 
 .PHONY: search
 search: ## Look for new bugs with new seeds, for MINUTES=60.
