@@ -50,7 +50,7 @@ func (r *runner) runJob(ctx context.Context, j *job) error {
 	if err != nil {
 		return err
 	}
-	if err := a.execute(ctx, r.out); err != nil {
+	if err := a.execute(ctx); err != nil {
 		return err
 	}
 
@@ -85,7 +85,7 @@ func (r *runner) prepare(j *job) (*attempt, error) {
 
 // execute runs the job's command. hack/test-job.sh kills all its processes when its input closes, so they also end if
 // the runner is killed.
-func (a *attempt) execute(ctx context.Context, out io.Writer) error {
+func (a *attempt) execute(ctx context.Context) error {
 	first := a.units[0]
 	args := []string{first.bed, first.command}
 	for _, u := range a.units {
@@ -111,7 +111,7 @@ func (a *attempt) execute(ctx context.Context, out io.Writer) error {
 	defer logFile.Close()
 	log := io.Writer(logFile)
 	if os.Getenv("VERBOSE") != "" {
-		log = io.MultiWriter(logFile, out)
+		log = io.MultiWriter(logFile, os.Stdout)
 	}
 
 	events, output := io.Pipe()
@@ -162,7 +162,7 @@ func (r *runner) recordAttempt(a *attempt, interrupted bool) error {
 		}
 
 		if i := slices.IndexFunc(changed, func(file string) bool { return u.inputs(file) || rec.Observed[file] != "" }); i >= 0 {
-			fmt.Fprintf(r.out, "The results of %s are not recorded, because %s has changed during the run.\n", u, changed[i])
+			fmt.Printf("The results of %s are not recorded, because %s has changed during the run.\n", u, changed[i])
 		} else if err := r.save(u.key, rec); err != nil {
 			return err
 		}
@@ -172,11 +172,11 @@ func (r *runner) recordAttempt(a *attempt, interrupted bool) error {
 		if other := a.runs[""]; other != nil && a.units[0].pkg != "" {
 			a.failures.Write(other.running[""])
 		}
-		fmt.Fprintf(r.out, "%sFAIL %6.0fs  %s: the logs are in %s\n", &a.failures, a.took.Seconds, a.job, a.dir)
+		fmt.Printf("%sFAIL %6.0fs  %s: the logs are in %s\n", &a.failures, a.took.Seconds, a.job, a.dir)
 		return nil
 	}
 	if !interrupted {
-		fmt.Fprintf(r.out, "ok   %6.0fs  %s\n", a.took.Seconds, a.job)
+		fmt.Printf("ok   %6.0fs  %s\n", a.took.Seconds, a.job)
 	}
 	if whole && !interrupted && os.Getenv("RUN") == "" {
 		content, err := json.Marshal(a.took)

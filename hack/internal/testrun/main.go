@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -23,7 +22,6 @@ var errReported = errors.New("tests failed")
 
 // runner holds what all commands share.
 type runner struct {
-	out     io.Writer
 	tree    *tree
 	table   *table
 	skips   skipRules
@@ -83,7 +81,7 @@ func run(ctx context.Context, command string, selections []string) error {
 
 // load reads the checkout, selects the tests, and finds the records that still apply to them.
 func load(ctx context.Context, selections []string) (*runner, error) {
-	r := &runner{out: os.Stdout, store: os.Getenv("QUORATE_RESULTS"), helpers: findHelpers(ctx)}
+	r := &runner{store: os.Getenv("QUORATE_RESULTS"), helpers: findHelpers(ctx)}
 	var err error
 	if r.tree, err = readTree(); err != nil {
 		return nil, err
@@ -153,5 +151,5 @@ func (r *runner) printNeeds() {
 			packages = append(packages, "./"+u.pkg)
 		}
 	}
-	fmt.Fprintf(r.out, "%s\n%s\n", strings.Join(targets, " "), strings.Join(packages, " "))
+	fmt.Printf("%s\n%s\n", strings.Join(targets, " "), strings.Join(packages, " "))
 }

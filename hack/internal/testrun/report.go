@@ -86,7 +86,7 @@ func (r *runner) printTotals(report sections, all []result) error {
 		return err
 	}
 
-	fmt.Fprintf(r.out, "%s\n%d passed, %d failed, %d skipped\n", report, count[passed], count[failed], count[skipped])
+	fmt.Printf("%s\n%d passed, %d failed, %d skipped\n", report, count[passed], count[failed], count[skipped])
 	incomplete := len(report["Not run yet; the same command continues with these"]) > 0
 	if len(report["Commands that replay the failures"]) > 0 || incomplete || len(r.units) > 0 && len(all) == 0 {
 		return errReported
@@ -117,20 +117,20 @@ func (r *runner) status() error {
 		total += len(u.tests)
 	}
 
-	fmt.Fprintf(r.out, "%s\n%d of the gate's %d tests have passed with their present inputs.\n", report, done, total)
+	fmt.Printf("%s\n%d of the gate's %d tests have passed with their present inputs.\n", report, done, total)
 	if len(report) > 0 {
 		return errReported
 	}
-	fmt.Fprintln(r.out, "The gate has passed.")
+	fmt.Println("The gate has passed.")
 	return nil
 }
 
 // list prints each job with its tier and its last duration.
 func (r *runner) list() {
 	for _, j := range r.jobs(r.units) {
-		fmt.Fprintf(r.out, "%-7s %-5s %5.0fs %5.0fs CPU  %s\n", j.units[0].tier, j.units[0].bed, j.cost.Seconds, j.cost.CPUSeconds, j)
+		fmt.Printf("%-7s %-5s %5.0fs %5.0fs CPU  %s\n", j.units[0].tier, j.units[0].bed, j.cost.Seconds, j.cost.CPUSeconds, j)
 		for _, u := range j.units {
-			fmt.Fprintf(r.out, "    %s\n", describe(u, u.tests))
+			fmt.Printf("    %s\n", describe(u, u.tests))
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (r *runner) budgets() error {
 	var err error
 	for _, tier := range slices.Sorted(maps.Keys(r.table.budgets)) {
 		minutes := max(totals[tier].Seconds, totals[tier].CPUSeconds) / 2 / 60
-		fmt.Fprintf(r.out, "%-7s %4.0f of %3.0f minutes, and %d jobs without a duration\n", tier, minutes, r.table.budgets[tier], unknown[tier])
+		fmt.Printf("%-7s %4.0f of %3.0f minutes, and %d jobs without a duration\n", tier, minutes, r.table.budgets[tier], unknown[tier])
 		if minutes > r.table.budgets[tier] {
 			err = fmt.Errorf("the tier %s exceeds its budget: shorten its tests, or move repetitions to the search", tier)
 		}

@@ -106,7 +106,7 @@ func (r *runner) runPending(ctx context.Context) error {
 	jobs := slices.DeleteFunc(slices.Clone(all), func(j *job) bool {
 		return !slices.ContainsFunc(j.units, func(u *unit) bool { return len(r.pending(u)) > 0 })
 	})
-	fmt.Fprintf(r.out, "==> running %d of %d jobs; the others have passed with the same inputs (AGAIN=1 runs all)\n", len(jobs), len(all))
+	fmt.Printf("==> running %d of %d jobs; the others have passed with the same inputs (AGAIN=1 runs all)\n", len(jobs), len(all))
 
 	r.forgetSearches()
 	if err := r.dispatch(ctx, jobs, false); err != nil {
