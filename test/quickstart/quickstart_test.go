@@ -23,7 +23,7 @@ func inNamespace(t *testing.T, script string) string {
 	t.Helper()
 	need.Test(t, need.Lab, need.Binaries, need.OCFAgents)
 	cmd := exec.CommandContext(t.Context(), "unshare", "--mount", "bash", "-c", withStubs+script)
-	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "SCRATCH="+t.TempDir(), "MAKEFLAGS=", "MAKELEVEL=", "STAGES=")
+	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "SCRATCH="+t.TempDir(), "MAKEFLAGS=", "MAKELEVEL=", "STAGES=", "CI=")
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		t.Fatalf("it succeeded:\n%s", out)

@@ -12,12 +12,12 @@ import (
 
 const root = "../../.."
 
-// fakeTable has a test that only computes, a lab test, and a check.
+// fakeTable has a test without a set-up, a lab test, and a check.
 const fakeTable = `budget short 1
 budget gate-1 1
-short  | cpu | a | | a | | go_test
+short  | lab | a | | a | | go_test
 gate-1 | lab | b | build | test/e2e/b | | QUORATE_LAPS=${LAPS:-3} go_test
-gate-1 | cpu | c | @scripts | | | printf c >>~/ran
+gate-1 | lab | c | @scripts | | | printf c >>~/ran
 `
 
 // fakeTest is a test file. Each of its tests logs its letter, and runs the script in $DURING_ and that letter.

@@ -145,9 +145,12 @@ func TestKilledRunLeavesNoProcessAndNoResult(t *testing.T) {
 func TestSearchDrawsNewSeedsAndPrintsTheReplay(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)
-	c.write("hack/tests.txt", fakeTable+"search | cpu | seeds | | | | echo $SEED >>~/seeds; [ ! -e ~/bug ]\n")
-	c.run("make test-full test-seeds; make search STAGES=seeds MINUTES=0.05")
-	c.run(`[ $(wc -l <~/seeds) -ge 2 ] && [ -z "$(sort ~/seeds | uniq -d)" ]`)
+	// The job interrupts the search after five seeds, so that the test does not depend on the machine's speed.
+	const job = `echo $SEED >>~/seeds; [ -e ~/ended ] || [ $(wc -l <~/seeds) -lt 5 ] || kill -INT $PPID; [ ! -e ~/bug ]`
+	c.write("hack/tests.txt", fakeTable+"search | cpu | seeds | | | | "+job)
+	c.fails("make test MINUTES=0.0000001", "Not run yet")
+	c.run("make test-full test-seeds; make search STAGES=seeds MINUTES=10; touch ~/ended")
+	c.run(`[ $(wc -l <~/seeds) -ge 5 ] && [ -z "$(sort ~/seeds | uniq -d)" ]`)
 
 	out, _ := c.try("touch ~/bug; make test-seeds")
 	replay := "RUN='^seeds$' SEED=" + c.run("tail -n 1 ~/seeds") + " hack/test.sh seeds"

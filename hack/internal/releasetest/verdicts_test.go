@@ -72,7 +72,7 @@ func TestVerdicts(t *testing.T) {
 		"partial, other skip": {before: partial, row: "sample | + TestNoRoot | go_test", totals: "1 passed, 1 failed", says: "unexpected skip"},
 		"partial in CI":       {before: partial + "export CI=true; ", row: "| | true", totals: "CI=true requires root"},
 	} {
-		c.write("hack/tests.txt", fakeTable+"short | cpu | rest | | .* | | go_test\nshort | cpu | x | | "+tc.row)
+		c.write("hack/tests.txt", fakeTable+"short | cpu | rest | | .* | | go_test\nshort | lab | x | | "+tc.row)
 		out, err := c.try("git checkout -q hack/preflight.sh; " + tc.before + "AGAIN=1 hack/test.sh x")
 		passes := strings.Contains(tc.totals, " 0 failed")
 		if (err == nil) != passes || !strings.Contains(out, tc.totals) || !strings.Contains(out, tc.says) {
