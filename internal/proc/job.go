@@ -257,7 +257,7 @@ func (j Job) await(ctx context.Context, pid int, exited <-chan error) error {
 				return fmt.Errorf("left running: %w", ErrDetached)
 			}
 			_ = syscall.Kill(-pid, syscall.SIGKILL)
-			<-exited //nolint:errcheck,nolintlint // the kill is the result
+			<-exited //nolint:errcheck // the kill is the result
 			return fmt.Errorf("killed: %w", context.Cause(ctx))
 		}
 	}

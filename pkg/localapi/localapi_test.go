@@ -176,7 +176,7 @@ func TestOnlyRoot(t *testing.T) {
 			return
 		}
 		defer conn.Close()
-		transport := &http.Transport{Dial: func(string, string) (net.Conn, error) { return conn, nil }} //nolint:staticcheck,nolintlint // the connection of this thread
+		transport := &http.Transport{Dial: func(string, string) (net.Conn, error) { return conn, nil }} //nolint:staticcheck // the connection of this thread
 		response, err := (&http.Client{Transport: transport}).Post("http://agent/v1/greet", "", strings.NewReader(`{"name":"you"}`))
 		if err != nil {
 			result <- err
