@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // Replace replaces a file atomically. When it returns nil, the content and the name are on disk. The directory must exist. The file
@@ -42,9 +43,13 @@ func ReplaceVolatileFor(uid int, path string, content []byte, perm fs.FileMode) 
 	return replace(path, content, perm, func(f *os.File) error { return f.Chown(uid, -1) })
 }
 
-// replace calls finish on the complete temporary file. That file's name is hidden and has no extension, so a reader that lists
-// the directory can tell it from real files, also if a crash leaves it behind.
 func replace(path string, content []byte, perm fs.FileMode, finish func(*os.File) error) error {
+	return outside.Change("replace", path, func() error { return writeAndRename(path, content, perm, finish) })
+}
+
+// writeAndRename calls finish on the complete temporary file. That file's name is hidden and has no extension, so a reader
+// that lists the directory can tell it from real files, also if a crash leaves it behind.
+func writeAndRename(path string, content []byte, perm fs.FileMode, finish func(*os.File) error) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".new-")
 	if err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
@@ -77,7 +82,7 @@ type JSON[T any] struct {
 // Read decodes a file. After an error it returns the zero T; the error wraps fs.ErrNotExist or fileformat.ErrNewer where they apply.
 func (j JSON[T]) Read(path string) (T, error) {
 	var v, zero T
-	raw, err := os.ReadFile(path)
+	raw, err := outside.ReadFile(path)
 	if err != nil {
 		return zero, err
 	}

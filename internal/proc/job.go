@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/pidfd"
 )
@@ -90,6 +91,10 @@ func (j Job) OutputOffset() int64 {
 // c.Cgroup is replaced with the job's. If c.Stdout is nil, the job records both streams and returns them; otherwise both must be
 // files. If the run directory is full, the tool still runs, but dies with the agent: that must not prevent a stop.
 func (j Job) Run(ctx context.Context, c Command) (output string, err error) {
+	return outside.Do(ctx, c.call(), func() (string, error) { return j.run(ctx, c) })
+}
+
+func (j Job) run(ctx context.Context, c Command) (string, error) {
 	if j.Started() {
 		err := j.Wait(ctx, c.OnStart)
 		return j.Output(), err

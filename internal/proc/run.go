@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os/exec"
 	"runtime"
 	"strings"
 	"syscall"
+
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // ExitError means that a program ran and did not succeed.
@@ -42,6 +45,19 @@ func Run(ctx context.Context, c Command) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("not started: %w", context.Cause(ctx))
 	}
+	// A real tool writes to c.Stdout itself. A model of the tool returns what it prints.
+	printed, err := outside.Do(ctx, c.call(), func() (string, error) { return "", run(ctx, c) })
+	if printed != "" && c.Stdout != nil {
+		_, _ = io.WriteString(c.Stdout, printed)
+	}
+	return err
+}
+
+func (c *Command) call() outside.Call {
+	return outside.Call{Kind: outside.Command, Name: c.Path, Args: c.Args, Input: *c}
+}
+
+func run(ctx context.Context, c Command) error {
 	finishOutput, err := c.pipeOutput()
 	defer finishOutput()
 	if err != nil {

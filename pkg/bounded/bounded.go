@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // maxHung is how many calls on one object may be left behind. One would do, but a call that hung for a moment only must not make
@@ -17,16 +19,23 @@ var ErrHung = errors.New("no answer")
 
 // calls are the calls on one object that have not returned.
 type calls struct {
+	key key
 	// running includes those that were abandoned.
 	running, abandoned int
 	// changed is closed and replaced when a call returns or is abandoned.
 	changed chan struct{}
 }
 
+// key is an object's name in one process. Only tests have several, which they simulate.
+type key struct {
+	process outside.Interceptor
+	object  string
+}
+
 var objects = struct {
 	sync.Mutex
-	byName map[string]*calls
-}{byName: map[string]*calls{}}
+	byName map[key]*calls
+}{byName: map[key]*calls{}}
 
 // Do runs f, and waits for it at most for limit and not past ctx's end. object names what the call is about, such as a device's
 // path. An error that is ErrHung means that nobody knows whether f will have its effect later: callers must not rely on either.
@@ -53,29 +62,30 @@ func Do[T any](ctx context.Context, object string, limit time.Duration, f func()
 	}()
 	select {
 	case o := <-done:
-		c.count(object, -1, 0)
+		c.count(-1, 0)
 		return o.value, o.err
 	case <-ctx.Done():
 		err = fmt.Errorf("%s: %w: the call was abandoned: %w", object, ErrHung, ctx.Err())
 	case <-timer.C:
 		err = fmt.Errorf("%s: %w within %s: the call was abandoned", object, ErrHung, limit)
 	}
-	c.count(object, 0, 1)
+	c.count(0, 1)
 	go func() {
 		<-done
-		c.count(object, -1, -1)
+		c.count(-1, -1)
 	}()
 	return none, err
 }
 
 // enter waits until the object has room for one more call, and counts it. It fails at once if abandoned calls take all the room.
 func enter(ctx context.Context, object string, timeout <-chan time.Time) (*calls, error) {
+	name := key{outside.Current(), object}
 	for {
 		objects.Lock()
-		c := objects.byName[object]
+		c := objects.byName[name]
 		if c == nil {
-			c = &calls{changed: make(chan struct{})}
-			objects.byName[object] = c
+			c = &calls{key: name, changed: make(chan struct{})}
+			objects.byName[name] = c
 		}
 		room, hung, changed := c.running < maxHung, c.abandoned >= maxHung, c.changed
 		if room {
@@ -99,13 +109,13 @@ func enter(ctx context.Context, object string, timeout <-chan time.Time) (*calls
 }
 
 // count adds to the counters and wakes the calls that wait.
-func (c *calls) count(object string, running, abandoned int) {
+func (c *calls) count(running, abandoned int) {
 	objects.Lock()
 	defer objects.Unlock()
 	c.running, c.abandoned = c.running+running, c.abandoned+abandoned
 	close(c.changed)
 	c.changed = make(chan struct{})
 	if c.running == 0 {
-		delete(objects.byName, object)
+		delete(objects.byName, c.key)
 	}
 }
