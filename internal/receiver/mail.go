@@ -14,7 +14,11 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 )
 
-const implicitTLSPort = 465
+const (
+	implicitTLSPort = 465
+	// permanentFailure is the first digit of an SMTP reply after which a client must not repeat its request (RFC 5321).
+	permanentFailure = 5
+)
 
 func splitServer(server string) (host string, port int, err error) {
 	host, number, _ := net.SplitHostPort(server)
@@ -48,29 +52,64 @@ func (t *Target) mail(ctx context.Context, m *Message) error {
 		return nil // an error in QUIT is no reason to send it again
 	}
 	refusal, refused := errors.AsType[*mail.SendError](err)
-	if refused && refusal.Reason == mail.ErrSMTPRcptTo && len(t.Mail.To) > 1 {
+	switch {
+	case refused && refusal.Reason == mail.ErrSMTPRcptTo && len(t.Mail.To) > 1:
 		return t.mailEach(ctx, m)
+	case refused && refusal.Reason == mail.ErrSMTPRcptTo && refusal.ErrorCode()/100 == permanentFailure:
+		return RejectedError{err}
 	}
 	return err
 }
 
-// PartialError says that some recipients have got the message, so that it must not be sent again.
+// RejectedError says that the mail server has refused the only recipient permanently.
+type RejectedError struct{ error }
+
+// PartialError says that some recipients have got the message and the others were refused permanently, so that it must
+// not be sent again.
 type PartialError struct{ error }
+
+// DeferredError says that some recipients have got the message, and that it must be sent again to those in To.
+type DeferredError struct {
+	Err error
+	To  []string
+}
+
+func (e DeferredError) Error() string { return e.Err.Error() }
+
+// Only returns the target with one recipient in place of all.
+func (t *Target) Only(address string) *Target {
+	single := &Target{*t.DeepCopy(), t.Secret}
+	if single.Mail != nil {
+		single.Mail.To = []string{address}
+	}
+	return single
+}
 
 // mailEach keeps one closed mailbox from silencing the others.
 func (t *Target) mailEach(ctx context.Context, m *Message) error {
 	var failures []error
+	var deferred []string
 	for _, address := range t.Mail.To {
-		single := Target{*t.DeepCopy(), t.Secret}
-		single.Mail.To = []string{address}
-		if err := single.mail(ctx, m); err != nil {
-			failures = append(failures, err)
+		err := t.Only(address).mail(ctx, m)
+		if err == nil {
+			continue
+		}
+		failures = append(failures, err)
+
+		// Only the server's permanent refusal is final. Greylisting, a full mailbox or a lost connection may pass.
+		if !errors.As(err, new(RejectedError)) {
+			deferred = append(deferred, address)
 		}
 	}
-	if len(failures) > 0 && len(failures) < len(t.Mail.To) {
-		return PartialError{errors.Join(failures...)}
+
+	err := errors.Join(failures...)
+	switch {
+	case len(failures) == 0 || len(failures) == len(t.Mail.To):
+		return err
+	case len(deferred) > 0:
+		return DeferredError{Err: err, To: deferred}
 	}
-	return errors.Join(failures...)
+	return PartialError{err}
 }
 
 func (t *Target) mailClient(ctx context.Context) (*mail.Client, error) {

@@ -88,6 +88,9 @@ func (t *Target) Send(ctx context.Context, m *Message) error {
 	default:
 		err = t.request(ctx, http.MethodGet, nil)
 	}
+	if errors.As(err, new(DeferredError)) || errors.As(err, new(PartialError)) {
+		return err // even after the time limit, the caller must know that some recipients have the message
+	}
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("the receiver did not finish within %s: check its address, its firewall and the kind of TLS",
 			Timeout)

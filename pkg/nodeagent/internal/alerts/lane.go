@@ -39,6 +39,8 @@ type lane struct {
 	pause                    time.Duration
 	retryAt, checkAt, beatAt time.Time
 	test                     v1alpha1.AgentAlertTest
+	// deferrals has the next attempt for each recipient to whom this host has failed to deliver a mail that others got.
+	deferrals map[string]deferral
 }
 
 // laneKey changes with the receiver's settings, because a new destination has been told nothing.
@@ -50,7 +52,7 @@ func laneKey(r *v1alpha1.AlertReceiver) string {
 // record takes the result of a delivery, and reports whether the message has arrived.
 func (l *lane) record(err error, now time.Time) bool {
 	busy, limited := errors.AsType[receiver.BusyError](err)
-	_, partial := errors.AsType[receiver.PartialError](err)
+	partial := errors.As(err, new(receiver.PartialError)) || errors.As(err, new(receiver.DeferredError))
 	l.failure = ""
 	if err != nil {
 		l.failure = state.Truncate(err.Error(), state.MaxProblemText)
@@ -74,18 +76,21 @@ func (n *Notifier) advance(ctx context.Context, l *lane, sends bool, now time.Ti
 	}
 	mayTry := !now.Before(l.retryAt) && l.invalid == ""
 	beats := l.spec.Heartbeat != nil && n.observer.picture.complete
+	recipient := l.dueRecipient(now)
 	switch token := n.testToken(l); {
 	case l.busy:
 	case token != "" && token != l.test.Token:
-		n.send(ctx, l, n.notice("Test", "this is a test message", now), func(bool) {
+		n.send(ctx, l, n.notice("Test", "this is a test message", now), func(bool, error) {
 			l.test = v1alpha1.AgentAlertTest{Receiver: l.spec.Name, Token: token, Error: l.failure}
 			l.checkAt = time.Time{}
 		})
 	case mayTry && sends && entries != nil:
 		n.sendEntries(ctx, l, entries)
+	case mayTry && sends && recipient != "":
+		n.redeliver(ctx, l, recipient)
 	case mayTry && sends && beats && !now.Before(l.beatAt):
 		l.beatAt = now.Add(cmp.Or(l.spec.Heartbeat.Interval, &metav1.Duration{Duration: defaultBeat}).Duration)
-		n.send(ctx, l, nil, func(bool) {})
+		n.send(ctx, l, nil, func(bool, error) {})
 	default:
 		n.maintain(ctx, l, mayTry, now)
 	}
@@ -95,7 +100,8 @@ func (n *Notifier) advance(ctx context.Context, l *lane, sends bool, now time.Ti
 func (n *Notifier) maintain(ctx context.Context, l *lane, mayTry bool, now time.Time) {
 	switch {
 	case mayTry && l.pause > 0 && quorate(n.cfg.Snapshot()):
-		n.send(ctx, l, n.notice("ReceiverReachable", "this host can deliver notifications again", now), func(bool) {})
+		notice := n.notice("ReceiverReachable", "this host can deliver notifications again", now)
+		n.send(ctx, l, notice, func(bool, error) {})
 	case !now.Before(l.checkAt):
 		l.checkAt = now.Add(checkInterval)
 		n.inBackground(ctx, l, (*receiver.Target).Check, func(err error) {
@@ -127,21 +133,21 @@ func (n *Notifier) sendEntries(ctx context.Context, l *lane, entries ledger) {
 		e.Alert.Message = state.Truncate(n.cfg.Secrets.Conceal(e.Alert.Message), 2*state.MaxProblemText)
 		entries[id] = e
 	}
-	n.send(ctx, l, entries.alerts(), func(arrived bool) {
+	n.send(ctx, l, entries.alerts(), func(arrived bool, err error) {
 		if arrived {
 			n.cfg.Log.Info("Sent a notification", "receiver", l.spec.Name, "alerts", len(entries))
-			l.told.merge(entries)
+			l.recordSent(entries, err, time.Now())
 		}
 	})
 }
 
-func (n *Notifier) send(ctx context.Context, l *lane, list []receiver.Alert, done func(arrived bool)) {
+func (n *Notifier) send(ctx context.Context, l *lane, list []receiver.Alert, done func(arrived bool, err error)) {
 	m := &receiver.Message{Cluster: n.cfg.Cluster, Host: n.cfg.NodeName, Time: time.Now(), Alerts: list}
 	n.inBackground(ctx, l, func(t *receiver.Target) error { return n.cfg.Deliver(ctx, t, m) }, func(err error) {
 		if err != nil {
 			n.cfg.Log.Error(err, "Failed to send a notification", "receiver", l.spec.Name)
 		}
-		done(l.record(err, time.Now()))
+		done(l.record(err, time.Now()), err)
 	})
 }
 

@@ -26,6 +26,8 @@ type entry struct {
 	Urgent bool           `json:"urgent,omitempty"`
 	// Repeats counts how often the alert has come back soon after it had ended.
 	Repeats int `json:"repeats,omitempty"`
+	// Deferred are the recipients of a mail that have not got the entry yet, although others have.
+	Deferred []string `json:"deferred,omitempty"`
 }
 
 // ledger has a receiver's entries by alert. The hosts exchange their ledgers, and the later entry wins, so any host can

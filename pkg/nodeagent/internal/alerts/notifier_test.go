@@ -36,6 +36,8 @@ type world struct {
 	failures  map[model.NodeID]error
 	messages  []string
 	attempts  int
+	// greylisted is a recipient that the mail server refuses temporarily.
+	greylisted string
 }
 
 func inWorld(t *testing.T, script func(*world)) {
@@ -89,9 +91,12 @@ func (w *world) start(ids ...model.NodeID) {
 					other.Receive(id, key, data)
 				}
 			},
-			Deliver: func(_ context.Context, _ *receiver.Target, m *receiver.Message) error {
+			Deliver: func(_ context.Context, to *receiver.Target, m *receiver.Message) error {
 				w.mu.Lock()
 				defer w.mu.Unlock()
+				if to.Mail != nil {
+					return w.mail(to.Mail.To, m)
+				}
 				if w.attempts++; w.failures[id] == nil {
 					w.messages = append(w.messages, fmt.Sprint(int(id), ": ", describe(m.Alerts)))
 				}

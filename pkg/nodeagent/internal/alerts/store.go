@@ -3,6 +3,7 @@ package alerts
 import (
 	"context"
 	"maps"
+	"time"
 
 	"github.com/go-logr/logr"
 
@@ -55,7 +56,15 @@ func (s *store) restore(key string, l *lane) {
 	l.test = stored.Test
 	l.failure = stored.Failure
 	l.unreachable = stored.Unreachable
-	if l.failure != "" {
+
+	// Hosts that start together must hear each other before one of them repeats a mail.
+	now := time.Now()
+	for address := l.dueRecipient(now); address != ""; address = l.dueRecipient(now) {
+		l.postpone(address, now)
+	}
+
+	// A failure that concerns single recipients needs no message to all of them to show that it is over.
+	if l.failure != "" && len(l.deferrals) == 0 {
 		l.pause = firstRetry
 	}
 }
