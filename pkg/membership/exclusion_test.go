@@ -77,3 +77,27 @@ func TestR17VoteChangeSparesServingMembers(t *testing.T) {
 		}
 	}
 }
+
+// A member that is behind gives no vote, but the record that it blocks still counts on that vote. Sparing it would let
+// one more failure end the quorum.
+func TestR17VoteChangeNamesAServingMemberThatIsBehind(t *testing.T) {
+	const self, awaited model.NodeID = 1, 3
+
+	for _, behind := range []bool{false, true} {
+		c := newCluster(t, 3).form()
+		c.run(5 * time.Second)
+		m := c.machines[self]
+		m.cfg.ExcludeBlockers = true
+		if behind {
+			m.peer(awaited).View = nil
+		}
+
+		m.SetWait("served groups", Wait{Serving: []model.NodeID{awaited}}, c.now)
+		m.SetWait(voteChange, Wait{For: []model.NodeID{awaited}, Patience: votePatience}, c.now)
+		m.exclusion.waits[voteChange].since[awaited] -= 2 * votePatience
+
+		if named := m.names(voteChange, awaited, c.now); named != behind {
+			t.Errorf("the member is behind: %t, but it is named: %t", behind, named)
+		}
+	}
+}
