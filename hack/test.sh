@@ -71,5 +71,5 @@ build_runner
 provided=
 provide "$@"
 provide "$@"
-"${as_root[@]}" find "$QUORATE_RESULTS" -mindepth 1 -maxdepth 1 -mtime +60 -exec rm -rf {} + 2>/dev/null || true
+"${as_root[@]}" find "$QUORATE_RESULTS" -mindepth 1 -maxdepth 1 ! -name durations -mtime +60 -exec rm -rf {} + 2>/dev/null || true
 exec "${as_root[@]}" "$BIN/testrun" "$command" "$@"

@@ -15,7 +15,7 @@ unformatted="$(gofmt -s -l api cmd controllers internal pkg test hack/controlpla
 [ -z "$unformatted" ] || fail "not formatted (run make fmt): $unformatted"
 
 say "import rules, document links and file sizes"
-go test -count=1 ./test/structure
+hack/test.sh run structure # reuses the result of CI's run
 
 say "shell scripts parse"
 for script in hack/*.sh .ci/run; do bash -n "$script"; done
