@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/metrics/endpoint"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/alerts"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/core"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
@@ -58,14 +58,17 @@ type agent struct {
 	// Set in the first phase, before heartbeats start.
 	files      *state.Files
 	lease      *member.Lease
+	core       *core.Core
+	state      *clusterstate.Store
 	problems   *state.Problems
 	guards     *process.Guards
-	gate       assignment.Gate
-	evacuation state.Evacuation
+	evacuation *state.Evacuation
 	member     *member.Loop
 	enroller   *enrol.Enroller
-	groups     lateGroups
-	stuck      *groups.StuckWatcher
+	groups     *groups.Reconciler
+	witness    *journal.WitnessStore
+	freezer    *blackout.Freezer
+	blackouts  *blackout.Reporter
 	journal    *journal.Journal
 	links      *peerlink.Links
 	balancers  *nlb.Adapter
@@ -87,14 +90,11 @@ type agent struct {
 	store      lateStore
 	guard      addressguard.Guard
 	repairer   *repair.Repairer
-	freezer    *blackout.Freezer
-	blackouts  *blackout.Reporter
 	types      *resourcetype.Registry
 	secrets    *secrets.Cache
 	monitor    lateMonitor
 	api        lateAPI
 	client     lateClient
-	witness    lateWitness
 	reach      *netwatch.ReachWatcher
 	scanner    *inventory.Scanner
 	unused     *inventory.UnusedDisks
@@ -226,22 +226,6 @@ func (a *agent) serve(ctx context.Context, now func() time.Duration, loops *sync
 	return nil
 }
 
-// objects returns the journal's copy of the objects while this node uses one, and otherwise the API cache.
-func (a *agent) objects() *apicache.Reader {
-	if o := a.gate.Current(); o.Pending && o.Journal != nil {
-		return o.Journal
-	}
-	return a.ownObjects()
-}
-
-// ownObjects returns the API cache, or nil if that does not describe this host's cluster.
-func (a *agent) ownObjects() *apicache.Reader {
-	if w := a.api.Reader(); w != nil && w.Describes(a.enroller.Settings()) {
-		return w
-	}
-	return nil
-}
-
 // renewalStep is how far the end of a lease must move for the kernel to be told.
 func (a *agent) renewalStep() time.Duration {
 	if s := a.member.Snapshot().Settings; s != nil {
@@ -249,6 +233,3 @@ func (a *agent) renewalStep() time.Duration {
 	}
 	return 0
 }
-
-// cachedObjects returns the API cache, also while the API server is unreachable. It is nil before the cache was first filled.
-func (a *agent) cachedObjects() *apicache.Reader { return a.api.Reader() }

@@ -2,21 +2,19 @@ package nodeagent
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/internal/receiver"
 	"github.com/quorate/quorate/pkg/autonomy"
+	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/alerts"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/natbypass"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/readiness"
@@ -30,15 +28,16 @@ func (a *agent) initAlerts() {
 	said := map[string]v1alpha1.ResourceStatus{}
 	a.alerts = alerts.New(alerts.Config{
 		Log: a.log.WithName("alerts"), NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot,
-		Path: a.files.StatePath(alerts.FileName), Objects: a.objectsOrStoredCopy(), Secrets: alertSecrets{a},
-		Report:   func() *autonomy.Report { return a.publisher.JournalReport(a.observe(), said) },
+		Path: a.files.StatePath(alerts.FileName), Objects: a.state.ObjectsOrStored, Secrets: alertSecrets{a},
+		Report:   func() *autonomy.Report { return a.publisher.JournalReport(a.core.Observe(), said) },
 		Send:     func(to model.NodeID, key string, data []byte) { channel.Send(to, key, data) },
 		Deliver:  func(ctx context.Context, t *receiver.Target, m *receiver.Message) error { return t.Send(ctx, m) },
 		Problems: a.problems, OnChange: a.nodeChanged,
 	})
+	a.state.Subscribe(clusterstate.Subscription{Host: a.alerts.Changed, Object: func(kube.Object) { a.alerts.Changed() }})
 	channel = a.links.Channel(alerts.Channel, peerlink.ChannelConfig{Needed: a.alerts.InUse, OnMessage: a.alerts.Receive})
 	a.readiness = readiness.New(readiness.Config{
-		NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot, Objects: a.objects,
+		NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot, Objects: a.state.Objects,
 		Units: systemd.New(), KeepPorts: new(natbypass.Rules).Set, Problems: a.problems, OnChange: a.nodeChanged,
 	})
 }
@@ -51,28 +50,6 @@ func (a *agent) startAlerts(ctx context.Context, now func() time.Duration) {
 		go readiness.WatchShutdownUnit(ctx, readiness.ShutdownUnitState, a.problems)
 	}
 	go a.fencer.WatchDevices(ctx, powerfence.New(), filepath.Join(a.opts.RunDir, fencing.DevicesFile), now)
-}
-
-// objectsOrStoredCopy is objects for a host that must also know the receivers if it starts without the API server.
-func (a *agent) objectsOrStoredCopy() func() *apicache.Reader {
-	const patience = 5 * time.Second // spares an ordinary start the decoding
-	started := time.Now()
-	var stored atomic.Pointer[apicache.Reader]
-	var tried atomic.Bool
-	return func() *apicache.Reader {
-		if w := a.objects(); w != nil || time.Since(started) < patience {
-			stored.Store(nil)
-			tried.Store(false)
-			return w
-		}
-		if !tried.Swap(true) {
-			raw, _ := os.ReadFile(a.files.StatePath(journal.FileName)) // the journal reports a file that it cannot read
-			if objects, err := journal.DecodeCopy(raw); err == nil {
-				stored.Store(apicache.NewCopyReader(objects.Objects(a.opts.Cluster), &a.client))
-			}
-		}
-		return stored.Load()
-	}
 }
 
 // logProblems writes each new problem of this host, and each lost member, to the log once.

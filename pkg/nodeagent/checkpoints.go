@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 )
 
@@ -21,9 +22,10 @@ func (a *agent) initCheckpoints(now func() time.Duration) {
 		Send: channel.Send, Wanted: a.checkpointedResources, OnStatusChange: a.publisher.ResourceChanged, OnWait: a.member.SetWait,
 		Witness: a.depositOf,
 	})
+	a.state.Subscribe(clusterstate.Subscription{Membership: a.checkpoints.MembershipChanged})
 }
 
-// depositOf exists because the witness store is built after the services that use it, though before they run.
+// depositOf returns a part of the witness as the interface that the services use.
 func (a *agent) depositOf(key string, onChange func()) protocol.Witness {
 	return a.witness.DepositOf(key, onChange)
 }
@@ -35,7 +37,7 @@ func (a *agent) checkpointStatus(uid string) *v1alpha1.CheckpointStatus {
 
 // checkpointsAllowed reports whether another node may have a checkpoint to send.
 func (a *agent) checkpointsAllowed() bool {
-	objects := a.objects()
+	objects := a.state.Objects()
 	if objects == nil {
 		return false
 	}
@@ -46,8 +48,8 @@ func (a *agent) checkpointsAllowed() bool {
 
 // checkpointedResources returns nil unless the API server is reachable and describes this cluster.
 func (a *agent) checkpointedResources() map[string]bool {
-	objects := a.ownObjects()
-	if objects == nil || !a.api.Reachable() {
+	objects := a.state.Confirmed()
+	if objects == nil {
 		return nil
 	}
 	resources, err := objects.AllResources()

@@ -21,7 +21,7 @@ import (
 const warningsInterval = 5 * time.Second
 
 // initAPI builds the connection to the API server, and the components that diagnose it.
-func (a *agent) initAPI() (*apicache.Connection, error) {
+func (a *agent) initAPI() error {
 	log := a.log.WithName("api")
 	a.api.identity = diagnosis.NewIdentity(diagnosis.IdentityConfig{
 		Log: log, NodeName: a.opts.Node, API: &a.api, Snapshot: a.member.Snapshot, Addresses: hostAddresses, Problems: a.problems,
@@ -29,10 +29,10 @@ func (a *agent) initAPI() (*apicache.Connection, error) {
 	connection, err := apicache.New(apicache.Config{
 		Log: log, NodeName: a.opts.Node, Cluster: a.opts.Cluster, Identity: a.api.identity,
 		Kubeconfig: a.opts.Kubeconfig, ServiceAccount: a.opts.ServiceAccount, Servers: a.opts.Servers,
-		Observer: apiObserver{a}, FastProbes: func() bool { s := a.enroller.Settings(); return s != nil && s.Autonomy },
+		Observer: a.core, FastProbes: func() bool { s := a.enroller.Settings(); return s != nil && s.Autonomy },
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	a.api.Connection, a.client.Client = connection, connection.Client()
 	a.api.certificates = diagnosis.NewCertificates(diagnosis.CertificatesConfig{
@@ -44,7 +44,7 @@ func (a *agent) initAPI() (*apicache.Connection, error) {
 		Send: func(to model.NodeID, key string, data []byte) { channel.Send(to, key, data) },
 	})
 	channel = a.links.Channel(diagnosis.RelayChannel, peerlink.ChannelConfig{Needed: a.api.relay.Needed, OnMessage: a.api.relay.Receive})
-	return connection, nil
+	return nil
 }
 
 func hostAddresses() ([]netip.Addr, error) {

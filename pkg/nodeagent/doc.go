@@ -21,8 +21,9 @@
 //   - secrets, nlb, repair: the Secret cache; load balancers; repair of network configuration
 //   - process, shutdown: the guardian, priority and handover; planned shutdown
 //
-// The components share the packages state (settings, membership snapshot, files), apicache (the API connection) and
-// assignment (whether assignments come from the API server or the journal).
+// The store in package clusterstate owns the cluster's objects and the peers' reports. Each component declares the
+// changes that it depends on in its method Inputs, and is subscribed to the store where it is built. Package core builds
+// the components that the cluster simulation runs too. ARCHITECTURE.md has a map.
 //
 // Startup has two phases. The first builds the components that need no I/O and starts the heartbeats, because a
 // restarted agent must be heard before its lease expires. The second builds the rest and starts all other loops.

@@ -2,6 +2,7 @@ package nodeagent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/explain"
 	"github.com/quorate/quorate/pkg/localapi"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -75,7 +76,7 @@ func (a *agent) serveHostCommands(server *localapi.Server) {
 	localapi.Query(server, hostview.OpState, func(ctx context.Context, _ *Nothing) (*hostview.State, error) {
 		return a.alerts.State(ctx)
 	})
-	localapi.Query(server, hostview.OpOutput, a.logServer(nil, a.objects).Output)
+	localapi.Query(server, hostview.OpOutput, a.logServer(nil, a.state.Objects).Output)
 	localapi.Query(server, hostview.OpUnconnected, func(context.Context, *Nothing) ([]string, error) {
 		return a.links.Unconnected()
 	})
@@ -202,15 +203,13 @@ func (a *agent) askProgress(_ context.Context, q *AskReply) (*autonomy.Progress,
 	return &p, nil
 }
 
-// clusterNow is the cluster as this node goes by it.
+// clusterNow returns the objects that this host acts on, or the refusal for the command line.
 func (a *agent) clusterNow() (*snapshot.Objects, error) {
-	if orders := a.gate.Current(); orders.Pending {
-		if orders.Journal == nil {
-			return nil, localapi.Refused("this host has no copy of the cluster's state yet")
-		}
-		return apicache.Objects(orders.Journal, a.opts.Cluster)
+	o, err := a.state.List()
+	if errors.Is(err, clusterstate.ErrNoCopy) {
+		return nil, localapi.Refused("%v", err)
 	}
-	return a.apiObjects()
+	return o, err
 }
 
 func (a *agent) explainGroup(ctx context.Context, q *ExplainRequest) (*explain.Explained, error) {

@@ -140,6 +140,14 @@ func localStatus(o *publish.Observation, node, cluster string, pid int) *LocalSt
 // figuresInterval is how old the figures of links in the local status may be.
 const figuresInterval = 2 * time.Second
 
+// queueLocalStatus wakes writeLocalStatus. It never blocks.
+func (a *agent) queueLocalStatus() {
+	select {
+	case a.changed <- struct{}{}:
+	default:
+	}
+}
+
 // writeLocalStatus writes the local status when something has changed, at most a few times a second, and now and then for the figures.
 func (a *agent) writeLocalStatus(ctx context.Context) {
 	path := filepath.Join(a.files.RunDir, state.StatusFile)
@@ -147,7 +155,7 @@ func (a *agent) writeLocalStatus(ctx context.Context) {
 		if a.opts.BootProblem != nil {
 			a.problems.SetOne(problem.NoBootAgent, "boot", a.opts.BootProblem())
 		}
-		before, o := status, a.observe()
+		before, o := status, a.core.Observe()
 		if a.opts.OnStanding != nil {
 			a.opts.OnStanding(a.standing(o))
 		}

@@ -9,7 +9,7 @@ import (
 
 // serveLogs answers the requests of kubectl quorate logs.
 func (a *agent) serveLogs(ctx context.Context) {
-	a.logServer(a.client.Client, a.cachedObjects).Run(ctx)
+	a.logServer(a.client.Client, a.state.Reader).Run(ctx)
 }
 
 func (a *agent) logServer(api logserver.API, objects func() *apicache.Reader) *logserver.Server {

@@ -13,7 +13,7 @@ import (
 // startNames lets the type NetworkName write to DNS: in the agent, and not in its guardian.
 func (a *agent) startNames(ctx context.Context) error {
 	a.secrets = secrets.New(secrets.Config{
-		Log: a.log.WithName("secrets"), Cluster: a.opts.Cluster, Objects: a.objects, Settings: a.enroller.Settings,
+		Log: a.log.WithName("secrets"), Cluster: a.opts.Cluster, Objects: a.state.Objects, Settings: a.enroller.Settings,
 		Path: a.files.StatePath(secrets.FileName), Problems: a.problems,
 	})
 	a.secrets.Load()

@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/promotion"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -25,8 +27,8 @@ func (a *agent) initPromotions(now func() time.Duration) {
 		CgroupRoot: a.opts.CgroupRoot, Now: now, Snapshot: a.member.Snapshot, Send: channel.Send, OnChange: a.nodeChanged,
 		OnWait: a.member.SetWait, Witness: a.depositOf,
 		Objects: func() (*apicache.Reader, bool) {
-			w := a.objects()
-			return w, w != nil && !w.FromJournal && a.api.Reachable()
+			w := a.state.Objects()
+			return w, w != nil && !w.FromJournal && a.state.Confirmed() != nil
 		},
 		Type: func(name string, spec json.RawMessage) resourcetype.Promotable { return a.types.Promotable(name, spec) },
 		Variables: func(ctx context.Context, namespace string, spec json.RawMessage) (map[string]string, error) {
@@ -34,6 +36,18 @@ func (a *agent) initPromotions(now func() time.Duration) {
 		},
 		Holds: func(groupUID, uid string) bool {
 			return !a.groups.HasBegun(a.member.Snapshot().Self.Generation) || a.monitor.Holds(groupUID, uid)
+		},
+	})
+	a.state.Subscribe(clusterstate.Subscription{
+		Membership: a.promotions.MembershipChanged,
+		Object:     a.promotions.ObjectChanged,
+		Assignments: func(changed []*v1alpha1.ResourceGroup) {
+			if changed == nil {
+				a.promotions.ObjectChanged(nil)
+			}
+			for _, g := range changed {
+				a.promotions.ObjectChanged(g)
+			}
 		},
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"github.com/quorate/quorate/internal/sharedwriters"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/reservation"
@@ -25,9 +26,10 @@ func (d *writerDemand) ObjectChanged(obj kube.Object) {
 func (a *agent) writerPeers() *sharedwriters.Peers {
 	peers := &sharedwriters.Peers{View: a.memberNames, Local: a.answerForKey}
 	channel := a.links.Channel(sharedwriters.Channel, peerlink.ChannelConfig{
-		Needed:    func() bool { return a.writers.needed(a.objects, snapshot.SharedWriters) },
+		Needed:    func() bool { return a.writers.needed(a.state.Objects, snapshot.SharedWriters) },
 		OnMessage: peers.Receive,
 	})
+	a.state.Subscribe(clusterstate.Subscription{Object: a.writers.ObjectChanged})
 	peers.Send = func(to model.NodeID, id string, data []byte) {
 		a.writers.inUse.Store(true) // an agent that has restarted during an API outage may have no objects
 		channel.Send(to, id, data)

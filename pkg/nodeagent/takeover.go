@@ -93,7 +93,7 @@ func (a *agent) standing(o *publish.Observation) Standing {
 		return Standing{Removed: idle}
 	}
 	st := Standing{Quorate: s.Keeping, FunctionalLevel: int(s.Settings.FunctionalLevel)}
-	if w := a.cachedObjects(); w != nil && idle {
+	if w := a.state.Reader(); w != nil && idle {
 		cluster, clusterErr := w.Cluster(a.opts.Cluster)
 		node, nodeErr := w.Node(a.opts.Node)
 		st.Removed = clusterErr == nil && nodeErr == nil && (cluster == nil || node == nil)

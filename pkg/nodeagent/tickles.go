@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/tickle"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
 )
@@ -32,7 +33,7 @@ func (a *agent) initTickles() error {
 	log := a.log.WithName("tickle")
 	var logOnce sync.Once
 	channel := a.links.Channel("tickle", peerlink.ChannelConfig{
-		Needed: func() bool { return a.tickles.needed(a.objects, wantsTickles) },
+		Needed: func() bool { return a.tickles.needed(a.state.Objects, wantsTickles) },
 		OnMessage: func(from model.NodeID, _ string, data []byte) {
 			if err := a.tickles.tickler.Receive(data); err != nil {
 				logOnce.Do(func() { log.Error(err, "Failed to decode a list of TCP connections; ignoring it", "node", from) })
@@ -46,6 +47,7 @@ func (a *agent) initTickles() error {
 			}
 		}
 	})
+	a.state.Subscribe(clusterstate.Subscription{Object: a.tickles.ObjectChanged})
 	addresses.UseTickler(a.tickles.tickler)
 	return nil
 }

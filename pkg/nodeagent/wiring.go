@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/core"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/history"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/hosthealth"
@@ -42,52 +42,49 @@ import (
 // initFastComponents builds the components that need no I/O, among them all that the membership loop notifies. stored are the
 // settings from the state directory, or nil.
 func (a *agent) initFastComponents(now func() time.Duration, stored *state.Settings) {
-	node, cluster := a.opts.Node, a.opts.Cluster
 	guardian := guardianLock{runDir: a.opts.RunDir, log: a.log}
-	a.problems, a.guards, a.metrics = state.NewProblems(a.nodeChanged), process.NewGuards(a.nodeChanged), publish.NewMetrics()
 	a.member = member.New(member.Config{
-		Log: a.log, Now: now, Files: a.files, BootID: a.bootID, Lease: a.lease, Invalidated: guardian.Invalidated, OnChange: a.membershipChanged,
-		Linked: func() map[model.NodeID]bool { return a.links.Linked() },
+		Log: a.log, Now: now, Files: a.files, BootID: a.bootID, Lease: a.lease, Invalidated: guardian.Invalidated,
+		OnChange: func() { a.state.MembershipChanged() },
+		Linked:   func() map[model.NodeID]bool { return a.links.Linked() },
 	})
-	a.publisher = publish.New(publish.Config{
-		Log: a.log.WithName("publisher"), NodeName: node, Boot: a.boot, API: &a.api, Writer: &a.client, Source: statusSource{a},
-		Throttle: publish.NewThrottle(cluster, a.member.Snapshot), Metrics: a.metrics, Checkpoint: a.checkpointStatus,
-		RollCallEnded: statusSource{a}.RollCallEnded,
+	a.core = core.New(core.Config{
+		Log: a.log, NodeName: a.opts.Node, Cluster: a.opts.Cluster, Boot: a.boot, Clock: systemClock{},
+		Membership: a.member, Lease: a.lease, API: &a.api, Server: &a.client, Writer: &a.client,
 	})
+	a.state = a.core.State
+	a.problems = a.core.Problems
+	a.evacuation = &a.core.Evacuation
+
+	a.guards = process.NewGuards(a.nodeChanged)
+	a.metrics = publish.NewMetrics()
 	a.links = peerlink.New(peerlink.Config{
-		Log: a.log.WithName("mesh"), Snapshot: a.member.Snapshot, Source: a.gate.Current, Problems: a.problems,
+		Log: a.log.WithName("mesh"), Snapshot: a.member.Snapshot, Source: a.state.Gate.Current, Problems: a.problems,
 		OnJournalMessage: func(from model.NodeID, m *autonomy.Message) { a.journal.Receive(from, m) },
 		OnBalancerMessage: func(from model.NodeID, balancer string, w *balance.Word) {
 			a.balancers.Hub().Receive(from, balancer, w)
 		},
 	})
-	a.initAlerts()
-	a.stateProbed = make(chan struct{})
-	journalFile := state.ProbedFile{DiskFile: state.DiskFile(a.files.StatePath(journal.FileName)), Probed: a.stateProbed}
-	a.journal = journal.New(journal.Config{
-		Log: a.log.WithName("journal"), NodeName: node, Cluster: cluster, Boot: a.boot, Problems: a.problems, Gate: &a.gate,
-		Clock: systemClock{}, Disk: journalFile, Network: a.links, OnWait: a.member.SetWait,
-		Membership: a.member, Lease: a.lease, Node: journalNode{a}, Epochs: &a.store, Witness: &a.witness, Server: &a.client,
+	a.blackouts = blackout.NewReporter(blackout.ReporterConfig{
+		Log: a.log.WithName("blackout"), NodeName: a.opts.Node, Objects: a.state.Reader, Events: &a.client,
 	})
+	a.buildCore(guardian, stored)
+
 	a.balancers = nlb.New(nlb.Config{
-		Log: a.log.WithName("balancers"), Now: now, Snapshot: a.member.Snapshot, Groups: &a.groups, Objects: a.objects,
+		Log: a.log.WithName("balancers"), Now: now, Snapshot: a.member.Snapshot, Groups: a.groups, Objects: a.state.Objects,
 		Reports: func() []monitor.GroupReport { return a.monitor.Reports() }, Send: a.links.SendBalancerMessage,
 		InUse: stored != nil && stored.Balancers, OnStatusChange: a.publisher.ResourceChanged,
 	})
-	a.fencer = fencing.New(fencing.Config{
-		Log: a.log.WithName("fencer"), NodeName: node, Cluster: cluster, Now: time.Now, Snapshot: a.member.Snapshot, Objects: a.objects,
-		Power: powerfence.New(), Path: a.files.StatePath(fencing.FileName), Problems: a.problems,
-		Secret: func(ctx context.Context, namespace, name string) (map[string][]byte, error) {
-			return a.secrets.Get(ctx, namespace, name) // the cache is built later, but before the fencer runs
-		},
-		OnChange: func() { a.nodeChanged(); a.groups.WakeUp() },
-	})
-	a.enroller = enrol.New(enrol.Config{
-		Log: a.log.WithName("enrolment"), Now: now, NodeName: node, Cluster: cluster, Files: a.files, Stored: stored, Problems: a.problems,
-		Membership: a.member, Workloads: &a.groups, HasBalancers: a.balancers.InUse,
-	})
-	resetHost := Stuck(watchdog.Host{Trigger: a.opts.SysRqTrigger}, a.log)
-	a.stuck = groups.NewStuckWatcher(groups.StuckConfig{Problems: a.problems, ResetHost: resetHost, CanReset: a.opts.SysRqTrigger != "", Boot: a.boot})
+	a.state.Subscribe(a.links.Inputs(), a.balancers.Inputs(), clusterstate.Subscription{Group: a.metrics.GroupReported})
+	a.initCheckpoints(now)
+	a.initPromotions(now)
+	a.initAlerts()
+	a.state.Subscribe(clusterstate.Subscription{Host: a.queueLocalStatus})
+}
+
+// buildCore connects the components of package core to this host. The closures refer to components that are built
+// later, but before any loop runs.
+func (a *agent) buildCore(guardian guardianLock, stored *state.Settings) {
 	handOvers := a.links.Channel(groups.HandOverChannel, peerlink.ChannelConfig{
 		Needed:    func() bool { return a.groups.HandingOver() },
 		OnMessage: func(from model.NodeID, key string, data []byte) { a.groups.ReceiveHandOver(from, key, data) },
@@ -96,26 +93,40 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 		Needed:    func() bool { return false }, // a migration is part of a hand-over
 		OnMessage: func(from model.NodeID, key string, data []byte) { a.groups.ReceiveMigration(from, key, data) },
 	})
-	a.groups.Reconciler = groups.New(groups.Config{
-		Log: a.log.WithName("groups"), NodeName: node, Cluster: cluster, Problems: a.problems, Evacuation: &a.evacuation,
-		Clock: systemClock{}, Membership: a.member, Lease: a.lease, Guardian: guardian, Monitor: &a.monitor, Enroller: a.enroller,
-		Assignments: &a.gate, Observer: &groupsObserver{a: a}, SendHandOver: handOvers.Send, Linked: a.links.Linked,
-		Prepare: func(d monitor.GroupDesired) { go a.monitor.Prepare(d) }, OnOutage: func() { a.publisher.Yield() },
-		Objects: a.cachedObjects, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: resetHost,
-		Unfenced: a.fencer.Unfenced, OnEditApplied: a.publisher.ResourceChanged, SendMigration: migrations.Send, Migrations: &a.monitor,
-	})
-	a.initBlackout(now)
-	a.initCheckpoints(now)
-	a.initPromotions(now)
-}
+	a.stateProbed = make(chan struct{})
+	journalFile := state.DiskFile(a.files.StatePath(journal.FileName))
+	var gc process.GCTuner
 
-func (a *agent) initBlackout(now func() time.Duration) {
-	log := a.log.WithName("blackout")
-	a.blackouts = blackout.NewReporter(blackout.ReporterConfig{Log: log, NodeName: a.opts.Node, Objects: a.cachedObjects, Events: &a.client})
-	a.freezer = blackout.NewFreezer(blackout.Config{
-		Log: log, Now: now, Membership: a.member, Lease: a.lease, Monitor: &a.monitor, HasBegun: a.groups.HasBegun, OnEnd: a.blackouts.Record,
-		OnWait: a.member.SetWait,
+	a.core.Build(core.Host{
+		Files: a.files, Stored: stored, Epochs: &a.store,
+		JournalDisk: state.ProbedFile{DiskFile: journalFile, Probed: a.stateProbed},
+
+		OnWait: a.member.SetWait, Network: a.links,
+		SendHandOver: handOvers.Send, SendMigration: migrations.Send, OnHandOver: a.links.WakeUp,
+
+		Monitor: &a.monitor, Migrations: &a.monitor, Freezing: &a.monitor, OnBlackoutEnd: a.blackouts.Record,
+		Prepare:     func(d monitor.GroupDesired) { go a.monitor.Prepare(d) },
+		Reconciling: func(count int) time.Duration { return gc.Observe(count, time.Now()) },
+
+		Guardian: guardian, Power: powerfence.New(), WallClock: time.Now,
+		ResetHost: Stuck(watchdog.Host{Trigger: a.opts.SysRqTrigger}, a.log), CanReset: a.opts.SysRqTrigger != "",
+		Secret: func(ctx context.Context, namespace, name string) (map[string][]byte, error) {
+			return a.secrets.Get(ctx, namespace, name)
+		},
+
+		Describe: a.describe, Checkpoint: a.checkpointStatus,
+		Throttle: publish.NewThrottle(a.opts.Cluster, a.member.Snapshot), Metrics: a.metrics,
+		HasBalancers:   func() bool { return a.balancers.InUse() },
+		BalancerStatus: func(uid string) (*v1alpha1.BalancerStatus, bool) { return a.balancers.Status(uid) },
 	})
+
+	a.publisher = a.core.Publisher
+	a.journal = a.core.Journal
+	a.witness = a.core.Witness
+	a.fencer = a.core.Fencer
+	a.enroller = a.core.Enroller
+	a.groups = a.core.Groups
+	a.freezer = a.core.Freezer
 }
 
 // initSlowComponents builds the remaining components while the heartbeats already run.
@@ -143,43 +154,43 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 		OnMessage: func(from model.NodeID, key string, data []byte) { a.reach.Receive(from, key, data) },
 	})
 	a.reach = netwatch.NewReachWatcher(netwatch.ReachConfig{
-		Log: a.log.WithName("reach"), Now: now, Boot: a.boot, Snapshot: a.member.Snapshot, Settings: a.enroller.Settings, API: &a.api,
-		Objects: a.objects, Problems: a.problems, Send: reaches.Send, OnChange: a.nodeChanged,
+		Log: a.log.WithName("reach"), Now: now, Boot: a.boot, Snapshot: a.member.Snapshot, Settings: a.enroller.Settings, API: a.state,
+		Objects: a.state.Objects, Problems: a.problems, Send: reaches.Send, OnChange: a.nodeChanged,
 	})
 	if err := a.initMonitor(now); err != nil {
 		return err
 	}
-	connection, err := a.initAPI()
-	if err != nil {
+	if err := a.initAPI(); err != nil {
 		return err
 	}
 	a.scanner = inventory.New(inventory.Config{
-		Log: a.log.WithName("inventory"), Cluster: cluster, Types: a.types, Secrets: a.secrets, Objects: a.objects,
+		Log: a.log.WithName("inventory"), Cluster: cluster, Types: a.types, Secrets: a.secrets, Objects: a.state.Objects,
 		Settings: a.enroller.Settings, Interfaces: netwatch.InterfacesByAddress, Problems: a.problems, OnChange: a.nodeChanged,
 		UsedDirectories: a.history.UsedDirectories,
 	})
 	a.unused = inventory.NewUnusedDisks(inventory.UnusedConfig{Log: a.log.WithName("inventory"), OnChange: a.nodeChanged})
 	a.clearer = override.NewClearer(override.ClearerConfig{
-		Log: a.log.WithName("disks"), NodeName: node, Cluster: cluster, Now: time.Now, Snapshot: a.member.Snapshot, API: connection,
+		Log: a.log.WithName("disks"), NodeName: node, Cluster: cluster, Now: time.Now, Snapshot: a.member.Snapshot, API: a.state,
 		Types: a.types, OnChange: a.nodeChanged,
 	})
 	a.diskTest = storageprobe.New(storageprobe.Config{
 		Log: a.log.WithName("disks"), NodeName: node, OnChange: a.nodeChanged,
-		Host: storageprobe.LocalHost{NodeName: node, Cluster: cluster, Objects: connection.Reader, Settings: a.enroller.Settings},
+		Host: storageprobe.LocalHost{NodeName: node, Cluster: cluster, Objects: a.state.Reader, Settings: a.enroller.Settings},
 	})
 	a.forcer = override.NewForcer(override.ForcerConfig{
 		Log: a.log.WithName("quorum"), NodeName: node, Cluster: cluster, Path: a.files.StatePath(override.ForcingFile),
-		Snapshot: a.member.Snapshot, Objects: connection.Reader, Quorum: a.member, Now: connection.ServerTime, OnChange: a.nodeChanged,
+		Snapshot: a.member.Snapshot, Objects: a.state.Reader, Quorum: a.member, Now: a.api.ServerTime, OnChange: a.nodeChanged,
 	})
 	a.shutdown = shutdown.New(shutdown.Config{
-		Log: a.log, NodeName: node, Cluster: cluster, StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, Evacuation: &a.evacuation,
-		Membership: a.member, Lease: a.lease, Groups: a.groups.Reconciler, API: connection, Objects: a.objects, OnChange: a.nodeChanged,
+		Log: a.log, NodeName: node, Cluster: cluster, StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, Evacuation: a.evacuation,
+		Membership: a.member, Lease: a.lease, Groups: a.groups, API: a.state, Objects: a.state.Objects, OnChange: a.nodeChanged,
 	})
-	a.witness.WitnessStore = journal.NewWitnessStore(journal.WitnessConfig{
-		Log: a.log.WithName("witness-store"), Cluster: cluster, Clock: systemClock{}, Objects: a.objects, Membership: a.member, Epochs: store,
-		Journal: a.journal,
-	})
-	a.member.BindWitnessStore(a.witness.WitnessStore)
+	a.member.BindWitnessStore(a.witness)
+	a.state.Subscribe(
+		a.scanner.Inputs(), a.diskTest.Inputs(),
+		clusterstate.Subscription{Object: a.clearer.ObjectChanged},
+		clusterstate.Subscription{Object: a.forcer.ObjectChanged},
+	)
 	return nil
 }
 
@@ -187,7 +198,7 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 func (a *agent) initGuard(ctx context.Context, now func() time.Duration) {
 	a.repairer = repair.New(repair.Config{
 		Log: a.log.WithName("repair"), NodeName: a.opts.Node, RunDir: a.opts.RunDir, Store: a.store.Store, Problems: a.problems,
-		API: &a.api, Events: &a.client,
+		API: a.state, Events: &a.client,
 	})
 	if err := a.repairer.Open(ctx, !a.opts.UnpinnedRules); err != nil {
 		a.log.Error(err, "Failed to set up the kernel's address guard")
@@ -204,7 +215,7 @@ func (a *agent) initMonitor(now func() time.Duration) error {
 	log := a.log.WithName("monitor")
 	options := monitor.Options{
 		Types: a.types, Hosts: monitorHosts(&a.opts, log), Store: a.store.Store, Now: now, MayAct: a.groups.MayAct,
-		Variables: a.secrets.Variables, Isolated: a.reach.Isolated, OnChange: a.groupReported, NodeName: a.opts.Node,
+		Variables: a.secrets.Variables, Isolated: a.reach.Isolated, OnChange: a.state.GroupReported, NodeName: a.opts.Node,
 		Cluster: a.opts.Cluster, BootID: a.bootID, CgroupRoot: a.opts.CgroupRoot, RunDir: a.opts.RunDir, Log: log,
 		GuardsAddresses: a.guards.Get().Addresses, Checkpointer: a.checkpoints, Promoter: a.promotions, Peers: a.writerPeers(),
 		UsedDirectories: a.history.UsedDirectories, StateDir: a.opts.StateDir, Streams: a.links,
@@ -224,15 +235,11 @@ func (a *agent) initMonitor(now func() time.Duration) error {
 func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 	health := hosthealth.New(hosthealth.Config{
 		Log: a.log, StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, LogBlockedFor: a.opts.LogBlockedFor, Store: a.store.Store,
-		Problems: a.problems, API: a.api.Connection, Membership: a.member, Lease: a.lease, Monitor: a.monitor.Monitor,
+		Problems: a.problems, API: a.state, Membership: a.member, Lease: a.lease, Monitor: a.monitor.Monitor,
 		OnStateProbed: sync.OnceFunc(func() { close(a.stateProbed) }),
 	})
 	clients := netwatch.NewClientWatcher(netwatch.ClientConfig{Log: a.log, Settings: a.enroller.Settings, SetServes: a.member.SetServes})
 	heartbeats := netwatch.NewHeartbeatWatcher(netwatch.HeartbeatConfig{Now: now, Snapshot: a.member.Snapshot, Problems: a.problems})
-	reporter := publish.NewReporter(publish.ReporterConfig{
-		Log: a.log.WithName("reporter"), NodeName: a.opts.Node, Cluster: a.opts.Cluster, Writer: a.client.Client,
-		Snapshot: a.member.Snapshot, Reachable: a.api.Reachable, Source: a.gate.Current,
-	})
 	guardian := process.NewSupervisor(process.SupervisorConfig{
 		Log: a.log, RunDir: a.opts.RunDir, CgroupRoot: a.opts.CgroupRoot, SysRqTrigger: a.opts.SysRqTrigger,
 		ContainerdSocket: a.opts.ContainerdSocket, Settings: a.enroller.Settings, Problems: a.problems, Guards: a.guards,
@@ -240,7 +247,7 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 	return []func(context.Context){
 		func(ctx context.Context) { process.KeepPriority(ctx, a.scheduling.Priority, a.log) },
 		health.Run, a.witness.Run, a.journal.Run, a.links.Run, a.balancers.Run, a.balancers.Hub().Run, a.tickles.Run, clients.Run,
-		a.groups.Run, a.publisher.Run, reporter.Run, a.scanner.Run, a.unused.Run, a.reach.Run, a.api.Run, a.writeLocalStatus,
+		a.groups.Run, a.publisher.Run, a.core.Reporter.Run, a.scanner.Run, a.unused.Run, a.reach.Run, a.api.Run, a.writeLocalStatus,
 		heartbeats.Run, a.diagnose, a.serveSocket, a.groups.RunSelfFence, a.fencer.Run, a.clearer.Run, a.forcer.Run, a.secrets.Run,
 		a.repairer.Run, a.diskTest.Run, guardian.Run, a.freezer.Run, a.blackouts.Run, a.checkpoints.Run, a.promotions.Run, a.serveLogs,
 	}

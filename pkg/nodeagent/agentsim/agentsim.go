@@ -4,9 +4,9 @@ package agentsim
 
 import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/core"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
@@ -20,31 +20,22 @@ import (
 //nolint:revive // each is documented where it is defined
 type (
 	Reader          = apicache.Reader
-	Gate            = assignment.Gate
+	Subscription    = clusterstate.Subscription
+	Core            = core.Core
+	CoreConfig      = core.Config
+	Host            = core.Host
+	Simulation      = core.Simulation
 	BlackoutOutcome = blackout.Outcome
-	FreezerConfig   = blackout.Config
-	EnrollerConfig  = enrol.Config
-	Fencer          = fencing.Stepped
+	Fencer          = fencing.Fencer
+	SteppedFencer   = fencing.Stepped
 	FencerConfig    = fencing.Config
-	Reconciler      = groups.Reconciler
-	GroupsConfig    = groups.Config
 	StuckConfig     = groups.StuckConfig
-	StuckWatcher    = groups.StuckWatcher
 	FileCodec       = journal.FileCodec
-	Journal         = journal.Journal
-	JournalConfig   = journal.Config
-	WitnessConfig   = journal.WitnessConfig
-	WitnessStore    = journal.WitnessStore
 	MemberStepper   = member.Stepper
 	Observation     = publish.Observation
 	Publisher       = publish.Publisher
 	PublisherConfig = publish.Config
-	Reporter        = publish.Reporter
-	ReporterConfig  = publish.ReporterConfig
-	Applied         = state.Applied
 	Credentials     = state.Credentials
-	Evacuation      = state.Evacuation
-	Problems        = state.Problems
 	Settings        = state.Settings
 	Snapshot        = state.Snapshot
 	WitnessSettings = state.WitnessSettings
@@ -60,19 +51,12 @@ const (
 // Functions and tables of the components.
 var (
 	AsCached         = apicache.AsCached
-	Objects          = apicache.Objects
 	ResourceIndexes  = apicache.ResourceIndexes
-	NewFreezer       = blackout.NewFreezer
-	NewEnroller      = enrol.New
+	NewCore          = core.New
 	NewFencer        = fencing.NewStepped
-	NewReconciler    = groups.New
 	NewStuckWatcher  = groups.NewStuckWatcher
-	NewJournal       = journal.New
-	NewWitnessStore  = journal.NewWitnessStore
 	NewMemberStepper = member.NewStepper
 	NewPublisher     = publish.NewStepped
-	NewReporter      = publish.NewReporter
-	NewProblems      = state.NewProblems
 	MembershipConfig = state.MembershipConfig
 	SettingsEqual    = state.SettingsEqual
 	SettingsFrom     = state.SettingsFrom

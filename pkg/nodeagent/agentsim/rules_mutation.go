@@ -4,6 +4,7 @@ package agentsim
 
 import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/core"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 )
@@ -15,6 +16,7 @@ const (
 	RuleActing   = groups.RuleActing
 	RuleUntraced = groups.RuleUntraced
 	RuleMembers  = assignment.RuleMembers
+	RuleNews     = core.RuleNews
 	RuleFeed     = journal.RuleFeed
 	RuleShown    = journal.RuleShown
 	RuleLastView = journal.RuleLastView
@@ -40,6 +42,7 @@ const (
 // The rule that the mutation check has switched off in each component; empty for none.
 var (
 	GroupsDisabled  = &groups.Disabled
+	CoreDisabled    = &core.Disabled
 	GateDisabled    = &assignment.Disabled
 	JournalDisabled = &journal.Disabled
 )

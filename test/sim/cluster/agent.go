@@ -17,8 +17,10 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/agentsim"
 )
 
-// agent is one process of a host's agent. It wires the real components as package nodeagent does, and runs their loops as threads.
+// agent is one process of a host's agent. It runs the loops of the real components as threads.
 type agent struct {
+	*agentsim.Core
+
 	node   *node
 	dead   bool
 	thawed []func()
@@ -32,18 +34,11 @@ type agent struct {
 	current *thread
 	waiters []waiter
 
-	snapshot   *agentsim.Snapshot
-	member     *agentsim.MemberStepper
-	problems   *agentsim.Problems
-	gate       agentsim.Gate
-	reconciler *agentsim.Reconciler
-	stuck      *agentsim.StuckWatcher
-	journal    *agentsim.Journal
-	witness    *agentsim.WitnessStore
-	publisher  *agentsim.Publisher
-	loops      struct{ groups, selfFence, journal, weighing, witness, fencer, levels loop }
-	fencer     agentsim.Fencer
-	freezer    loop
+	snapshot *agentsim.Snapshot
+	member   *agentsim.MemberStepper
+	loops    struct{ groups, selfFence, journal, weighing, witness, fencer, levels loop }
+	fencer   agentsim.SteppedFencer
+	freezer  loop
 
 	api    connection
 	floors floorStore
@@ -109,7 +104,7 @@ func (n *node) startAgent() {
 	a.wire()
 	n.agent = a
 	n.cache.cut()
-	pending := a.journal.Open()
+	pending := a.Journal.Open()
 	a.step(n.host.Status())
 	if pending && a.snapshot.Self.Generation != n.lease.Generation {
 		n.host.AnnouncePending(true)
@@ -120,16 +115,13 @@ func (n *node) startAgent() {
 // serve starts the loops.
 func (a *agent) serve() {
 	ctx := context.Background()
-	a.loops.groups.start(a, func() time.Duration { return a.reconciler.Step(ctx) })
-	a.loops.selfFence.start(a, func() time.Duration { a.reconciler.StepSelfFence(ctx); return 0 })
-	a.loops.journal.start(a, func() time.Duration { return a.journal.Step(ctx) })
-	a.loops.weighing.start(a, func() time.Duration { return a.journal.Weigh(ctx) })
-	a.loops.witness.start(a, func() time.Duration { a.note(a.witness.PutJournal(ctx)); return 0 })
-	a.every(agentsim.CopyInterval, func() { a.note(a.witness.Renew(ctx)) })
-	reporter := agentsim.NewReporter(agentsim.ReporterConfig{
-		NodeName: a.node.name, Cluster: clusterName, Writer: &a.api, Snapshot: a.Snapshot, Reachable: a.api.Reachable, Source: a.gate.Current,
-	})
-	a.every(agentsim.ReporterTick, func() { reporter.Step(ctx, a.node.c.wall()) })
+	a.loops.groups.start(a, func() time.Duration { return a.Groups.Step(ctx) })
+	a.loops.selfFence.start(a, func() time.Duration { a.Groups.StepSelfFence(ctx); return 0 })
+	a.loops.journal.start(a, func() time.Duration { return a.Journal.Step(ctx) })
+	a.loops.weighing.start(a, func() time.Duration { return a.Journal.Weigh(ctx) })
+	a.loops.witness.start(a, func() time.Duration { a.note(a.Witness.PutJournal(ctx)); return 0 })
+	a.every(agentsim.CopyInterval, func() { a.note(a.Witness.Renew(ctx)) })
+	a.every(agentsim.ReporterTick, func() { a.Reporter.Step(ctx, a.node.c.wall()) })
 	a.startFreezer()
 	a.startFencer(ctx)
 	a.api.probe()
@@ -194,17 +186,17 @@ func (a *agent) every(interval time.Duration, f func()) {
 
 // poll runs after every event of the world. It turns the components' wake-ups into events.
 func (a *agent) poll() {
-	if a.journal.Woken() {
+	if a.Journal.Woken() {
 		a.loops.journal.wake()
 	}
-	pass, selfFence := a.reconciler.Woken()
+	pass, selfFence := a.Groups.Woken()
 	if selfFence {
 		a.loops.selfFence.wake()
 	}
 	if pass {
 		a.loops.groups.wake()
 	}
-	if a.witness.Woken() {
+	if a.Witness.Woken() {
 		a.loops.witness.wake()
 	}
 	if a.node.c.opts.Fencing {
@@ -229,7 +221,7 @@ func (a *agent) step(st membership.Status) {
 	changed := a.member.Publish(a.snapshot)
 	a.node.renewAddresses(&st)
 	if changed {
-		a.membershipChanged()
+		a.State.MembershipChanged()
 	}
 }
 
@@ -250,6 +242,12 @@ func (a *agent) SetPending(_ context.Context, pending bool) error {
 	return nil
 }
 
+// SetReachesAPI implements core.Membership.
+func (a *agent) SetReachesAPI(_ context.Context, reaches bool) error {
+	a.node.host.AnnounceReachesAPI(reaches)
+	return nil
+}
+
 // SetState implements journal.WitnessMembership.
 func (a *agent) SetState(_ context.Context, version uint64) error {
 	a.node.host.AnnounceState(version)
@@ -258,7 +256,7 @@ func (a *agent) SetState(_ context.Context, version uint64) error {
 
 // mayAct is the check of rule O8.
 func (a *agent) mayAct() error {
-	if err := a.reconciler.MayAct(); err != nil {
+	if err := a.Groups.MayAct(); err != nil {
 		return fmt.Errorf("%w: %w", errDenied, err)
 	}
 	return nil

@@ -27,7 +27,7 @@ func (c *Cluster) askUntil(n *node, a autonomy.Ask, until time.Duration) {
 	agent := n.agent
 	deaf := agent == nil || n.frozen || n.host.Frozen() || agent.disk.writing
 	if !deaf {
-		hold, _ := agent.journal.Machine().Holds(n.now())
+		hold, _ := agent.Journal.Machine().Holds(n.now())
 		deaf = hold != "" && hold != autonomy.HoldSession
 	}
 	if deaf {
@@ -38,7 +38,7 @@ func (c *Cluster) askUntil(n *node, a autonomy.Ask, until time.Duration) {
 	}
 	a.ID = fmt.Sprintf("%s%d-%s", replica.RequestPrefix, c.Now().Microseconds(), a.Verb)
 	a.By, a.Time = replica.Asker{User: "sim", Host: n.name}, c.wall()
-	reply, withdraw := agent.journal.Submit(a)
+	reply, withdraw := agent.Journal.Submit(a)
 	r := &request{reply: reply}
 	agent.asking = append(agent.asking, r)
 	agent.after(2*time.Second, func() {

@@ -36,7 +36,7 @@ func (c *connection) probe() {
 		c.connect()
 	} else if c.failures++; c.failures == 2 {
 		c.reached = false
-		a.reachabilityChanged(false)
+		a.ReachabilityChanged(context.Background(), false)
 	}
 	interval := time.Second
 	if n.settings.Autonomy {
@@ -51,11 +51,11 @@ func (c *connection) connect() {
 	if !n.cache.connected {
 		n.cache.relist()
 		c.reader = &agentsim.Reader{Cache: agentCache{n.cache}, Server: directReads{n}}
-		a.objectChanged(nil)
+		a.ObjectChanged(nil)
 	}
 	if !c.reached {
 		c.reached = true
-		a.reachabilityChanged(true)
+		a.ReachabilityChanged(context.Background(), true)
 	}
 }
 
@@ -66,7 +66,7 @@ func (n *node) seen(o client.Object) {
 		return
 	}
 	if kindOf(o) != "Lease" {
-		a.objectChanged(agentsim.AsCached(o))
+		a.ObjectChanged(agentsim.AsCached(o))
 	}
 }
 

@@ -178,7 +178,7 @@ func TestRequiredFencing(t *testing.T) {
 		playOnce(t, name, autonomous(3), func(s *stage) {
 			for _, n := range s.nodes[:2] {
 				n.watchdog = true
-				n.agent.nodeChanged()
+				n.agent.State.HostChanged()
 			}
 			change(s.api, ref{"Node", "n3"}, func(n *v1alpha1.Node) { n.Spec.Fencing = []v1alpha1.FencingLevel{{Level: 1, Driver: "fence_ipmilan"}} })
 			change(s.api, ref{"Cluster", clusterName}, func(o *v1alpha1.Cluster) { o.Spec.RequireFencing = true })

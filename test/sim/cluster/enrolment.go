@@ -77,9 +77,6 @@ func (enrolment) Begin(context.Context, *agentsim.Settings, membership.Persisten
 func (enrolment) Form(context.Context, []model.NodeID) error         { return errEnrolled }
 func (enrolment) Reset(context.Context, membership.Persistent) error { return errEnrolled }
 
-// workloads implements enrol.Workloads. The reconciler is built after the enroller.
-type workloads struct{ *agentsim.Reconciler }
-
 // evicted reports whether the host's Node is gone or being deleted.
 func (n *node) evicted() bool {
 	o := n.c.api.objects[ref{"Node", n.name}]

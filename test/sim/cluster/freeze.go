@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/monitor"
-	"github.com/quorate/quorate/pkg/nodeagent/agentsim"
 	"github.com/quorate/quorate/pkg/reservation"
 )
 
@@ -30,11 +29,7 @@ func (a *agent) startFreezer() {
 	if !a.node.c.opts.Freeze {
 		return
 	}
-	freezer := agentsim.NewFreezer(agentsim.FreezerConfig{
-		Log: a.log(), Now: a.node.now, Membership: a, Lease: a.member.Lease, Monitor: freezerOf{a}, HasBegun: a.reconciler.HasBegun,
-		OnEnd: func(agentsim.BlackoutOutcome) {}, OnWait: a.node.host.SetWait,
-	})
-	a.freezer.start(a, func() time.Duration { return freezer.Step(context.Background()) })
+	a.freezer.start(a, func() time.Duration { return a.Freezer.Step(context.Background()) })
 }
 
 // Abandon implements blackout.Membership.

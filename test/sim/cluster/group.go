@@ -116,7 +116,7 @@ func (g *group) tell() {
 	report.Migration = g.migrationReport()
 	if !g.announced || !reflect.DeepEqual(&report, &g.report) {
 		g.report, g.announced = report, true
-		g.agent.groupReported(report)
+		g.agent.State.GroupReported(report)
 	}
 	if report.Gone {
 		g.drop()

@@ -18,7 +18,7 @@ func (a *agent) sendHandOver(id model.NodeID, key string, data []byte) {
 	c.count("hand-over message", 1)
 	from.lastHandOver = data
 	receiver := to.agent
-	deliver := func() { receiver.reconciler.ReceiveHandOver(from.id, key, data) }
+	deliver := func() { receiver.Groups.ReceiveHandOver(from.id, key, data) }
 	unlucky := func() bool { return c.opts.Layout == nil && c.Between(0, time.Second) < 150*time.Millisecond }
 	if !unlucky() {
 		receiver.after(c.Between(200*time.Microsecond, 3*time.Millisecond), deliver)

@@ -63,7 +63,7 @@ var handOvers = map[string]scenario{
 		s.stallWatches(s.n(3))
 		s.beginMove(s.n(2))
 		s.pass(100 * time.Millisecond)
-		s.n(2).agent.after(0, func() { s.n(2).agent.reconciler.ReceiveHandOver(3, "", release) })
+		s.n(2).agent.after(0, func() { s.n(2).agent.Groups.ReceiveHandOver(3, "", release) })
 		s.pass(time.Second)
 	}),
 	"successor dead before the request": handOverScenario(withDisk, func(s *stage) {

@@ -35,7 +35,7 @@ func (a *agent) sendMigration(id model.NodeID, key string, data []byte) {
 	}
 	a.node.c.sent++
 	receiver := to.agent
-	deliver := func() { receiver.reconciler.ReceiveMigration(a.node.id, key, data) }
+	deliver := func() { receiver.Groups.ReceiveMigration(a.node.id, key, data) }
 	receiver.after(a.node.c.Between(200*time.Microsecond, 3*time.Millisecond), deliver)
 }
 

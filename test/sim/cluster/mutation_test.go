@@ -160,7 +160,7 @@ var mutants = []mutant{
 	without(off(&autonomy.Disabled, autonomy.RuleLost), "J5 a lost journal is forgotten", journalLeavesView, "S1"),
 	without(off(&autonomy.Disabled, autonomy.RuleUnreported), "J6 absent nodes need no proof", unknownOwnerLost, "S1", noTrace),
 	without(off(agentsim.JournalDisabled, agentsim.RuleFeed), "J7 a member joins with an old report", appliedJustBeforeJoining, "S1",
-		noTrace, inSimulation(ruleNews)),
+		noTrace, off(agentsim.CoreDisabled, agentsim.RuleNews)),
 	without(noJournalStatus, "J8 the journal is not replayed", failoverDuringOutage, "L1"),
 	without(off(&decision.Disabled, decision.RuleHeard), "J8 a deletion waits for no reporter", deletedDuringSession, "O11"),
 	without(off(&replica.Disabled, replica.RuleNewerView), "J8 the replay overwrites a newer view", entryOnOneDisk, "S1", noReissue),

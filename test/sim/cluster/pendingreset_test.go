@@ -12,12 +12,15 @@ import (
 
 // announceReset reports a failed stop on the node, as its monitor would.
 func (s *stage) announceReset(n *node, canReset, lasts bool) {
-	n.agent.stuck = agentsim.NewStuckWatcher(agentsim.StuckConfig{Problems: n.agent.problems, CanReset: canReset})
+	// This watcher subscribes after the agent's own, so its problems prevail.
+	stuck := agentsim.NewStuckWatcher(agentsim.StuckConfig{Problems: n.agent.Problems, CanReset: canReset})
+	n.agent.State.Subscribe(stuck.Inputs())
+
 	var report monitor.GroupReport
 	report.Stuck = []string{"other: a forced stop has failed"}
 	report.FenceAt = forGood
 	report.FenceLikely = lasts
-	n.agent.stuck.Observe(&report)
+	stuck.Observe(&report)
 }
 
 func TestHostDueForResetIsDrained(t *testing.T) {

@@ -48,16 +48,13 @@ func (p powerSwitch) On(_ context.Context, l *powerfence.Level) error {
 	return nil
 }
 
-func (a *agent) wireFencer() {
+func (a *agent) newFencer(cfg agentsim.FencerConfig) *agentsim.Fencer {
 	n := a.node
-	cfg := agentsim.FencerConfig{
-		Log: a.log(), NodeName: n.name, Cluster: clusterName, Now: n.c.wall, Snapshot: a.Snapshot, Objects: a.objects, Power: powerSwitch{a},
-		Problems: a.problems, OnChange: func() { a.nodeChanged(); a.reconciler.WakeUp() },
-	}
 	var err error
 	if a.fencer, err = agentsim.NewFencer(cfg, func(f func()) { a.spawn(func(*thread) { f() }) }, &n.fencingFile); err != nil {
 		n.c.Fail("fencing history of %s: %v", n.name, err)
 	}
+	return a.fencer.Fencer
 }
 
 func (a *agent) startFencer(ctx context.Context) {

@@ -14,5 +14,4 @@ const (
 	ruleFloors       rule = "O7"  // an agent reports the epochs that it has stored
 	ruleAddresses    rule = "S4"  // the kernel silences addresses when their lease ends
 	ruleImageWatched rule = "O72" // the guardian watches a host that holds a memory image
-	ruleNews         rule = "J7"  // a member reports each change on its node during a session
 )

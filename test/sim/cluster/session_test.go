@@ -155,13 +155,13 @@ var appliedJustBeforeJoining = scenario{layout: Layout{nodes: 4, autonomy: true,
 	s.pass(time.Second)                                                      // each request for a session refreshes the report, and the requests back off
 	for _, r := range []ref{{"Node", owner.name}, {"ResourceGroup", "g0"}} { // the first event triggers the periodic copy
 		owner.cache.take(r, s.api.objects[r])
-		owner.agent.after(0, owner.agent.journal.WakeUp)
+		owner.agent.after(0, owner.agent.Journal.WakeUp)
 		s.pass(20 * time.Millisecond)
 	}
 	s.awaitOnline(owner)
 	s.pass(100 * time.Millisecond) // the start completes
 	s.n(3).meshBlocked = false
-	s.n(1).agent.after(0, s.n(1).agent.journal.WakeUp)
+	s.n(1).agent.after(0, s.n(1).agent.Journal.WakeUp)
 	s.pass(3 * time.Second)
 }}
 
@@ -305,7 +305,7 @@ func TestNoWaitForLostManager(t *testing.T) {
 		s.lose(s.n(3))
 		s.await("the next view", func() bool { return !s.n(1).agent.snapshot.View.Has(3) })
 		s.pass(100 * time.Millisecond)
-		s.require(len(s.n(1).agent.journal.Machine().Journal()) > 0, "J12", "the hosts wait for a manager whose host they have lost")
+		s.require(len(s.n(1).agent.Journal.Machine().Journal()) > 0, "J12", "the hosts wait for a manager whose host they have lost")
 	}}.test(t)
 }
 

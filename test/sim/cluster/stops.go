@@ -55,7 +55,7 @@ func (g *group) noteFailure() {
 }
 
 func (k *checker) noteResetDue(a *agent) {
-	if snapshot.HasProblem(&v1alpha1.AgentStatus{Problems: a.problems.List()}, snapshot.ProblemResetPending) {
+	if snapshot.HasProblem(&v1alpha1.AgentStatus{Problems: a.Problems.List()}, snapshot.ProblemResetPending) {
 		k.causes.resetDueAt[a.node.id] = k.c.Now()
 	}
 }
@@ -184,7 +184,7 @@ func (k *checker) noteReady(from *node, data []byte) {
 
 // withdraws checks a host that is about to stop a group because of an assignment.
 func (k *checker) withdraws(g *group, d *monitor.GroupDesired) {
-	n, objects := g.agent.node, g.agent.objects()
+	n, objects := g.agent.node, g.agent.State.Objects()
 	for _, inst := range n.instances {
 		inst.withdrawn = inst.withdrawn || inst.group == g.uid
 	}

@@ -69,13 +69,13 @@ func (a *agent) surveyDisks() {
 		}
 		if s.differing[d.device] == surveyRounds {
 			s.hidden[d.device], s.differing[d.device] = silent, 0
-			a.nodeChanged()
+			a.State.HostChanged()
 		}
 	}
 	unwritable := ""
 	if a.node.stateDisk.Fails || a.node.stateDisk.Hangs { // as package hosthealth finds out
 		unwritable = errDiskFull.Error()
 	}
-	a.problems.SetOne(v1alpha1.ProblemStateNotWritable, "", unwritable)
+	a.Problems.SetOne(v1alpha1.ProblemStateNotWritable, "", unwritable)
 	a.after(surveyInterval, a.surveyDisks)
 }

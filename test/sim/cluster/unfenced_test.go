@@ -221,7 +221,7 @@ func TestNoEditShortensTheWaitForAWatchdog(t *testing.T) {
 		s.hangUnfenced(func() {
 			s.watchdogTimeout = 20 * time.Second
 			s.n(3).watchdog = true
-			s.n(3).agent.nodeChanged()
+			s.n(3).agent.State.HostChanged()
 			s.pass(2 * time.Second)
 		})
 		process := s.eraseAndReapply()

@@ -15,167 +15,73 @@ import (
 	"github.com/quorate/quorate/pkg/runstate"
 )
 
-// wire builds the real components. It mirrors wiring.go of package nodeagent, and the rest of this file mirrors its notify.go.
+// wire builds the real components with the agent's own wiring, and supplies the simulated host.
 func (a *agent) wire() {
-	n, log, lease := a.node, a.log(), a.member.Lease
-	ctx := context.Background()
-	a.problems = agentsim.NewProblems(a.nodeChanged)
-	a.publisher = agentsim.NewPublisher(
-		agentsim.PublisherConfig{
-			Log: log, NodeName: n.name, Boot: a.boot, API: &a.api, Writer: &a.api, Source: statusSource{a},
-			RollCallEnded: statusSource{a}.RollCallEnded,
-		}, n.c.wall,
-		newQueue(a, cmp.Compare[string], func(string) error { return a.publisher.StepNode(ctx) }),
-		newQueue(a, func(x, y kube.Key) int { return cmp.Compare(x.Name, y.Name) }, func(key kube.Key) error { return a.publisher.StepResource(ctx, key) }),
-	)
-	a.journal = agentsim.NewJournal(agentsim.JournalConfig{
-		Log: log, NodeName: n.name, Cluster: clusterName, Boot: a.boot, Problems: a.problems, Gate: &a.gate, Clock: hostClock{n}, Disk: &a.disk,
-		Network: meshOf{a}, Membership: a, Lease: lease, Node: journalNode{a}, Epochs: &a.floors, Witness: journalNode{a}, Server: directReads{n},
-		Codec: &n.c.journals, Many: n.c.many, OnWait: n.setWait,
+	n := a.node
+	a.Core = agentsim.NewCore(agentsim.CoreConfig{
+		Log: a.log(), NodeName: n.name, Cluster: clusterName, Boot: a.boot, Clock: hostClock{n},
+		Membership: enrolment{a}, Lease: a.member.Lease, API: &a.api, Server: directReads{n}, Writer: &a.api,
 	})
-	a.witness = agentsim.NewWitnessStore(agentsim.WitnessConfig{
-		Log: log, Cluster: clusterName, Clock: hostClock{n}, Objects: a.objects, Membership: a, Epochs: &a.floors, Journal: journalNode{a},
+	a.State.Subscribe(agentsim.Subscription{
+		Membership: a.wakeThreads,
+		Group:      func(*monitor.GroupReport) { n.c.check.noteResetDue(a) }, // before the report can end it
 	})
-	a.stuck = agentsim.NewStuckWatcher(agentsim.StuckConfig{
-		Problems: a.problems, ResetHost: n.resetHost, CanReset: n.c.sysRq, Boot: a.boot, Go: func(f func()) { a.after(0, f) },
+	a.Build(agentsim.Host{
+		Files: enrolment{a}, Stored: n.settings, JournalDisk: &a.disk, Epochs: &a.floors,
+		OnWait: n.setWait, Network: meshOf{a}, SendHandOver: a.sendHandOver, SendMigration: a.sendMigration,
+
+		Monitor: monitorOf{a}, Migrations: monitorOf{a}, Freezing: freezerOf{a},
+		Prepare:       func(monitor.GroupDesired) {},
+		Reconciling:   func(int) time.Duration { return 0 },
+		OnBlackoutEnd: func(agentsim.BlackoutOutcome) {},
+
+		Guardian: guardianLock{n}, ResetHost: n.resetHost, CanReset: n.c.sysRq, Power: powerSwitch{a}, WallClock: n.c.wall,
+		Describe: a.describe,
+		Simulation: agentsim.Simulation{
+			NewPublisher: a.newPublisher, NewFencer: a.newFencer, WitnessJournal: witnessJournal{a},
+			Go: func(f func()) { a.after(0, f) }, FenceLock: &threadLock{agent: a}, Codec: &n.c.journals, Many: n.c.many,
+		},
 	})
-	a.wireFencer()
-	var groups workloads
-	enroller := agentsim.NewEnroller(agentsim.EnrollerConfig{
-		Log: log, Now: n.now, NodeName: n.name, Cluster: clusterName, Files: enrolment{a}, Stored: n.settings, Problems: a.problems,
-		Membership: enrolment{a}, Workloads: &groups,
-	})
-	a.reconciler = agentsim.NewReconciler(agentsim.GroupsConfig{
-		Log: log, NodeName: n.name, Cluster: clusterName, Problems: a.problems, Evacuation: &agentsim.Evacuation{}, Clock: hostClock{n},
-		Membership: a, Lease: lease, Guardian: guardianLock{n}, Monitor: monitorOf{a}, Enroller: enroller, Assignments: &a.gate,
-		Observer: groupsObserver{a}, Objects: a.api.Reader, JournalAnnounced: a.journal.Announced, Proofs: a.fencer.Proofs, ResetHost: n.resetHost,
-		FenceLock: &threadLock{agent: a}, SendHandOver: a.sendHandOver, Linked: meshOf{a}.Linked, Unfenced: a.fencer.Unfenced,
-		Prepare: func(monitor.GroupDesired) {}, SendMigration: a.sendMigration, Migrations: monitorOf{a},
-	})
-	groups.Reconciler = a.reconciler
 	a.after(surveyInterval, a.surveyDisks)
 }
 
-// objects returns the journal's copy of the objects while this node uses one, and otherwise the API cache.
-func (a *agent) objects() *agentsim.Reader {
-	if o := a.gate.Current(); o.Pending && o.Journal != nil {
-		return o.Journal
-	}
-	return a.ownObjects()
+func (a *agent) newPublisher(cfg agentsim.PublisherConfig) *agentsim.Publisher {
+	ctx := context.Background()
+	nodes := newQueue(a, cmp.Compare[string], func(string) error { return a.Publisher.StepNode(ctx) })
+	byName := func(x, y kube.Key) int { return cmp.Compare(x.Name, y.Name) }
+	resources := newQueue(a, byName, func(key kube.Key) error { return a.Publisher.StepResource(ctx, key) })
+	return agentsim.NewPublisher(cfg, a.node.c.wall, nodes, resources)
 }
 
-// ownObjects returns the API cache, or nil if that does not describe this host's cluster.
-func (a *agent) ownObjects() *agentsim.Reader {
-	if w := a.api.Reader(); w != nil && w.Describes(a.node.settings) {
-		return w
-	}
-	return nil
-}
-
-func (a *agent) membershipChanged() {
+func (a *agent) wakeThreads() {
 	a.freezer.wake()
 	if a.snapshot.Stalled {
 		a.loops.weighing.wake()
 	}
-	a.journal.WakeUp()
-	a.reconciler.WakeUp()
-	a.publisher.MembershipChanged()
-	a.fencer.WakeUp()
-	a.nodeChanged()
 }
 
-func (a *agent) groupReported(r monitor.GroupReport) {
-	a.publisher.GroupReported(r)
-	a.node.c.check.noteResetDue(a) // before this report can end it
-	a.stuck.Observe(&r)
-	a.reconciler.MigrationReported(&r)
-	if r.Gone || r.Running == 0 {
-		a.reconciler.WakeUp()
-	}
-	a.nodeChanged()
-}
-
-func (a *agent) nodeChanged() {
-	a.publisher.NodeChanged()
-	if enforced(ruleNews) {
-		a.journal.NodeChanged()
-	}
-}
-
-// objectChanged takes a changed object of the API cache, or nil when the whole cache was replaced.
-func (a *agent) objectChanged(obj kube.Object) {
-	a.journal.ObjectChanged(obj)
-	a.reconciler.Touch(obj)
-	a.fencer.WakeUp()
-	if obj == nil {
-		a.publisher.Resync()
-		return
-	}
-	a.publisher.ObjectChanged(obj)
-}
-
-func (a *agent) reachabilityChanged(reachable bool) {
-	a.node.host.AnnounceReachesAPI(reachable)
-	if reachable {
-		a.reconciler.Touch(nil)
-		a.publisher.Resync()
-	}
-}
-
-// groupsObserver implements groups.Observer.
-type groupsObserver struct{ a *agent }
-
-func (groupsObserver) Reconciling(int) time.Duration { return 0 }
-func (o groupsObserver) Reconciled()                 { o.a.nodeChanged() }
-
-func (o groupsObserver) GenerationBegan(present []monitor.GroupReport) {
-	o.a.publisher.GenerationBegan(present)
-}
-
-func (o groupsObserver) ResourcesDeparted(from *v1alpha1.ResourceGroup) {
-	o.a.publisher.ResourcesDeparted(from)
-}
-
-// statusSource implements publish.Source.
-type statusSource struct{ a *agent }
-
-func (s statusSource) Applied(uid string) (agentsim.Applied, bool) {
-	return s.a.reconciler.Applied(uid)
-}
-
-func (s statusSource) EpochFloor(uid string) model.Epoch {
-	if !enforced(ruleFloors) {
-		return 0
-	}
-	return s.a.floors.known[uid]
-}
-
-func (s statusSource) BalancerStatus(string) (*v1alpha1.BalancerStatus, bool) { return nil, true }
-
-func (s statusSource) RollCallEnded(ctx context.Context, w *agentsim.Reader) bool {
-	return s.a.reconciler.RollCallEnded(ctx, w)
-}
-
-func (s statusSource) Journal() *v1alpha1.AgentJournal { return s.a.gate.Current().Status }
-
-func (s statusSource) GenerationBegun() bool {
-	return s.a.reconciler.HasBegun(s.a.snapshot.Self.Generation)
-}
-
-func (s statusSource) Observe() *agentsim.Observation {
-	a, n := s.a, s.a.node
-	o := &agentsim.Observation{
-		Version: "sim", BootID: "boot", Snapshot: a.snapshot, Reports: monitorOf{a}.Reports(), Problems: a.problems.List(), Boot: a.boot,
-		Assignments: a.gate.Current(), Guards: v1alpha1.AgentGuards{Addresses: n.guards, Guardian: true, Watchdog: n.watchdog},
-	}
-	o.CanFence, o.Fencings, o.Confirmations = a.fencer.Report()
+// describe adds the simulated host's facts to an observation.
+func (a *agent) describe(o *agentsim.Observation) {
+	n := a.node
+	o.Version = "sim"
+	o.BootID = "boot"
+	o.Reports = monitorOf{a}.Reports()
+	o.Guards = v1alpha1.AgentGuards{Addresses: n.guards, Guardian: true, Watchdog: n.watchdog}
 	if n.watchdog {
 		o.Guards.WatchdogTimeout = &metav1.Duration{Duration: n.c.watchdogTimeout}
 	}
 	for _, d := range n.c.diskList {
-		o.Disks = append(o.Disks, v1alpha1.AgentDisk{Device: d.device, Visible: !a.survey.hidden[d.device], Reservation: v1alpha1.ReservationNone})
+		visible := !a.survey.hidden[d.device]
+		o.Disks = append(o.Disks, v1alpha1.AgentDisk{Device: d.device, Visible: visible, Reservation: v1alpha1.ReservationNone})
 	}
-	return o
+}
+
+// Floor returns the epoch that the agent reports for a group.
+func (f *floorStore) Floor(uid string) model.Epoch {
+	if !enforced(ruleFloors) {
+		return 0
+	}
+	return f.known[uid]
 }
 
 // guardianLock implements groups.Guardian.

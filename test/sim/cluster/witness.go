@@ -15,7 +15,7 @@ const loadTimeout = 750 * time.Millisecond
 // Keeps implements sim.Keeper.
 func (h agentOf) Keeps() (version uint64, state any) {
 	if a := h.n.agent; a != nil {
-		if raw, version := a.witness.State(); len(raw) > 0 {
+		if raw, version := a.Witness.State(); len(raw) > 0 {
 			return version, raw
 		}
 	}
@@ -25,7 +25,7 @@ func (h agentOf) Keeps() (version uint64, state any) {
 // Saved implements sim.Keeper.
 func (h agentOf) Saved(version uint64) {
 	if a := h.n.agent; a != nil && version > 0 {
-		a.whenRunning(func() { a.witness.Saved(version) })
+		a.whenRunning(func() { a.Witness.Saved(version) })
 	}
 }
 
@@ -37,24 +37,24 @@ func (h agentOf) Loaded(version uint64, state any, done func()) {
 	}
 	raw, _ := state.([]byte)
 	a.spawn(func(*thread) {
-		if a.witness.Read(context.Background(), &witness.Content{State: raw, StateVersion: version}) == nil {
+		if a.Witness.Read(context.Background(), &witness.Content{State: raw, StateVersion: version}) == nil {
 			a.after(0, done)
 		}
 	})
 }
 
-// Keep implements journal.Witness.
-func (j journalNode) Keep(k *autonomy.Keep) { j.a.witness.Keep(k) }
+// witnessJournal connects the witness store to the journal.
+type witnessJournal struct{ a *agent }
 
 // WitnessSaved implements journal.WitnessJournal.
-func (j journalNode) WitnessSaved(serial uint64, refused string) {
+func (j witnessJournal) WitnessSaved(serial uint64, refused string) {
 	j.a.node.c.count("kept", 1)
-	j.a.journal.WitnessSaved(serial, refused)
+	j.a.Journal.WitnessSaved(serial, refused)
 }
 
 // WitnessLoaded implements journal.WitnessJournal. It blocks the thread where the real method would block on a channel.
-func (j journalNode) WitnessLoaded(_ context.Context, loaded *autonomy.State, unread string) error {
-	done := j.a.journal.BeginLoad(loaded, unread)
+func (j witnessJournal) WitnessLoaded(_ context.Context, loaded *autonomy.State, unread string) error {
+	done := j.a.Journal.BeginLoad(loaded, unread)
 	adopted := func() bool {
 		select {
 		case <-done:

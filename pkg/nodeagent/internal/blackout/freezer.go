@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -88,6 +89,11 @@ type episode struct {
 
 // NewFreezer returns a freezer. It calls nothing in cfg.
 func NewFreezer(cfg Config) *Freezer { return &Freezer{cfg: cfg, wake: make(chan struct{}, 1)} }
+
+// Inputs returns the changes that the freezer depends on.
+func (f *Freezer) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Membership: f.WakeUp}
+}
 
 // WakeUp requests a step after a change of membership. It never blocks.
 func (f *Freezer) WakeUp() {

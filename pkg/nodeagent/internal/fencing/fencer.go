@@ -14,8 +14,10 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/pkg/fenceplan"
+	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/powerfence"
 )
@@ -120,6 +122,15 @@ func (f *Fencer) resume(memory *history) {
 			r.Failures++
 			f.history.Fencings[name] = r
 		}
+	}
+}
+
+// Inputs returns the changes that the fencer depends on.
+func (f *Fencer) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{
+		Membership:  f.WakeUp,
+		Object:      func(kube.Object) { f.WakeUp() },
+		Assignments: func([]*v1alpha1.ResourceGroup) { f.WakeUp() },
 	}
 }
 

@@ -10,12 +10,42 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/kube"
+	"github.com/quorate/quorate/pkg/monitor"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 )
 
 // specKey identifies a Node or a Cluster.
 type specKey struct {
 	kind reflect.Type
 	name string
+}
+
+// Inputs returns the changes that the reconciler depends on.
+func (rec *Reconciler) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{
+		Membership: rec.WakeUp,
+		Object:     rec.Touch,
+		API: func(reachable bool) {
+			if reachable {
+				rec.Touch(nil)
+			}
+		},
+		Assignments: func(changed []*v1alpha1.ResourceGroup) {
+			if changed == nil {
+				rec.Touch(nil)
+			}
+			for _, g := range changed {
+				rec.Touch(g)
+			}
+			rec.WakeUp() // the groups that it could not reconcile are still queued
+		},
+		Group: func(r *monitor.GroupReport) {
+			rec.MigrationReported(r)
+			if r.Gone || r.Running == 0 {
+				rec.WakeUp() // it may be the last group, and then the guardian need not watch any more
+			}
+		},
+	}
 }
 
 // Touch queues the groups that a changed object affects. nil stands for all objects.

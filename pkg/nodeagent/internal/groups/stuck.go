@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/monitor"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -42,6 +43,11 @@ type StuckWatcher struct {
 
 // NewStuckWatcher returns a watcher that has seen no reports.
 func NewStuckWatcher(cfg StuckConfig) *StuckWatcher { return &StuckWatcher{cfg: cfg} }
+
+// Inputs returns the changes that the watcher depends on.
+func (w *StuckWatcher) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Group: w.Observe}
+}
 
 // Observe takes each report of a group. It neither blocks nor calls the monitor.
 func (w *StuckWatcher) Observe(r *monitor.GroupReport) {

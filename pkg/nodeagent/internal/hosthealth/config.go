@@ -5,7 +5,7 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/runstate"
 )
@@ -20,17 +20,10 @@ type Config struct {
 	OnStateProbed func()
 	Store         *runstate.Store
 	Problems      *state.Problems
-	API           API
+	API           clusterstate.API
 	Membership    Membership
 	Lease         Lease
 	Monitor       Monitor
-}
-
-// API is the agent's connection to the API server.
-type API interface {
-	// Reader returns the cache, or nil before it was first filled.
-	Reader() *apicache.Reader
-	Reachable() bool
 }
 
 // Membership is the membership loop.

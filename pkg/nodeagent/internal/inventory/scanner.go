@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/runstate"
@@ -87,6 +88,11 @@ type Scanner struct {
 // New returns a scanner with an empty inventory.
 func New(cfg Config) *Scanner {
 	return &Scanner{cfg: cfg, wake: make(chan struct{}, 1), outages: outages{}, queueing: queueing{}}
+}
+
+// Inputs returns the changes that the scanner depends on.
+func (s *Scanner) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Object: s.ObjectChanged}
 }
 
 // ObjectChanged starts a scan at once when a resource names a new image: until the image is reported missing, its group

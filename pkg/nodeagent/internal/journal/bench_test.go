@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/agenttest"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/quorum"
 	"github.com/quorate/quorate/pkg/replica"
@@ -127,9 +127,13 @@ func (n *cluster) acknowledge(token string) {
 func (n *cluster) start(id model.NodeID) *node {
 	s := n.nodes[id]
 	s.first, s.floors = map[model.NodeID]*autonomy.Message{}, map[string]model.Epoch{}
+	store := clusterstate.New(clusterstate.Config{
+		Cluster: "demo", Now: n.clock.Now, Snapshot: s.Snapshot, Settings: func() *state.Settings { return nil }, API: n,
+	})
+	store.Subscribe(clusterstate.Subscription{Assignments: s.assignmentsChanged})
 	s.Journal = New(Config{
 		Log: testr.New(n.t).V(1), NodeName: n.objects.Nodes[id-1].Name, Cluster: "demo", Boot: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
-		Problems: state.NewProblems(func() {}), Gate: &assignment.Gate{},
+		Problems: state.NewProblems(func() {}), State: store, Gate: &store.Gate,
 		Clock: &n.clock, Disk: checkedDisk{s.disk, s}, Network: s, Membership: s, Lease: s, Node: s, Epochs: s, Witness: s,
 	})
 	s.Open()
@@ -169,10 +173,9 @@ func (d checkedDisk) Write(raw []byte) error {
 	return d.Disk.Write(raw)
 }
 
-func (s *node) Acting() (model.Generation, time.Duration)             { return 1, s.net.clock.Now() + time.Minute }
-func (s *node) APIObjects(context.Context) (*snapshot.Objects, error) { return s.net.objects, nil }
-func (s *node) HasBegun(model.Generation) bool                        { return !s.beginning }
-func (s *node) Linked() map[model.NodeID]bool                         { return s.links }
+func (s *node) Acting() (model.Generation, time.Duration) { return 1, s.net.clock.Now() + time.Minute }
+func (s *node) HasBegun(model.Generation) bool            { return !s.beginning }
+func (s *node) Linked() map[model.NodeID]bool             { return s.links }
 
 func (s *node) Report(map[string]v1alpha1.ResourceStatus) *autonomy.Report {
 	return &autonomy.Report{Agent: &v1alpha1.AgentStatus{
@@ -192,10 +195,16 @@ func (s *node) RaiseFloor(uid string, epoch model.Epoch) error {
 	return nil
 }
 
-func (s *node) AssignmentsChanged([]*v1alpha1.ResourceGroup) {
+func (s *node) assignmentsChanged([]*v1alpha1.ResourceGroup) {
 	if s.onChange != nil {
 		s.onChange()
 	}
+}
+
+func (n *cluster) Reachable() bool { return n.reaches }
+
+func (n *cluster) Reader() *apicache.Reader {
+	return &apicache.Reader{Cache: apicache.NewCopyReader(n.objects, nil).Cache}
 }
 
 // Send carries a message, and remembers the first to each node.

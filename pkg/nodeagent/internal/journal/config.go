@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
-	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // Config holds every input of a Journal.
@@ -22,6 +22,8 @@ type Config struct {
 	// Boot is the wall-clock time at which Clock.Now was 0.
 	Boot     time.Time
 	Problems *state.Problems
+	// State supplies the API server's objects, and receives the journal's copy.
+	State *clusterstate.Store
 	// Gate receives the journal's choice of the assignment source.
 	Gate *assignment.Gate
 
@@ -87,14 +89,10 @@ type Lease interface {
 
 // Node is the rest of the agent.
 type Node interface {
-	// APIObjects returns the content of the API cache. It has no Cluster before the cache was first filled.
-	APIObjects(ctx context.Context) (*snapshot.Objects, error)
 	// HasBegun reports whether the generation has begun, so that it is known what runs on this node.
 	HasBegun(generation model.Generation) bool
 	// Report describes what runs on this node. It updates before, the resource statuses last reported.
 	Report(before map[string]v1alpha1.ResourceStatus) *autonomy.Report
-	// AssignmentsChanged is called when the assignments of these groups may have changed. nil stands for all groups.
-	AssignmentsChanged(groups []*v1alpha1.ResourceGroup)
 }
 
 // Epochs stores the lowest epoch that the node still accepts for each group (O6).

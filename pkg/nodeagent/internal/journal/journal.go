@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -44,8 +45,6 @@ const (
 type Journal struct {
 	owners  lastOwners
 	relayed relayedReports
-	// saved is loop.saved, for other goroutines.
-	saved atomic.Pointer[autonomy.State]
 	// informedView is the last view in which this node was up to date with the decisions of all members. It omits
 	// members whose own copy is outdated.
 	informedView atomic.Pointer[membership.View]
@@ -154,7 +153,7 @@ func (j *Journal) Open() (pending bool) {
 		j.loop.unsaved = state
 	}
 	j.loop.saved = state
-	j.saved.Store(state)
+	j.shareCopy()
 	j.loop.config = autonomy.Config{Node: j.cfg.NodeName, Cluster: j.cfg.Cluster, Boot: j.cfg.Boot}
 	j.loop.machine = autonomy.New(j.loop.config, state, j.cfg.Clock.Now())
 	pending = j.loop.machine.Pending()
@@ -164,6 +163,11 @@ func (j *Journal) Open() (pending bool) {
 		j.cfg.Log.Info("Using the journal from an earlier API server outage", "state", j.loop.machine.String())
 	}
 	return pending
+}
+
+// Inputs returns the changes that the journal depends on.
+func (j *Journal) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Membership: j.WakeUp, Object: j.ObjectChanged, Host: j.NodeChanged}
 }
 
 // WakeUp requests a step. It never blocks.
@@ -237,14 +241,14 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 		// Before it goes by the journal it tells all that it has obeyed until now (J7): from here on it obeys nothing.
 		j.cfg.Gate.Close()
 		if enforced(ruleFeed) {
-			j.readAPI(ctx, shown)
+			j.readAPI(shown)
 			j.reportNode(s, true)
 		}
 	case pending:
-		j.readAPI(ctx, shown || s.ReachesAPI && j.loop.machine.Awaits())
+		j.readAPI(shown || s.ReachesAPI && j.loop.machine.Awaits())
 		j.reportNode(s, news)
 	case j.cfg.Clock.Now()-j.loop.copied >= j.copyPause():
-		j.readAPI(ctx, shown)
+		j.readAPI(shown)
 	}
 	j.reportLater(s, news)
 	j.observe(s)
@@ -258,7 +262,7 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 	j.checkReplay()
 	again := j.relayReport(s) // before settle, whose messages replace it in the queue
 	again = min(again, j.settle(ctx))
-	j.saved.Store(j.loop.saved)
+	j.shareCopy()
 	j.reportWait(ctx, s)
 	return min(again, j.watchManager(ctx, s), j.watchSelf(ctx, s))
 }
@@ -308,7 +312,7 @@ func (j *Journal) mayJoin(s *state.Snapshot, inbox map[model.NodeID]*autonomy.Me
 }
 
 // readAPI hands in what the API server shows, if there is anything new.
-func (j *Journal) readAPI(ctx context.Context, shown bool) {
+func (j *Journal) readAPI(shown bool) {
 	pending := j.loop.machine.Pending()
 	if !shown && (pending || !j.loop.copyOutdated) {
 		return
@@ -317,7 +321,7 @@ func (j *Journal) readAPI(ctx context.Context, shown bool) {
 	j.inbox.mu.Lock()
 	j.inbox.shown = false
 	j.inbox.mu.Unlock()
-	o, err := j.cfg.Node.APIObjects(ctx)
+	o, err := j.cfg.State.ListAPI()
 	if err != nil {
 		j.cfg.Log.Info("Failed to read the API cache; retrying", "reason", err.Error())
 		j.APIChanged()

@@ -1,14 +1,22 @@
 package journal
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/replica"
 )
+
+// shareCopy passes the copy of the objects that is on disk to the store.
+func (j *Journal) shareCopy() {
+	saved := cmp.Or(j.loop.saved, &autonomy.State{})
+	j.cfg.State.SetStored(saved.Copy, saved.Pending)
+}
 
 func (j *Journal) openCopyReader() {
 	if j.loop.reader == nil && j.loop.saved.Copy != nil && j.loop.saved.Copy.Cluster != nil {
@@ -43,7 +51,7 @@ func (j *Journal) setSource(changed bool) {
 		if same && before.Pending == o.Pending && before.View.Equal(o.View) && before.Journal != nil {
 			groups = changedGroups(before.Journal, o.Journal)
 		}
-		j.cfg.Node.AssignmentsChanged(groups)
+		j.cfg.State.AssignmentsChanged(groups)
 	}
 }
 

@@ -30,7 +30,7 @@ func (j *Journal) stepIn(ctx context.Context, s *state.Snapshot) {
 	shown := j.inbox.shown
 	j.inbox.mu.Unlock()
 	j.cfg.Gate.Close()
-	j.readAPI(ctx, shown)
+	j.readAPI(shown)
 	j.reportNode(s, true)
 	if m.StepIn(j.cfg.Clock.Now()) && m.Pending() {
 		j.cfg.Log.Info("The manager has not reassigned a group in time; the agents decide", "view", s.View.ID.Number)

@@ -43,7 +43,7 @@ func aloneWithoutAPI(s *state.Snapshot) bool {
 
 // strandsGroup reports whether a group is down here that another member could serve.
 func (j *Journal) strandsGroup(ctx context.Context, s *state.Snapshot) bool {
-	known, report := j.situation(ctx, s)
+	known, report := j.situation(s)
 	if known == nil {
 		return false
 	}

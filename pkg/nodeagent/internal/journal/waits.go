@@ -73,7 +73,7 @@ const (
 
 // whoShouldLeave finds the exclusion after which the other members could serve a group or an operator that waits.
 func (j *Journal) whoShouldLeave(ctx context.Context, s *state.Snapshot, awaited []model.NodeID) remedy {
-	known, _ := j.situation(ctx, s)
+	known, _ := j.situation(s)
 	if known == nil {
 		return nobodyLeaves
 	}
@@ -129,8 +129,8 @@ func (j *Journal) watchManager(ctx context.Context, s *state.Snapshot) time.Dura
 		return j.loop.managerCheckAt - now
 	}
 	j.loop.managerCheckAt = now + managerCheckInterval
-	o, err := j.cfg.Node.APIObjects(ctx)
-	known, _ := j.situation(ctx, s)
+	o, err := j.cfg.State.ListAPI()
+	known, _ := j.situation(s)
 	if err != nil || known == nil || o.Cluster == nil || o.Cluster.Spec.Maintenance {
 		return managerCheckInterval // the last report expires
 	}

@@ -44,7 +44,7 @@ func (j *Journal) Weigh(ctx context.Context) time.Duration {
 	if !s.Stalled {
 		return 0
 	}
-	known, own := j.situation(ctx, s)
+	known, own := j.situation(s)
 	if known == nil {
 		j.cfg.OnWait.Report("served groups", membership.Wait{Serving: judgedByOthers(s)})
 		return weighInterval
@@ -167,13 +167,13 @@ func (j *Journal) confirmed(ctx context.Context, s *state.Snapshot, known *situa
 
 // situation gathers what this node knows, and also returns its own report. Both are nil if it has no objects or no
 // peers to form a view with. Any goroutine may call it.
-func (j *Journal) situation(ctx context.Context, s *state.Snapshot) (*situation, *autonomy.Report) {
-	api, err := j.cfg.Node.APIObjects(ctx)
+func (j *Journal) situation(s *state.Snapshot) (*situation, *autonomy.Report) {
+	api, err := j.cfg.State.ListAPI()
 	if err != nil {
 		api = &snapshot.Objects{}
 	}
 	known := &situation{
-		objects:    j.newestObjects(api),
+		objects:    j.cfg.State.Newest(api),
 		view:       &membership.View{Members: s.Proposal},
 		reports:    map[model.NodeID]*v1alpha1.AgentStatus{},
 		withoutAPI: !s.ReachesAPI,
@@ -194,17 +194,4 @@ func (j *Journal) situation(ctx context.Context, s *state.Snapshot) (*situation,
 	own := j.cfg.Node.Report(map[string]v1alpha1.ResourceStatus{})
 	known.reports[s.Self.ID] = own.Agent
 	return known, own
-}
-
-// newestObjects adds the journal's decisions to the content of the API cache.
-func (j *Journal) newestObjects(api *snapshot.Objects) *snapshot.Objects {
-	switch saved := j.saved.Load(); {
-	case saved == nil || saved.Copy == nil:
-		return api
-	case api.Cluster == nil:
-		return saved.Copy.Objects(j.cfg.Cluster)
-	case saved.Pending:
-		return replica.Newest(saved.Copy, replica.Of(api)).Objects(j.cfg.Cluster)
-	}
-	return api
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype/networkloadbalancer"
 	"github.com/quorate/quorate/pkg/runstate"
@@ -87,6 +88,20 @@ func (a *Adapter) InUse() bool { return a.any.Load() }
 type shownShares struct {
 	status *v1alpha1.BalancerStatus
 	at     time.Time
+}
+
+// Inputs returns the changes that the adapter depends on.
+func (a *Adapter) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{
+		Membership: a.MembershipChanged,
+		Object:     a.ObjectChanged,
+		Group:      func(*monitor.GroupReport) { a.WakeUp() },
+		Assignments: func(changed []*v1alpha1.ResourceGroup) {
+			if changed == nil {
+				a.ObjectChanged(nil)
+			}
+		},
+	}
 }
 
 // WakeUp requests a refresh. It never blocks.

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/mesh"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -50,6 +51,11 @@ type Links struct {
 // New returns links that drop all messages until Run has connected them.
 func New(cfg Config) *Links {
 	return &Links{cfg: cfg, channels: map[string]ChannelConfig{}, wake: make(chan struct{}, 1)}
+}
+
+// Inputs returns the changes that the mesh depends on.
+func (l *Links) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Membership: l.WakeUp}
 }
 
 // WakeUp has Run check at once whether connections have become necessary. Call it also when the snapshot has changed. It never blocks.

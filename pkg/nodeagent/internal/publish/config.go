@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -20,7 +21,7 @@ type Config struct {
 	NodeName string
 	// Boot is the wall-clock time at boot, from which the times in reports count.
 	Boot   time.Time
-	API    API
+	API    clusterstate.API
 	Writer Writer
 	Source Source
 	// Checkpoint returns the status of a resource's checkpoints, or nil to keep the published one. It is optional.
@@ -31,13 +32,6 @@ type Config struct {
 	// Throttle and Metrics are optional.
 	Throttle *Throttle
 	Metrics  *Metrics
-}
-
-// API is the agent's connection to the API server.
-type API interface {
-	// Reader returns the cache, or nil before it was first filled.
-	Reader() *apicache.Reader
-	Reachable() bool
 }
 
 // Source supplies the content of the statuses.

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 )
 
 const (
@@ -96,6 +97,27 @@ func newQueue[T comparable](name string) workqueue.TypedRateLimitingInterface[T]
 		workqueue.NewTypedItemExponentialFailureRateLimiter[T](20*time.Millisecond, 2*time.Second),
 		workqueue.TypedRateLimitingQueueConfig[T]{Name: name},
 	)
+}
+
+// Inputs returns the changes that the publisher depends on.
+func (p *Publisher) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{
+		Membership: p.MembershipChanged,
+		Host:       p.NodeChanged,
+		Group:      func(r *monitor.GroupReport) { p.GroupReported(*r) },
+		Object: func(obj kube.Object) {
+			if obj == nil {
+				p.Resync()
+				return
+			}
+			p.ObjectChanged(obj)
+		},
+		API: func(reachable bool) {
+			if reachable {
+				p.Resync()
+			}
+		},
+	}
 }
 
 // NodeChanged queues status.agent to be recomputed, and written if it differs.

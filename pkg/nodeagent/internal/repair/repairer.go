@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/addressguard"
 	"github.com/quorate/quorate/pkg/internal/netrepair"
 	"github.com/quorate/quorate/pkg/kube"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/privatenet"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -38,13 +38,6 @@ const (
 	repairsPerSecond = 200
 )
 
-// API is the agent's connection to the API server.
-type API interface {
-	// Reader returns the cache, or nil before it was first filled.
-	Reader() *apicache.Reader
-	Reachable() bool
-}
-
 // EventWriter writes Events to the API server.
 type EventWriter interface {
 	WarnAboutNode(ctx context.Context, node *v1alpha1.Node, w kube.Warning) error
@@ -56,7 +49,7 @@ type Config struct {
 	NodeName, RunDir string
 	Store            *runstate.Store
 	Problems         *state.Problems
-	API              API
+	API              clusterstate.API
 	Events           EventWriter
 }
 

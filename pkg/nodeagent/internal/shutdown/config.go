@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -20,7 +21,7 @@ type Config struct {
 	Membership Membership
 	Lease      Lease
 	Groups     Groups
-	API        API
+	API        clusterstate.API
 	// Objects returns the objects that assignments come from: the journal's copy or the API cache. It may return nil.
 	Objects func() *apicache.Reader
 	// OnChange is called when the shutdown is announced in Status.
@@ -42,11 +43,4 @@ type Lease interface {
 type Groups interface {
 	HasBegun(generation model.Generation) bool
 	WakeUp()
-}
-
-// API is the agent's connection to the API server.
-type API interface {
-	// Reader returns the cache, or nil before it was first filled.
-	Reader() *apicache.Reader
-	Reachable() bool
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/storagetest/probe"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -74,6 +75,11 @@ func New(cfg Config) *Runner { return &Runner{cfg: cfg, wake: make(chan struct{}
 
 // Report returns the runner's part of status.agent.
 func (r *Runner) Report() *v1alpha1.AgentStorageTest { return r.report.Load() }
+
+// Inputs returns the changes that the runner depends on.
+func (r *Runner) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Object: r.ObjectChanged}
+}
 
 // ObjectChanged takes each changed object of the API cache. nil stands for all objects.
 func (r *Runner) ObjectChanged(obj kube.Object) {

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/history"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -73,6 +74,11 @@ type Watcher struct {
 // New returns a watcher. It calls nothing in cfg.
 func New(cfg Config) *Watcher {
 	return &Watcher{cfg: cfg, wake: make(chan struct{}, 1), records: map[string]*record{}}
+}
+
+// Inputs returns the changes that the watcher depends on.
+func (w *Watcher) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Object: w.ObjectChanged}
 }
 
 // ObjectChanged notes a change; nil stands for all objects. A change that may allow a start by hand takes effect at once.
