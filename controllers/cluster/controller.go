@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/chronicle"
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
 	"github.com/quorate/quorate/pkg/version"
@@ -70,7 +71,7 @@ func (r *Reconciler) show(ctx context.Context, o *snapshot.Objects) (ctrl.Result
 	written := before.DeepCopy()
 	wait := form(o, &written.Status, r.Clock.Now(), r.NewID)
 	o.Cluster = written
-	written.Status = *status.Cluster(o, r.Clock.Now())
+	written.Status = derive.Cluster(o, r.Clock.Now()).Status
 	if rises := status.Upgrade(&written.Status, o, r.Build, r.Clock.Now()); wait == 0 { // the cluster's beginning takes seconds, the other a day
 		wait = rises
 	}

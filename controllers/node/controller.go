@@ -1,9 +1,11 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -20,6 +22,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/chronicle"
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -103,24 +106,22 @@ func (r *Reconciler) writeNodes(
 	ctx context.Context, o *snapshot.Objects, ids map[string]int32, view *model.View, failed map[string]error,
 ) (ctrl.Result, error) {
 	now := r.Clock.Now()
-	owned, shared := groupsByOwner(o)
-	facts := make([]*status.NodeFacts, len(o.Nodes))
-	var again time.Duration
+	numbered := *o
+	numbered.Nodes = make([]*v1alpha1.Node, len(o.Nodes))
 	for i, n := range o.Nodes {
-		numbered := n.DeepCopy()
-		if numbered.Status.ID == 0 {
-			numbered.Status.ID = ids[n.Name]
-		}
-		facts[i] = &status.NodeFacts{
-			Node: numbered, Cluster: o.Cluster, View: view, Nodes: o.Nodes, Owns: owned[n.Name], Members: shared[n.Name], Now: now,
-			Refused: assessment.Refusal(o, numbered),
-		}
-		if facts[i].Refused != "" {
-			again = afterRefusal
-		}
+		numbered.Nodes[i] = new(*n)
+		numbered.Nodes[i].Status.ID = cmp.Or(n.Status.ID, ids[n.Name])
 	}
+	derived := derive.Nodes(&numbered, derive.Options{Now: now, Refusal: assessment.Refusal})
+
+	var again time.Duration
+	if slices.ContainsFunc(derived, derive.Refused) {
+		again = afterRefusal
+	}
+	owned, shared := derive.GroupCounts(o)
 	var errs []error
-	for i, st := range status.Nodes(facts) {
+	for i := range derived {
+		st := &derived[i].Status
 		n := o.Nodes[i]
 		err := failed[n.Name]
 		if err == nil {
@@ -144,20 +145,6 @@ func result(err error) (ctrl.Result, error) {
 		return ctrl.Result{RequeueAfter: afterConflict}, nil
 	}
 	return ctrl.Result{}, err
-}
-
-// groupsByOwner counts what each node has: groups that it owns, and groups of mode LoadBalanced that it is a member of.
-func groupsByOwner(o *snapshot.Objects) (owned, shared map[string]int) {
-	owned, shared = map[string]int{}, map[string]int{}
-	for _, g := range o.Groups {
-		for _, m := range g.Status.Members {
-			shared[m.Node]++
-		}
-		if g.Status.Assignment != nil && g.Status.Assignment.Node != "" {
-			owned[g.Status.Assignment.Node]++
-		}
-	}
-	return owned, shared
 }
 
 // writeNode writes one node's status and finalizer if they differ.

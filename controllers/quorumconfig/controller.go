@@ -15,8 +15,8 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/inventory"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/pkg/snapshot"
-	"github.com/quorate/quorate/pkg/status"
 )
 
 // Reconciler keeps the status of a QuorumConfig, and passes on what operators ask for with its annotations.
@@ -57,7 +57,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 
 // show brings the status up to date.
 func (r *Reconciler) show(ctx context.Context, o *snapshot.Objects) error {
-	after := status.Quorum(o, r.Clock.Now())
+	after := &derive.Quorum(o, r.Clock.Now()).Status
 	if equality.Semantic.DeepEqual(&o.Quorum.Status, after) {
 		return nil
 	}

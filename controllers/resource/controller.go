@@ -25,7 +25,6 @@ import (
 	"github.com/quorate/quorate/controllers/inventory"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
-	"github.com/quorate/quorate/pkg/version"
 )
 
 // Reconciler keeps the manager's part of all Resources of a cluster.
@@ -136,22 +135,15 @@ func (r *Reconciler) write(ctx context.Context, at *pass, res *v1alpha1.Resource
 	if conflict != "" && wait == 0 {
 		wait = conflictRetry
 	}
-	facts := &status.ResourceFacts{
-		Resource: res, Group: group, View: at.view, Findings: at.findings.OfResource(res.Namespace, res.Name), Now: at.now,
-		Owner: at.Node(res.Status.Node), Conflict: conflict, Refused: at.resolution.OfResource(res),
-		RecordsProvisioned: at.FunctionalLevel() >= version.Level3,
-	}
-	if res, err = r.sumUp(ctx, facts); err != nil {
+	if res, err = r.sumUp(ctx, at, res); err != nil {
 		return 0, err
 	}
-	facts.Resource = effective(res)
-	return soonest([]time.Duration{wait, deferred}), r.writeVerdict(ctx, at, facts, awaited)
+	return soonest([]time.Duration{wait, deferred}), r.writeVerdict(ctx, at, effective(res), conflict, awaited)
 }
 
 // writeVerdict writes the conditions and status.accepted together. While the next owner's report is awaited, it writes only a new verdict.
-func (r *Reconciler) writeVerdict(ctx context.Context, at *pass, facts *status.ResourceFacts, awaited bool) error {
-	res := facts.Resource
-	conditions, accepted := status.ResourceConditions(facts), at.resolution.AcceptedResource(at.Objects, res)
+func (r *Reconciler) writeVerdict(ctx context.Context, at *pass, res *v1alpha1.Resource, conflict string, awaited bool) error {
+	conditions, accepted := at.steps.Conditions(res, conflict), at.resolution.AcceptedResource(at.Objects, res)
 	// reflect.DeepEqual is the fast path; it takes 1Gi and 1024Mi for different.
 	recorded := reflect.DeepEqual(res.Status.Accepted, accepted) || equality.Semantic.DeepEqual(res.Status.Accepted, accepted)
 	if recorded && (slices.EqualFunc(res.Status.Conditions, conditions, sameCondition) || awaited && sameVerdict(res.Status.Conditions, conditions)) {

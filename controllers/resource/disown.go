@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/snapshot"
-	"github.com/quorate/quorate/pkg/status"
 )
 
 const (
@@ -25,10 +24,28 @@ const (
 // writes at that epoch too and wins: the node is empty, and a write of the owner that comes first makes this one lose its
 // resourceVersion.
 func (r *Reconciler) disown(ctx context.Context, at *pass, res *v1alpha1.Resource, group *v1alpha1.ResourceGroup) (*v1alpha1.Resource, time.Duration, error) {
-	if group == nil || snapshot.Balanced(group) || snapshot.Moving(res) || !status.OwnerLeft(res, at.Node(res.Status.Node), at.view) {
-		res, err := r.clearOwnerDown(ctx, res)
-		return res, 0, err
+	after := at.steps.Ownership(res)
+	if after == nil {
+		return res, 0, nil
 	}
+	doing := "clearing the previous owner from"
+	if at.steps.OwnerLeft(res) {
+		if wait := awaitNextOwner(at, res, group); wait > 0 {
+			return res, wait, nil
+		}
+		doing = "recording the failed owner of"
+	}
+
+	written := res.DeepCopy()
+	written.Status = *after
+	if err := r.Client.Status().Patch(ctx, written, client.MergeFromWithOptions(res, client.MergeFromWithOptimisticLock{})); err != nil {
+		return res, 0, describe(doing, res, err)
+	}
+	return written, 0, nil
+}
+
+// awaitNextOwner returns how much longer the next owner may take to replace a dead owner's report itself, or 0.
+func awaitNextOwner(at *pass, res *v1alpha1.Resource, group *v1alpha1.ResourceGroup) time.Duration {
 	a := snapshot.Assignment(group.Status.Assignment)
 	wait := patience
 	if a.Node != "" && at.view != nil && member(at.view, a) {
@@ -38,32 +55,7 @@ func (r *Reconciler) disown(ctx context.Context, at *pass, res *v1alpha1.Resourc
 		}
 	}
 	if age := at.now.Sub(a.Time); age < wait && int64(a.Epoch) > res.Status.Epoch {
-		return res, max(wait-age, time.Millisecond), nil
+		return max(wait-age, time.Millisecond)
 	}
-	written := res.DeepCopy()
-	written.Status = *status.OwnerDown(res, a.Epoch, at.now)
-	if err := r.Client.Status().Patch(ctx, written, client.MergeFromWithOptions(res, client.MergeFromWithOptimisticLock{})); err != nil {
-		return res, 0, describe("recording the failed owner of", res, err)
-	}
-	return written, 0, nil
-}
-
-// clearOwnerDown removes the reason and message of disown once a new owner reports. The owner uses server-side apply, which does not
-// remove fields that the manager has set.
-func (r *Reconciler) clearOwnerDown(ctx context.Context, res *v1alpha1.Resource) (*v1alpha1.Resource, error) {
-	reason, message := res.Status.Reason == v1alpha1.ResourceReasonOwnerDown, status.IsOwnerDownMessage(res.Status.Message)
-	if res.Status.Node == "" || res.Status.State == v1alpha1.ResourceUnknown || !reason && !message {
-		return res, nil
-	}
-	written := res.DeepCopy()
-	if reason {
-		written.Status.Reason = ""
-	}
-	if message {
-		written.Status.Message = ""
-	}
-	if err := r.Client.Status().Patch(ctx, written, client.MergeFromWithOptions(res, client.MergeFromWithOptimisticLock{})); err != nil {
-		return res, describe("clearing the previous owner from", res, err)
-	}
-	return written, nil
+	return 0
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/controllers/chronicle"
-	"github.com/quorate/quorate/internal/replication"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
 )
@@ -26,12 +25,8 @@ func (r *Reconciler) copyInstances(ctx context.Context, at *pass, res *v1alpha1.
 	if !res.Spec.Promotable() {
 		return res, 0, nil
 	}
-	key, before := snapshot.GroupKeyOf(res), res.Status.Instances
-	group := at.Group(key)
-	if group != nil {
-		group = at.resolution.Group(group)
-	}
-	after := []v1alpha1.ResourceInstance(replication.Cluster{Nodes: at.Nodes, View: at.view}.Instances(group, res, at.siblings(key)))
+	before := res.Status.Instances
+	after := at.steps.Instances(res, at.siblings(snapshot.GroupKeyOf(res)))
 	if equality.Semantic.DeepEqual(before, after) {
 		return res, 0, nil
 	}

@@ -8,29 +8,21 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/snapshot"
-	"github.com/quorate/quorate/pkg/status"
 )
 
-// sumUp writes the state of a resource that several nodes have at once: their agents write their own entries only. It leaves the
-// written object in the facts. With the resourceVersion: the list of entries is written as a whole, and none that an agent has only
-// just written may get lost.
-func (r *Reconciler) sumUp(ctx context.Context, f *status.ResourceFacts) (*v1alpha1.Resource, error) {
-	if len(f.Resource.Status.Members) == 0 && (f.Group == nil || !snapshot.Balanced(f.Group)) {
-		return f.Resource, nil // one owner says it all
+// sumUp writes the state of a resource that several nodes have at once: their agents write their own entries only.
+// With the resourceVersion: the list of entries is written as a whole, and none that an agent has only just written
+// may get lost.
+func (r *Reconciler) sumUp(ctx context.Context, at *pass, res *v1alpha1.Resource) (*v1alpha1.Resource, error) {
+	sum := at.steps.Sum(res)
+	if sum == nil || equality.Semantic.DeepEqual(&res.Status, sum) {
+		return res, nil
 	}
-	if f.Refused != nil && f.Refused.LeftOut {
-		return f.Resource, nil // no node has it
-	}
-	sum := status.SumUp(f)
-	if equality.Semantic.DeepEqual(&f.Resource.Status, sum) {
-		return f.Resource, nil
-	}
-	written := f.Resource.DeepCopy()
+	written := res.DeepCopy()
 	written.Status = *sum
-	if err := r.Client.Status().Patch(ctx, written, client.MergeFromWithOptions(f.Resource, client.MergeFromWithOptimisticLock{})); err != nil {
-		return f.Resource, describe("aggregating the member statuses of", f.Resource, err)
+	if err := r.Client.Status().Patch(ctx, written, client.MergeFromWithOptions(res, client.MergeFromWithOptimisticLock{})); err != nil {
+		return res, describe("aggregating the member statuses of", res, err)
 	}
-	f.Resource = written
 	return written, nil
 }
 

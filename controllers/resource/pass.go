@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
@@ -21,6 +22,7 @@ type pass struct {
 	findings *validation.Findings
 	// resolution says which specs are in effect; the resources of Objects have those.
 	resolution *validation.Resolution
+	steps      *derive.ResourceSteps
 	now        time.Time
 	reports    func() map[string][]model.OwnerReport
 	// members are the places of each group's resources.
@@ -68,12 +70,8 @@ func (p *passes) begin(o *snapshot.Objects, existing *made, now time.Time) *pass
 
 // resolve gives the resources the specs that are in effect. Those that are left out stay, since they need a status too.
 func (at *pass) resolve(o *snapshot.Objects, resolution *validation.Resolution) {
-	effective := *o
-	effective.Resources = make([]*v1alpha1.Resource, len(o.Resources))
-	for i, res := range o.Resources {
-		effective.Resources[i] = resolution.Resource(res)
-	}
-	at.Objects, at.resolution, at.findings = &effective, resolution, resolution.Findings
+	at.steps = derive.NewResourceSteps(o, resolution, derive.Options{Now: at.now})
+	at.Objects, at.resolution, at.findings = at.steps.Objects, resolution, resolution.Findings
 }
 
 // unusable reports whether the resource has no valid spec in effect.

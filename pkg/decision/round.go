@@ -21,6 +21,8 @@ type Round struct {
 	Snapshot *model.Snapshot
 	Plan     policy.Result
 	Now      time.Time
+	// ChangedAt, if set, replaces Now as the transition time of the conditions that Status computes.
+	ChangedAt time.Time
 
 	// written are the objects with their specs as written; resolution turns them into Objects.
 	written    *snapshot.Objects
@@ -111,6 +113,7 @@ func (r *Round) Status(g *v1alpha1.ResourceGroup, i int, d *policy.Decision) *v1
 	if d != nil && (d.Kind == policy.Assign || d.Kind == policy.Withdraw) {
 		owner = d.Assignment.Node
 	}
+	facts.ChangedAt = r.ChangedAt
 	facts.Owner, facts.Nodes = r.nodes[owner], r.Objects.Nodes
 	facts.PowerFencing = slices.ContainsFunc(r.Snapshot.Nodes, func(n model.Node) bool { return n.Name == owner && n.PowerFencing })
 	if found, bad := r.Findings.GroupError(g, facts.Resources); bad {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -42,6 +43,8 @@ type GroupFacts struct {
 	// Warnings are what is odd about the spec without keeping it from being used.
 	Warnings []validation.Finding
 	Now      time.Time
+	// ChangedAt dates the transitions of the conditions; the zero value means Now.
+	ChangedAt time.Time
 }
 
 // Group computes a group's status.
@@ -145,7 +148,7 @@ func candidates(list []policy.Candidate) []v1alpha1.Candidate {
 
 // groupConditions sets every condition anew from the facts; none is ever read back.
 func groupConditions(st *v1alpha1.ResourceGroupStatus, f *GroupFacts) {
-	set := conditionSet{list: &st.Conditions, generation: f.Group.Generation, now: f.Now}
+	set := conditionSet{list: &st.Conditions, generation: f.Group.Generation, now: cmp.Or(f.ChangedAt, f.Now)}
 	groupAcceptance(f, set)
 	online, reached := served(st, f)
 	ready, reason, message := readiness(st, f, reached)

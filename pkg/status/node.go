@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,7 +36,11 @@ type NodeFacts struct {
 	// Refused says why the node is not let into the cluster (Cluster.spec.requireValidation); empty when it is.
 	Refused string
 	Now     time.Time
+	// ChangedAt dates the node's transitions; the zero value means Now.
+	ChangedAt time.Time
 }
+
+func (f *NodeFacts) changed() time.Time { return cmp.Or(f.ChangedAt, f.Now) }
 
 // Node computes the status of a node that is alone in its cluster; see Nodes.
 func Node(f *NodeFacts) *v1alpha1.NodeStatus { return Nodes([]*NodeFacts{f})[0] }
@@ -67,7 +72,7 @@ func standing(f *NodeFacts) *v1alpha1.NodeStatus {
 		st.Role = v1alpha1.NodeActive
 	}
 	if exited(f) {
-		st.UngracefulExits = append(st.UngracefulExits, *second(f.Now))
+		st.UngracefulExits = append(st.UngracefulExits, *second(f.changed()))
 		st.UngracefulExits = st.UngracefulExits[max(0, len(st.UngracefulExits)-maxExits):]
 	}
 	generation, member := f.View.Generation(model.NodeID(st.ID))
@@ -76,7 +81,7 @@ func standing(f *NodeFacts) *v1alpha1.NodeStatus {
 	}
 	if joined := inView(before) || before == v1alpha1.NodeUnknown; !joined || st.Generation != int64(generation) {
 		st.Joins++
-		st.JoinedAt = second(f.Now)
+		st.JoinedAt = second(f.changed())
 		st.Generation = int64(generation)
 		// The count is what tells a joining node from one that has gone down.
 		probe := *f.Node
@@ -91,7 +96,7 @@ func inView(state v1alpha1.NodeState) bool {
 }
 
 func nodeConditions(st *v1alpha1.NodeStatus, f *NodeFacts, v quarantine.Verdict) {
-	set := conditionSet{list: &st.Conditions, generation: f.Node.Generation, now: f.Now}
+	set := conditionSet{list: &st.Conditions, generation: f.Node.Generation, now: f.changed()}
 	ready, reason, message := nodeReadiness(st, f)
 	set.set(v1alpha1.ConditionReady, ready, reason, message)
 	if !inView(st.State) {

@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/pkg/policy/standin"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
@@ -27,28 +28,11 @@ func (w *World) publish() {
 	if reporter := w.reporter(); reporter != nil {
 		o.Reporter = reporter.name
 	}
-	owned, shared := map[string]int{}, map[string]int{}
-	for _, g := range o.Groups {
-		for _, m := range g.Status.Members {
-			shared[m.Node]++
+	nodes := derive.Nodes(o, derive.Options{Now: w.now})
+	if w.detailed {
+		for i, n := range nodes {
+			w.notice("Node", n, status.NodeEvents(&o.Nodes[i].Status, &n.Status)...)
 		}
-		if a := g.Status.Assignment; a != nil {
-			owned[a.Node]++
-		}
-	}
-	view := o.View()
-	facts := make([]*status.NodeFacts, len(o.Nodes))
-	for i, n := range o.Nodes {
-		facts[i] = &status.NodeFacts{Node: n, Cluster: o.Cluster, View: view, Nodes: o.Nodes, Owns: owned[n.Name], Members: shared[n.Name], Now: w.now}
-	}
-	nodes := make([]*v1alpha1.Node, len(o.Nodes))
-	for i, st := range status.Nodes(facts) {
-		c := *o.Nodes[i]
-		if w.detailed {
-			w.notice("Node", &c, status.NodeEvents(&c.Status, st)...)
-		}
-		c.Status = *st
-		nodes[i] = &c
 	}
 	o.Nodes = nodes
 }

@@ -3,15 +3,15 @@ package alerts
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/pkg/kube"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -50,44 +50,32 @@ func (n *Notifier) currentState(now time.Time) *hostview.State {
 		}
 		return known
 	}
-	reports := n.peers.reports(s)
-	reports[s.Self.ID] = n.cfg.Report()
+	live := n.live(s)
 	for _, node := range s.Settings.Nodes {
-		unheard := reports[node.ID] == nil || now.Sub(n.peers.of(node.ID).heard) > noteLifetime
+		unheard := live.Reports[node.ID] == nil || now.Sub(n.peers.of(node.ID).heard) > noteLifetime
 		if node.ID != s.Self.ID && s.View.Has(node.ID) && unheard {
 			known.Doubt = "the agent of " + node.Name + " has not reported to this host"
 		}
 	}
-	recompute(o, s, reports, now)
-	backdate(o, now, s.Installed)
+	// Nothing stores these statuses, so the changes in them date from the view.
+	opts := derive.Options{Now: now, ChangedAt: s.Installed, AcceptedSpecs: true}
+	known.Objects = derive.All(derive.Overlay(o, live), opts)
 	return known
 }
 
-// backdate gives the changes that recompute has found the time of the view. It has dated them now, and would do so
-// again at each call.
-func backdate(o *snapshot.Objects, now, installed time.Time) {
-	correct := func(at *metav1.Time) {
-		if at.Unix() == now.Unix() {
-			at.Time = installed
-		}
-	}
-	corrected := func(conditions []metav1.Condition) []metav1.Condition {
-		conditions = slices.Clone(conditions)
-		for i := range conditions {
-			correct(&conditions[i].LastTransitionTime)
-		}
-		return conditions
-	}
-	for _, n := range o.Nodes {
-		n.Status.Conditions = corrected(n.Status.Conditions)
-		n.Status.UngracefulExits = slices.Clone(n.Status.UngracefulExits)
-		for i := range n.Status.UngracefulExits {
-			correct(&n.Status.UngracefulExits[i])
-		}
-	}
-	for _, g := range o.Groups {
-		g.Status.Conditions = corrected(g.Status.Conditions)
-	}
+// live returns this host's view and the members' reports. The host must have quorum.
+func (n *Notifier) live(s *state.Snapshot) derive.Live {
+	reports := n.peers.reports(s)
+	reports[s.Self.ID] = n.cfg.Report()
+	view := state.LiveView(s, func(id model.NodeID) bool {
+		return reachesAPI(s, id) || !s.AnyReachesAPI() // an outage is one alert, not one for each host
+	})
+	return derive.Live{Node: s.Settings.NodeName, View: view, Reports: reports}
+}
+
+func reachesAPI(s *state.Snapshot, id model.NodeID) bool {
+	peer, _ := s.Peer(id)
+	return peer.ReachesAPI || id == s.Self.ID && s.ReachesAPI
 }
 
 // standalone reports whether the cluster runs its own API server. Each of its hosts then answers the command line.

@@ -9,6 +9,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/kube"
@@ -92,6 +93,7 @@ func (n *Notifier) observe(w *apicache.Reader, s *state.Snapshot, now time.Time)
 }
 
 // findings are those of `status`. They do not depend on the manager or the API server, which may have died too.
+// If the statuses in o are outdated, it replaces them.
 func (n *Notifier) findings(
 	o *snapshot.Objects, w *apicache.Reader, s *state.Snapshot, now time.Time,
 ) []overview.Finding {
@@ -107,9 +109,7 @@ func (n *Notifier) findings(
 	known := o.Cluster.Status.Membership
 	current := o.Cluster.Status.Quorate && known != nil && known.ViewID.Number == int64(s.View.ID.Number)
 	if !current || needsReports(w, s) || n.managerSilent.Load() {
-		reports := n.peers.reports(s)
-		reports[s.Self.ID] = n.cfg.Report()
-		recompute(o, s, reports, now)
+		*o = *derive.All(derive.Overlay(o, n.live(s)), derive.Options{Now: now, AcceptedSpecs: true})
 	}
 	look := overview.Of(o, overview.Options{Now: now})
 	look.AddTakeovers(o, now)

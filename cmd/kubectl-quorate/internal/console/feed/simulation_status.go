@@ -9,12 +9,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/replication"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/pkg/assessment"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
-	"github.com/quorate/quorate/pkg/validation"
 	"github.com/quorate/quorate/pkg/version"
 	"github.com/quorate/quorate/pkg/whatif"
 )
@@ -56,7 +55,7 @@ func reconcile(o, last *snapshot.Objects, now time.Time) *reconciled {
 		if last.Quorum != nil {
 			o.Quorum.Status = last.Quorum.Status
 		}
-		o.Quorum.Status = *status.Quorum(o, now)
+		o.Quorum = derive.Quorum(o, now)
 	}
 	return r
 }
@@ -68,7 +67,7 @@ func (r *reconciled) cluster() {
 	}
 	before := c.Status
 	r.Cluster = c
-	c.Status = *status.Cluster(r.Objects, r.now)
+	c.Status = derive.Cluster(r.Objects, r.now).Status
 	for _, n := range r.Nodes {
 		c.Status.LastNodeID = max(c.Status.LastNodeID, n.Status.ID)
 	}
@@ -97,37 +96,30 @@ func (r *reconciled) validate() {
 	meta.SetStatusCondition(&st.Conditions, condition)
 }
 
+// resources derives the statuses of the resources. It starts from what was published before, as the manager does.
 func (r *reconciled) resources() {
-	view, resolution, before := r.View(), validation.Resolve(r.Objects), index(r.last)
-	effective := resolution.Objects(r.Objects).ResourcesByGroup()
-	for i, written := range r.Resources {
-		res := resolution.Resource(written).DeepCopy()
-		group, owner := r.Group(snapshot.GroupKeyOf(res)), r.Node(res.Status.Node)
-		old, _ := before[idOf(res)].(*v1alpha1.Resource)
-		if old == nil || old.UID != res.UID {
-			old = &v1alpha1.Resource{}
+	published := index(r.last)
+	before := make([]v1alpha1.ResourceStatus, len(r.Resources))
+	for i, simulated := range r.Resources {
+		if old, _ := published[idOf(simulated)].(*v1alpha1.Resource); old != nil && old.UID == simulated.UID {
+			before[i] = old.Status
 		}
-		res.Status.Conditions = old.Status.Conditions
-		if group != nil && status.OwnerLeft(res, owner, view) {
-			res.Status, owner = *status.OwnerDown(res, snapshot.Assignment(group.Status.Assignment).Epoch, r.now), nil
+		res := simulated.DeepCopy()
+		res.Status.Conditions = before[i].Conditions
+		if group := r.Group(snapshot.GroupKeyOf(res)); group != nil && snapshot.Balanced(group) {
+			res.Status.State = before[i].State // without a view, the last sum stays
 		}
-		res.Status.Instances = replication.Cluster{Nodes: r.Nodes, View: view}.Instances(group, res, effective[snapshot.GroupKeyOf(res)])
-		for _, e := range status.InstanceEvents(old.Status.Instances, res.Status.Instances) {
+		r.Resources[i] = res
+	}
+
+	r.Resources = derive.Resources(r.Objects, derive.Options{Now: r.now})
+	for i, res := range r.Resources {
+		if res.Status.State == before[i].State && res.Status.Node == "" {
+			res.Status.LastTransitionTime = before[i].LastTransitionTime
+		}
+		for _, e := range status.InstanceEvents(before[i].Instances, res.Status.Instances) {
 			r.notices = append(r.notices, whatif.Notice{Event: e, Time: r.now, Kind: "Resource", Object: res})
 		}
-		facts := &status.ResourceFacts{
-			Resource: res, Group: group, View: view, Owner: owner, Now: r.now,
-			Findings: resolution.Findings.OfResource(res.Namespace, res.Name), Refused: resolution.OfResource(written),
-		}
-		if group != nil && snapshot.Balanced(group) {
-			res.Status.State = old.Status.State // without a view, the last sum stays
-		}
-		res.Status = *status.SumUp(facts)
-		if res.Status.State == old.Status.State && res.Status.Node == "" {
-			res.Status.LastTransitionTime = old.Status.LastTransitionTime
-		}
-		res.Spec, res.Status.Conditions = written.Spec, status.ResourceConditions(facts)
-		r.Resources[i] = res
 	}
 }
 
