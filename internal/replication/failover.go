@@ -6,11 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
-	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/policy"
 )
 
 // Verdict says whether a promotable group could fail over now. Reason and Message are those of the condition FailoverPossible.
@@ -20,8 +18,8 @@ type Verdict struct {
 }
 
 // Failover judges a group with all its resources. It returns nil if none of them should have instances. The message changes only
-// with the verdict's causes, and not with the progress of a copy.
-func (c Cluster) Failover(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource) *Verdict {
+// with the verdict's causes, and not with the progress of a copy. refused are the reasons for which placement would not use a node.
+func (c Cluster) Failover(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, refused policy.Obstacles) *Verdict {
 	var group []resourceSet
 	for _, r := range resources {
 		if r.Spec.Promotable() && Wanted(g, r) {
@@ -38,7 +36,7 @@ func (c Cluster) Failover(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resou
 	if p := group[0].Primary(); p != nil {
 		primary = p.Node
 	}
-	targets, obstacles := c.targets(group, primary)
+	targets, obstacles := c.targets(group, primary, refused)
 	fit := "fit for promotion: " + strings.Join(targets, ", ")
 	switch {
 	case len(targets) == 0 && primary == "":
@@ -62,13 +60,13 @@ type resourceSet struct {
 }
 
 // targets returns the nodes besides the primary that could take the group, and why the others could not.
-func (c Cluster) targets(group []resourceSet, primary string) (targets []string, obstacles string) {
+func (c Cluster) targets(group []resourceSet, primary string, refused policy.Obstacles) (targets []string, obstacles string) {
 	var why []string
 	for _, n := range c.Nodes {
 		if n.Name == primary || group[0].On(n.Name) == nil {
 			continue
 		}
-		if obstacle := c.obstacle(group, n); obstacle != "" {
+		if obstacle := obstacleOn(group, n, refused[n.Name]); obstacle != "" {
 			why = append(why, n.Name+" ("+obstacle+")")
 		} else {
 			targets = append(targets, n.Name)
@@ -77,7 +75,7 @@ func (c Cluster) targets(group []resourceSet, primary string) (targets []string,
 	return targets, strings.Join(why, ", ")
 }
 
-func (c Cluster) obstacle(group []resourceSet, n *v1alpha1.Node) string {
+func obstacleOn(group []resourceSet, n *v1alpha1.Node, refusals []model.Reason) string {
 	for _, s := range group {
 		switch i := s.On(n.Name); {
 		case i == nil:
@@ -89,15 +87,19 @@ func (c Cluster) obstacle(group []resourceSet, n *v1alpha1.Node) string {
 			return cmp.Or(i.Reason, v1alpha1.InstanceReasonNotReady)
 		}
 	}
-	switch {
-	case snapshot.NodeState(n, c.View) != model.NodeUp:
-		return "fit, but paused or drained"
-	case n.Spec.Maintenance:
-		return "fit, but in maintenance"
-	case meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionQuarantined):
-		return "fit, but quarantined"
+	if len(refusals) == 0 {
+		return ""
 	}
-	return ""
+	switch refusals[0] {
+	case model.ReasonNodePaused, model.ReasonNodeDrained:
+		return "fit, but paused or drained"
+	case model.ReasonMaintenance:
+		return "fit, but in maintenance"
+	case model.ReasonNodeQuarantined:
+		return "fit, but quarantined"
+	default:
+		return "fit, but not eligible: " + string(refusals[0])
+	}
 }
 
 // withoutPrimary explains a group that has no primary and no node that could take it.

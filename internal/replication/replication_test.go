@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/policy"
 )
 
 // host is a node with its last report. state is "", "down", "rebooted", "disconnected" or "drained".
@@ -25,11 +26,8 @@ func clusterOf(hosts ...host) Cluster {
 		n.Status.ID, n.Status.Joins = int32(i+1), 1
 		n.Status.Agent = &v1alpha1.AgentStatus{Generation: 1, Instances: []v1alpha1.AgentInstance{{UID: "db", InstanceStatus: h.report}}}
 		member := model.ViewMember{Member: model.Member{ID: model.NodeID(i + 1), Generation: 1}, ReachesAPI: h.state != "disconnected"}
-		switch h.state {
-		case "rebooted":
+		if h.state == "rebooted" {
 			member.Generation++
-		case "drained":
-			n.Spec.Availability = v1alpha1.AvailabilityDrained
 		}
 		if c.Nodes = append(c.Nodes, n); h.state != "down" {
 			c.View.Members = append(c.View.Members, member)
@@ -88,12 +86,16 @@ func TestInstancesAndVerdict(t *testing.T) {
 		for _, i := range c.Instances(g, r, resources) {
 			got = append(got, cmp.Or(string(i.Role), "?")+map[bool]string{true: "+"}[i.Fit]+map[bool]string{true: "="}[i.InSync])
 		}
-		v := c.Failover(g, resources)
+		refused := policy.Obstacles{}
+		if tc.hosts[1].state == "drained" {
+			refused["b"] = []model.Reason{model.ReasonNodeDrained}
+		}
+		v := c.Failover(g, resources, refused)
 		if verdict := fmt.Sprintf("%s: %s.", v.Reason, v.Message); strings.Join(got, " ") != tc.instances || !strings.Contains(verdict, tc.verdict) {
 			t.Errorf("%s: got %q and %q, want %q and %q", name, got, verdict, tc.instances, tc.verdict)
 		}
 		c.View = nil
-		if set := c.Instances(g, r, resources); set.Primary() != nil || set[0].Fit || c.Failover(g, resources).Possible {
+		if set := c.Instances(g, r, resources); set.Primary() != nil || set[0].Fit || c.Failover(g, resources, nil).Possible {
 			t.Errorf("%s: without quorum, got %+v", name, set)
 		}
 	}

@@ -76,6 +76,7 @@ func (m *Memory) small(o *snapshot.Objects, highestView uint64, now time.Time) *
 		written: written, resolution: last.resolution,
 		Objects: o, Findings: last.Findings, Snapshot: last.Snapshot, Plan: last.Plan, Now: now, byGroup: last.byGroup, leaving: o.Leaving(),
 		nodes: make(map[string]*v1alpha1.Node, len(o.Nodes)), decided: map[model.GroupKey]*policy.Decision{}, changed: changed,
+		obstacles: obstaclesOf(last.Snapshot),
 	}
 	for _, n := range o.Nodes {
 		r.nodes[n.Name] = n

@@ -2,6 +2,7 @@ package decision
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -34,6 +35,8 @@ type Round struct {
 	decided map[model.GroupKey]*policy.Decision
 	// changed are the places of the groups that the round looked at; nil for all.
 	changed []int
+	// obstacles are computed when the status of the first promotable group needs them.
+	obstacles func() map[model.GroupKey]policy.Obstacles
 }
 
 // Changed are the places of the groups that the round looked at; nil for all.
@@ -67,6 +70,7 @@ func newRound(o *snapshot.Objects, highestView uint64, now time.Time, autonomous
 		written: written, resolution: resolution,
 		Objects: o, Findings: findings, Snapshot: s, byGroup: o.ResourcesByGroup(), leaving: o.Leaving(), Now: now,
 		nodes: make(map[string]*v1alpha1.Node, len(o.Nodes)), decided: map[model.GroupKey]*policy.Decision{},
+		obstacles: obstaclesOf(s),
 	}
 	for _, n := range o.Nodes {
 		r.nodes[n.Name] = n
@@ -79,6 +83,10 @@ func newRound(o *snapshot.Objects, highestView uint64, now time.Time, autonomous
 		r.decided[r.Plan.Decisions[i].Group] = &r.Plan.Decisions[i]
 	}
 	return r
+}
+
+func obstaclesOf(s *model.Snapshot) func() map[model.GroupKey]policy.Obstacles {
+	return sync.OnceValue(func() map[model.GroupKey]policy.Obstacles { return policy.PromotionObstacles(s) })
 }
 
 // Decision is what was decided about the group; nil for nothing.
@@ -114,6 +122,9 @@ func (r *Round) Status(g *v1alpha1.ResourceGroup, i int, d *policy.Decision) *v1
 		owner = d.Assignment.Node
 	}
 	facts.ChangedAt = r.ChangedAt
+	if facts.Model.Promotable {
+		facts.Obstacles = r.obstacles()[key]
+	}
 	facts.Owner, facts.Nodes = r.nodes[owner], r.Objects.Nodes
 	facts.PowerFencing = slices.ContainsFunc(r.Snapshot.Nodes, func(n model.Node) bool { return n.Name == owner && n.PowerFencing })
 	if found, bad := r.Findings.GroupError(g, facts.Resources); bad {

@@ -13,10 +13,7 @@ func Placeable(s *model.Snapshot, groups map[string]bool, without []model.NodeID
 	if s.View == nil {
 		return 0
 	}
-	p := newPlanner(s, time.Time{})
-	p.indexNodes()
-	p.indexGroups()
-	p.countPlaces()
+	p := survey(s)
 	for i := range p.groups {
 		g := &p.groups[i]
 		if !groups[g.UID] || !p.wouldPlace(g) {
@@ -33,6 +30,42 @@ func Placeable(s *model.Snapshot, groups map[string]bool, without []model.NodeID
 	return count
 }
 
+// Obstacles has the reasons for which each node, by name, could not take a group over.
+type Obstacles map[string][]model.Reason
+
+// PromotionObstacles returns the obstacles of every promotable group, apart from the state of its instances. Like
+// Placeable, it assumes that a group's affinity can be met.
+func PromotionObstacles(s *model.Snapshot) map[model.GroupKey]Obstacles {
+	if s.View == nil {
+		return nil
+	}
+	p := survey(s)
+	waived := func(r model.Reason) bool {
+		return r == model.ReasonNotPromotable || r == model.ReasonInsufficientCapacity && s.Cluster.Preempt
+	}
+	all := map[model.GroupKey]Obstacles{}
+	for i := range p.groups {
+		g := &p.groups[i]
+		if !g.Promotable {
+			continue
+		}
+		all[g.Key] = Obstacles{}
+		for j := range p.nodes {
+			all[g.Key][p.nodes[j].Name] = slices.DeleteFunc(p.obstacles(g, &p.nodes[j]), waived)
+		}
+	}
+	return all
+}
+
+// survey returns a planner that knows where every group is, and decides nothing. The snapshot must have a view.
+func survey(s *model.Snapshot) *planner {
+	p := newPlanner(s, time.Time{})
+	p.indexNodes()
+	p.indexGroups()
+	p.countPlaces()
+	return p
+}
+
 // wouldPlace reports whether policy looks for a node for the group once it has none.
 func (p *planner) wouldPlace(g *groupState) bool {
 	awaitsProvider := g.owner < 0 && p.missingProvider(g) != ""
@@ -43,6 +76,11 @@ func (p *planner) couldRun(g *groupState, n *nodeState) bool {
 	if n.index == g.owner && p.ownerLives(g) {
 		return p.failedReport(g) == nil
 	}
+	return len(p.obstacles(g, n)) == 0
+}
+
+// obstacles returns the refusals that would keep the group from the node if its owner failed.
+func (p *planner) obstacles(g *groupState, n *nodeState) []model.Reason {
 	waived := []model.Reason{model.ReasonAffinityUnmet}
 	if g.ControlPlane {
 		waived = append(waived, liftedThroughAPI...)
@@ -51,5 +89,5 @@ func (p *planner) couldRun(g *groupState, n *nodeState) bool {
 		waived = append(waived, aboutNewDisk...)
 	}
 	reasons, _ := p.refusals(g, n)
-	return !slices.ContainsFunc(reasons, func(r model.Reason) bool { return !slices.Contains(waived, r) })
+	return slices.DeleteFunc(reasons, func(r model.Reason) bool { return slices.Contains(waived, r) })
 }

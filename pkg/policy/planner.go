@@ -12,7 +12,10 @@ import (
 // Plan decides what to do with every group now. It does not change the snapshot, and the order of the snapshot's nodes, groups
 // and reports does not matter.
 func Plan(s *model.Snapshot, now time.Time) Result {
-	p := newPlanner(s, now)
+	return newPlanner(s, now).plan()
+}
+
+func (p *planner) plan() Result {
 	if !p.mayDecide() {
 		return p.result
 	}

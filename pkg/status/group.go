@@ -29,6 +29,8 @@ type GroupFacts struct {
 	Owner *v1alpha1.Node
 	// Nodes are all nodes of the cluster, ordered by name. Only a promotable group needs them.
 	Nodes []*v1alpha1.Node
+	// Obstacles say why placement would not use each node. Only a promotable group needs them.
+	Obstacles policy.Obstacles
 	// PowerFencing says that another node can cut the owner's power.
 	PowerFencing bool
 	// Decision is nil when nothing was decided.

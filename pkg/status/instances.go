@@ -15,7 +15,7 @@ import (
 
 // failoverCondition sets FailoverPossible on a group that should have instances, and removes it from any other.
 func failoverCondition(f *GroupFacts, set conditionSet) {
-	verdict := replication.Cluster{Nodes: f.Nodes, View: f.View}.Failover(f.Group, f.Resources)
+	verdict := replication.Cluster{Nodes: f.Nodes, View: f.View}.Failover(f.Group, f.Resources, f.Obstacles)
 	switch {
 	case verdict == nil:
 		meta.RemoveStatusCondition(set.list, v1alpha1.GroupConditionFailoverPossible)

@@ -4,9 +4,8 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/decision/decisiontest"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -27,19 +26,22 @@ func (a *switchedAPI) Reader() *apicache.Reader {
 	return apicache.NewCopyReader(&a.objects, nil)
 }
 
+// ownGroup is the group of the host that withReachedPeer returns.
+var ownGroup = resourcetype.Identity{Namespace: "demo", Name: "group-00000"}
+
 // withReachedPeer returns a watcher with one peer, whose status says Reached and which does not reply over the mesh.
 func withReachedPeer(now *time.Duration) (*ReachWatcher, *switchedAPI) {
-	peer := &v1alpha1.Node{Status: v1alpha1.NodeStatus{ID: 2, Agent: &v1alpha1.AgentStatus{
-		Interfaces: []v1alpha1.AgentInterface{{Network: "lan", Reach: v1alpha1.NetworkReached}},
-	}}}
-	peer.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue}}
-	api := &switchedAPI{objects: snapshot.Objects{Nodes: []*v1alpha1.Node{peer}}}
-	s := &state.Snapshot{Settings: &state.Settings{}}
-	s.View = &membership.View{Members: []model.Member{{ID: 2}}}
+	api := &switchedAPI{objects: *decisiontest.Large(2, 1)}
+	reached := v1alpha1.AgentInterface{Network: "lan", Reach: v1alpha1.NetworkReached}
+	api.objects.Nodes[1].Status.Agent.Interfaces = []v1alpha1.AgentInterface{reached}
+
+	s := &state.Snapshot{Settings: &state.Settings{Cluster: api.objects.Name, NodeName: "node-01", Autonomy: true}}
+	s.Self = model.Member{ID: 1, Generation: 1}
+	s.View = &membership.View{ID: model.ViewID{Number: 9}, Members: []model.Member{s.Self, {ID: 2, Generation: 1}}}
 	s.Peers = []membership.PeerStatus{{ID: 2}}
 	w := NewReachWatcher(ReachConfig{
-		Now: func() time.Duration { return *now }, Snapshot: func() *state.Snapshot { return s }, API: api,
-		Objects: api.Reader,
+		Now: func() time.Duration { return *now }, Boot: decisiontest.Now, API: api, Objects: api.Reader,
+		Snapshot: func() *state.Snapshot { return s },
 	})
 	w.networks = map[string]*reach{"lan": {}}
 	return w, api
@@ -64,7 +66,7 @@ func TestStatusFromBeforeAnOutageStopsNothing(t *testing.T) {
 		if !tc.olderPeer {
 			s.Settings.FunctionalLevel = version.Level4
 		}
-		for now < time.Minute && w.Isolated("lan", resourcetype.Identity{}) == nil {
+		for now < time.Minute && w.Isolated("lan", ownGroup) == nil {
 			now += time.Second
 			over := now > outage
 			api.up = tc.ownAPI || over
@@ -84,7 +86,7 @@ func TestIsolationOutlastsTheAPI(t *testing.T) {
 	lan := w.networks["lan"]
 	want := func(when string, apiUp, fails bool) {
 		api.up = apiUp
-		if err := w.Isolated("lan", resourcetype.Identity{}); (err != nil) != fails {
+		if err := w.Isolated("lan", ownGroup); (err != nil) != fails {
 			t.Errorf("%s: %v", when, err)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -20,12 +19,10 @@ import (
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/heartbeat"
-	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
-	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 const (
@@ -65,6 +62,7 @@ type ReachWatcher struct {
 
 	mu       sync.Mutex
 	networks map[string]*reach
+	outages  map[string]*outage
 	// outdatedUntil is when each peer's status may be trusted again.
 	outdatedUntil map[model.NodeID]time.Duration
 	// probes belong to Run.
@@ -74,7 +72,10 @@ type ReachWatcher struct {
 
 // NewReachWatcher returns a watcher that knows no network yet.
 func NewReachWatcher(cfg ReachConfig) *ReachWatcher {
-	return &ReachWatcher{cfg: cfg, probes: map[string]*probe{}, outdatedUntil: map[model.NodeID]time.Duration{}}
+	return &ReachWatcher{
+		cfg: cfg, probes: map[string]*probe{}, outages: map[string]*outage{},
+		outdatedUntil: map[model.NodeID]time.Duration{},
+	}
 }
 
 // Run checks the networks every second, and at once when a link changes, until ctx ends.
@@ -265,8 +266,12 @@ func (w *ReachWatcher) Annotate(interfaces []v1alpha1.AgentInterface) []v1alpha1
 
 // Isolated implements monitor.Options.Isolated. It learns what other nodes reach from the mesh, or else from the API
 // server. That knowledge outlasts the API server, which the first group to leave may take along.
+//
+// It fails only a group that policy would move. Any other keeps serving the clients in its own subnet.
 func (w *ReachWatcher) Isolated(network string, group resourcetype.Identity) error {
+	key := model.GroupKey{Namespace: group.Namespace, Name: group.Name}
 	w.mu.Lock()
+	w.noteAffected(network, w.networks[network], key)
 	var r *reach
 	if known := w.networks[network]; known != nil && known.state == v1alpha1.NetworkIsolated {
 		r = new(*known)
@@ -276,9 +281,12 @@ func (w *ReachWatcher) Isolated(network string, group resourcetype.Identity) err
 	if r == nil {
 		return nil
 	}
-	others, err := w.others(network, r, group)
+	others, err := w.others(network, r)
+	if err == nil && isolatedFrom(network, r, w.cfg.Now(), others) != nil {
+		others, err = w.successor(network, r, key, others)
+	}
 	if err != nil {
-		w.cfg.Log.V(1).Info("Failed to read which networks other nodes reach", "network", network, "reason", err.Error())
+		w.cfg.Log.V(1).Info("Failed to find out whether another node could serve the group", "network", network, "reason", err.Error())
 		return nil
 	}
 	lost := isolatedFrom(network, r, w.cfg.Now(), others)
@@ -290,8 +298,8 @@ func (w *ReachWatcher) Isolated(network string, group resourcetype.Identity) err
 	return lost
 }
 
-// others are the other nodes, by what the cluster says of them and of the group's possible owners.
-func (w *ReachWatcher) others(network string, r *reach, group resourcetype.Identity) ([]otherReach, error) {
+// others returns what is known about the other nodes on the network.
+func (w *ReachWatcher) others(network string, r *reach) ([]otherReach, error) {
 	s, objects := w.cfg.Snapshot(), w.cfg.Objects()
 	if objects == nil || s.View == nil || s.Settings == nil {
 		return nil, nil
@@ -300,18 +308,12 @@ func (w *ReachWatcher) others(network string, r *reach, group resourcetype.Ident
 	if err != nil {
 		return nil, err
 	}
-	resources, err := objects.Resources(kube.Key{Namespace: group.Namespace, Name: group.Name})
-	if err != nil {
-		return nil, err
-	}
-	possible := snapshot.PossibleOwners(resources)
 	var list []otherReach
 	for _, n := range nodes {
 		if n.Spec.ClusterName != s.Settings.Cluster || n.Status.ID == int32(s.Self.ID) {
 			continue
 		}
-		o := otherReach{node: n.Name, mayTake: state.IsLiveMember(s, model.NodeID(n.Status.ID)) && takes(n)}
-		o.mayTake = o.mayTake && (possible == nil || slices.Contains(possible, n.Name))
+		o := otherReach{node: n.Name, mayTake: state.IsLiveMember(s, model.NodeID(n.Status.ID))}
 		o.state = w.reachOf(n, network, r)
 		list = append(list, o)
 	}
@@ -332,12 +334,4 @@ func (w *ReachWatcher) reachOf(n *v1alpha1.Node, network string, own *reach) v1a
 		}
 	}
 	return ""
-}
-
-// takes says that nothing in the Node's own object keeps groups from it.
-func takes(n *v1alpha1.Node) bool {
-	ready := meta.FindStatusCondition(n.Status.Conditions, v1alpha1.ConditionReady)
-	return n.DeletionTimestamp == nil && !n.Spec.Maintenance && (n.Spec.Availability == "" || n.Spec.Availability == v1alpha1.AvailabilityAvailable) &&
-		!n.Status.Cordoned && !meta.IsStatusConditionTrue(n.Status.Conditions, v1alpha1.NodeConditionQuarantined) &&
-		!snapshot.CannotRecord(n.Status.Agent) && (ready == nil || ready.Reason != v1alpha1.NodeReasonIncompatible)
 }
