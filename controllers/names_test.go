@@ -167,3 +167,53 @@ func TestServiceSurvivesManager(t *testing.T) {
 		t.Errorf("the manager died only %d times", deaths)
 	}
 }
+
+// TestServiceKeepsItsIdentity: a new Service would have another cluster IP, and lack what its users have set.
+func TestServiceKeepsItsIdentity(t *testing.T) {
+	w := controllertest.NewWorld(t, env, "identity", "identity-a", "identity-b")
+	named(w, "identity-a", "identity-b")
+	w.Group("news", 2, "identity-a")
+	w.Settle()
+	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: w.Name, Name: "sales"}}
+	key := client.ObjectKeyFromObject(service)
+	if err := w.Env.Admin.Get(t.Context(), key, service); err != nil {
+		t.Fatal(err)
+	}
+	w.Update(service, func() {
+		service.Spec.Type = corev1.ServiceTypeNodePort
+		service.Annotations = map[string]string{"team": "sales"}
+	})
+	w.Settle()
+
+	move := func(group string) {
+		g := w.G(group)
+		w.Update(g, func() { g.Annotations = map[string]string{v1alpha1.MoveToAnnotation: "identity-b"} })
+	}
+	for _, step := range []struct {
+		name string
+		do   func()
+	}{
+		{"another group's resource is labelled", func() {
+			r := w.R("news-ip")
+			w.Update(r, func() { r.Labels = map[string]string{"team": "news"} })
+		}},
+		{"another group moves", func() { move("news") }},
+		{"its group moves", func() { move("shop") }},
+		{"its group is deleted", func() { w.Delete(w.G("shop")) }},
+	} {
+		step.do()
+		w.Settle()
+		var got corev1.Service
+		if err := w.Env.Admin.Get(t.Context(), key, &got); err != nil {
+			t.Fatalf("%s: %v", step.name, err)
+		}
+		if got.UID != service.UID || got.Spec.Type != corev1.ServiceTypeNodePort || got.Annotations["team"] != "sales" {
+			t.Fatalf("%s: the Service was replaced by %+v", step.name, got)
+		}
+	}
+	is(t, w, "Service sales selector map[]")
+
+	w.Delete(w.R("shop-name"))
+	w.Settle()
+	is(t, w, "")
+}

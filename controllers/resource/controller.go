@@ -33,7 +33,7 @@ type Reconciler struct {
 	Inventory *inventory.Reader
 	// Services reads the Services and EndpointSlices that were made for names (nameservice.ManagedByLabel); nil: none are made.
 	Services client.Reader
-	// Direct asks the API server itself about one of them.
+	// Direct asks the API server itself about one of them, or about its owner.
 	Direct   client.Reader
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock

@@ -27,9 +27,8 @@ type pass struct {
 	reports    func() map[string][]model.OwnerReport
 	// members are the places of each group's resources.
 	members map[model.GroupKey][]int
-	// todo are the resources that are looked at; part says that they are not all.
+	// todo are the resources that are looked at. They are usually few, so nothing follows from the absence of one.
 	todo []*v1alpha1.Resource
-	part bool
 	// versions are those of what was made for names, before anything was done about it.
 	versions map[types.UID]string
 	// waiting are groups with a resource that has to be looked at again although nothing changes.
@@ -83,7 +82,7 @@ func (at *pass) unusable(res *v1alpha1.Resource) bool {
 
 // continues takes over what the last pass has found out, and looks at the groups that something has happened to, or that wait for something.
 func (at *pass) continues(last *pass, touched []int) {
-	at.part, at.members = true, last.members
+	at.members = last.members
 	groups := maps.Clone(last.waiting)
 	if groups == nil {
 		groups = map[model.GroupKey]bool{}

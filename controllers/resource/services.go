@@ -2,9 +2,7 @@ package resource
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -13,7 +11,6 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -172,56 +169,4 @@ func wrote(what string, err error) (conflict string, failed error) {
 		return what + " is refused: " + err.Error(), nil
 	}
 	return "", fmt.Errorf("writing %s: %w", what, err)
-}
-
-// sweep removes what no name wants any more. Kubernetes removes what belonged to a resource that is gone by itself, too.
-func (r *Reconciler) sweep(ctx context.Context, at *pass) error {
-	var errs []error
-	for key, s := range at.made.services {
-		if !at.spared(s) {
-			errs = append(errs, remove(ctx, r.Client, s, "the Service "+key.String()))
-		}
-	}
-	for key, s := range at.made.slices {
-		if !at.spared(s) {
-			errs = append(errs, remove(ctx, r.Client, s, "the EndpointSlice "+key.String()))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// spared says that the object stays although nothing was done about it in this round: it is nobody's of ours, its resource is on its way out or
-// not usable just now, or still wants it.
-func (at *pass) spared(o client.Object) bool {
-	owner := metav1.GetControllerOf(o)
-	if owner == nil || owner.Kind != "Resource" || owner.APIVersion != v1alpha1.SchemeGroupVersion.String() {
-		return true
-	}
-	for _, res := range at.todo {
-		if res.UID != owner.UID {
-			continue
-		}
-		if at.unusable(res) || res.DeletionTimestamp != nil {
-			return true
-		}
-		want := at.wants(res)
-		return want != nil && !at.made.foreign[res.UID] && (want.Service.Name == o.GetName() ||
-			slices.ContainsFunc(want.Slices, func(s *discoveryv1.EndpointSlice) bool { return s.Name == o.GetName() }))
-	}
-	return false
-}
-
-func remove(ctx context.Context, c client.Client, o client.Object, what string) error {
-	if o.GetDeletionTimestamp() != nil {
-		return nil
-	}
-	uid := o.GetUID()
-	err := c.Delete(ctx, o, client.Preconditions{UID: &uid})
-	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("removing %s, which no network name uses any more: %w", what, err)
-	}
-	return nil
 }
