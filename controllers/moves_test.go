@@ -110,3 +110,22 @@ func TestMoveIsMadeOnce(t *testing.T) {
 		}
 	}
 }
+
+// TestCordonsCountTogether: the first of several cordons must not start a move to a Node whose cordon is written next.
+func TestCordonsCountTogether(t *testing.T) {
+	w := controllertest.NewWorld(t, env, "cordons", "cordons-a", "cordons-b")
+	w.Group("shop", 1, "cordons-a")
+	w.Settle()
+	before := w.G("shop").Status.Assignment.Epoch
+
+	w.Inventory.ExpectCordons(w.Name, map[string]bool{"cordons-a": true, "cordons-b": true})
+	first := w.Node("cordons-a")
+	first.Status.Cordoned = true
+	if err := w.Env.Admin.Status().Update(t.Context(), first); err != nil {
+		t.Fatal(err)
+	}
+	w.Settle()
+	if st := w.G("shop").Status; st.Assignment.Epoch != before || st.State != v1alpha1.GroupOnline {
+		t.Errorf("the group is %s with %+v", st.State, st.Assignment)
+	}
+}

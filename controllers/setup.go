@@ -64,6 +64,7 @@ func SetupOnHost(
 	groups.Host = host
 	nodes := &node.Reconciler{Client: c, Inventory: reader, Recorder: recorder, Clock: now}
 	clusters := &cluster.Reconciler{Client: c, Inventory: reader, Recorder: recorder, Clock: now, NewID: newID, Build: version.Own()}
+	clusters.Direct = mgr.GetAPIReader()
 	quorum := &quorumconfig.Reconciler{Client: c, Inventory: reader, Recorder: recorder, Clock: now}
 	resources := &resource.Reconciler{Client: c, Inventory: reader, Services: mgr.GetClient(), Direct: mgr.GetAPIReader(), Recorder: recorder, Clock: now, Precedence: precedence}
 	validator := &cluster.Validator{Client: c, Inventory: reader, Recorder: recorder, Clock: now, Version: version.Version, Precedence: precedence}
@@ -71,7 +72,7 @@ func SetupOnHost(
 		"resourcegroup": func() error { return groups.SetupWithManager(mgr, signs) },
 		"node":          func() error { return nodes.SetupWithManager(mgr, signs, showDelay) },
 		"cluster":       func() error { return clusters.SetupWithManager(mgr, signs, showDelay) },
-		"cordon":        func() error { return cordon.Setup(mgr, c) },
+		"cordon":        func() error { return cordon.Setup(mgr, c, reader) },
 		"validator":     func() error { return validator.SetupWithManager(mgr, signs) },
 		"quorumconfig":  func() error { return quorum.SetupWithManager(mgr, signs, showDelay) },
 		"resource":      func() error { return resources.SetupWithManager(mgr, signs, showDelay) },

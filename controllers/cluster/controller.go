@@ -28,8 +28,10 @@ import (
 type Reconciler struct {
 	Client    client.Client
 	Inventory *inventory.Reader
-	Recorder  events.EventRecorder
-	Clock     clock.PassiveClock
+	// Direct reads from the API server itself. If it is nil, the inventory counts as current.
+	Direct   client.Reader
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
 	// NewID makes the id of a new cluster (16 hexadecimal digits) and the token of its formation.
 	NewID func() string
 	// Build is this manager.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -40,14 +41,14 @@ func (r *Reconciler) keepCore(ctx context.Context, o *snapshot.Objects) error {
 	if want == nil {
 		want = &coregroup.Objects{}
 		if nobodyStops(o) { // then what is deleted goes because the Cluster has gone
-			return errors.Join(r.remove(ctx, is, want), r.hold(ctx, o, false))
+			return errors.Join(r.remove(ctx, o, is, want), r.hold(ctx, o, false))
 		}
-		return r.remove(ctx, is, want)
+		return r.remove(ctx, o, is, want)
 	}
 	if err := r.hold(ctx, o, true); err != nil {
 		return err
 	}
-	return errors.Join(r.make(ctx, is, want), r.remove(ctx, is, want))
+	return errors.Join(r.make(ctx, is, want), r.remove(ctx, o, is, want))
 }
 
 // nobodyStops says that the Cluster is to go and no view is known that would take its core group offline.
@@ -104,17 +105,49 @@ func (r *Reconciler) make(ctx context.Context, is, want *coregroup.Objects) erro
 }
 
 // remove deletes what is there and not wanted.
-func (r *Reconciler) remove(ctx context.Context, is, want *coregroup.Objects) error {
-	var errs []error
+func (r *Reconciler) remove(ctx context.Context, o *snapshot.Objects, is, want *coregroup.Objects) error {
+	var unwanted []client.Object
 	for _, there := range is.Resources {
 		if find(want.Resources, there.Name) == nil {
-			errs = append(errs, r.delete(ctx, there))
+			unwanted = append(unwanted, there)
 		}
 	}
 	if is.Group != nil && want.Group == nil {
-		errs = append(errs, r.delete(ctx, is.Group))
+		unwanted = append(unwanted, is.Group)
+	}
+	unwanted = slices.DeleteFunc(unwanted, func(object client.Object) bool {
+		return object.GetDeletionTimestamp() != nil // it goes when it is offline
+	})
+	if len(unwanted) == 0 {
+		return nil
+	}
+
+	// Each kind has its own cache, so the cached Cluster can be older than its core group.
+	if current, err := r.clusterIsCurrent(ctx, o); err != nil || !current {
+		return err // the watch brings the next round
+	}
+	var errs []error
+	for _, object := range unwanted {
+		err := r.Client.Delete(ctx, object, client.Preconditions{UID: new(object.GetUID())})
+		errs = append(errs, aboutCore("deleting", object, err))
 	}
 	return errors.Join(errs...)
+}
+
+// clusterIsCurrent reports whether the API server agrees with the cache about the Cluster's spec, or has no Cluster.
+func (r *Reconciler) clusterIsCurrent(ctx context.Context, o *snapshot.Objects) (bool, error) {
+	if r.Direct == nil {
+		return true, nil
+	}
+	var current v1alpha1.Cluster
+	err := r.Direct.Get(ctx, client.ObjectKey{Name: o.Name}, &current)
+	if apierrors.IsNotFound(err) {
+		return true, nil // no Cluster wants a core group
+	}
+	if err != nil {
+		return false, fmt.Errorf("reading cluster %s before deleting from its core group: %w", o.Name, err)
+	}
+	return o.Cluster != nil && o.Cluster.UID == current.UID && o.Cluster.Generation == current.Generation, nil
 }
 
 func find(resources []*v1alpha1.Resource, name string) *v1alpha1.Resource {
@@ -141,14 +174,6 @@ func (r *Reconciler) create(ctx context.Context, o client.Object, cluster string
 
 func (r *Reconciler) update(ctx context.Context, o client.Object) error {
 	return aboutCore("restoring", o, r.Client.Update(ctx, o))
-}
-
-func (r *Reconciler) delete(ctx context.Context, o client.Object) error {
-	if o.GetDeletionTimestamp() != nil {
-		return nil // it goes when it is offline
-	}
-	uid := o.GetUID()
-	return aboutCore("deleting", o, r.Client.Delete(ctx, o, client.Preconditions{UID: &uid}))
 }
 
 func aboutCore(doing string, o client.Object, err error) error {

@@ -50,6 +50,8 @@ type World struct {
 	Kept []*replay.Record
 	// Hosts are the agents, by node.
 	Hosts map[string]*Host
+	// Inventory is what the controllers read.
+	Inventory *inventory.Reader
 
 	cache       *memo
 	sinceStart  atomic.Int64
@@ -103,6 +105,7 @@ func (w *World) NewManager() {
 	c := client.WithFieldOwner(interceptor.NewClient(w.Env.Manager, w.counted()), v1alpha1.ManagerFieldManager)
 	w.cache = &memo{Reader: w.Env.Manager}
 	reader := &inventory.Reader{Client: w.cache, Liveness: w}
+	w.Inventory = reader
 	w.Events = events.NewFakeRecorder(10000)
 	ids := 0
 	newID := func() string { ids++; return fmt.Sprintf("%016x", ids) }
@@ -111,7 +114,10 @@ func (w *World) NewManager() {
 			Client: c, Inventory: reader, Recorder: w.Events, Clock: w.Clock, Keep: func(r *replay.Record) { w.Kept = append(w.Kept, r) },
 		},
 		&node.Reconciler{Client: c, Inventory: reader, Recorder: w.Events, Clock: w.Clock},
-		&cluster.Reconciler{Client: c, Inventory: reader, Recorder: w.Events, Clock: w.Clock, NewID: newID, Build: version.Own()},
+		&cluster.Reconciler{
+			Client: c, Inventory: reader, Direct: w.Env.Manager, Recorder: w.Events, Clock: w.Clock, NewID: newID,
+			Build: version.Own(),
+		},
 		&quorumconfig.Reconciler{Client: c, Inventory: reader, Recorder: w.Events, Clock: w.Clock},
 		&resource.Reconciler{Client: c, Inventory: reader, Services: w.cache, Direct: w.Env.Manager, Recorder: w.Events, Clock: w.Clock},
 	}

@@ -41,6 +41,9 @@ type Reader struct {
 	Liveness Liveness
 	// Stored has the groups and resources of the cache that Client reads; nil: Client is asked for them, too.
 	Stored *Stored
+
+	// cordons has the last argument of ExpectCordons for each cluster.
+	cordons sync.Map
 }
 
 // Read returns the objects of one cluster, ordered by name. They are shared with the cache and must not be changed. A Cluster that
@@ -66,6 +69,7 @@ func (r *Reader) Read(ctx context.Context, cluster string) (*snapshot.Objects, e
 	for i, n := range o.Nodes {
 		o.Nodes[i] = r.Liveness.Recall(n, uids)
 	}
+	r.applyCordons(o)
 	if err := r.Liveness.Await(ctx, cluster, o.LastView() != nil); err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/controllers/inventory"
 	"github.com/quorate/quorate/internal/timing"
 )
 
@@ -25,14 +26,16 @@ type reconciler struct {
 	client client.Client
 	// api reads from the API server, bypassing the cache.
 	api client.Reader
+	// inventory is what the other controllers read.
+	inventory *inventory.Reader
 }
 
 // Setup adds the controller to the manager. It writes through c.
-func Setup(mgr ctrl.Manager, c client.Client) error {
+func Setup(mgr ctrl.Manager, c client.Client, reader *inventory.Reader) error {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("cordon").
 		For(&v1alpha1.Cluster{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		Complete(&reconciler{client: c, api: mgr.GetAPIReader()})
+		Complete(&reconciler{client: c, api: mgr.GetAPIReader(), inventory: reader})
 }
 
 // Reconcile updates the Nodes of one cluster. It retries at a fixed interval: back-off after an outage would delay the next cordon.
@@ -56,15 +59,22 @@ func (r *reconciler) update(ctx context.Context, cluster *v1alpha1.Cluster) erro
 	if err := r.client.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("listing Nodes: %w", err)
 	}
-	var errs []error
+
+	var outdated []*v1alpha1.Node
+	changes := map[string]bool{}
 	for i := range nodes.Items {
 		n := &nodes.Items[i]
-		want := cordoned[n.HostNameOrDefault()]
-		if n.Spec.ClusterName != cluster.Name || n.Status.Cordoned == want {
-			continue
+		if want := cordoned[n.HostNameOrDefault()]; n.Spec.ClusterName == cluster.Name && n.Status.Cordoned != want {
+			outdated = append(outdated, n)
+			changes[n.Name] = want
 		}
+	}
+	r.inventory.ExpectCordons(cluster.Name, changes)
+
+	var errs []error
+	for _, n := range outdated {
 		changed := n.DeepCopy()
-		changed.Status.Cordoned = want
+		changed.Status.Cordoned = changes[n.Name]
 		if err := r.client.Status().Patch(ctx, changed, client.MergeFrom(n)); client.IgnoreNotFound(err) != nil {
 			errs = append(errs, fmt.Errorf("writing status.cordoned of Node %s: %w", n.Name, err))
 		}
