@@ -80,11 +80,8 @@ func groupOf(g *v1alpha1.ResourceGroup) *v1alpha1.ResourceGroup {
 }
 
 func resourceOf(r *v1alpha1.Resource) *v1alpha1.Resource {
-	out := &v1alpha1.Resource{
-		ObjectMeta: Metadata(r), Spec: snapshot.InEffect(r).Spec,
-		Status: v1alpha1.ResourceStatus{GroupName: r.Status.GroupName, Epoch: r.Status.Epoch, Provisioned: r.Status.Provisioned},
-	}
-	out.UID = types.UID(r.Identity())
+	out := &v1alpha1.Resource{ObjectMeta: Metadata(r), Spec: snapshot.InEffect(r).Spec}
+	out.UID, out.Status = savedStatus(r)
 	return out
 }
 

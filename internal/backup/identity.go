@@ -20,13 +20,9 @@ func (f *File) IdentifyNode(n *v1alpha1.Node, id int32) {
 
 // IdentifyResource gives a re-created resource its saved identity and status, unless it has them.
 func IdentifyResource(r, saved *v1alpha1.Resource) {
-	if r.Identity() == string(saved.UID) {
-		return
+	if r.Identity() != saved.Identity() {
+		Inherit(r, saved)
 	}
-	r.Status.OriginalUID = string(saved.UID)
-	r.Status.GroupName = saved.Status.GroupName
-	r.Status.Epoch = max(r.Status.Epoch, saved.Status.Epoch)
-	r.Status.Provisioned = r.Status.Provisioned || saved.Status.Provisioned
 }
 
 // IdentifyGroup gives a re-created group its saved identity and status, unless it has them. The manager's verdict stays.

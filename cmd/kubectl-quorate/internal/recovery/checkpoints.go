@@ -2,37 +2,57 @@ package recovery
 
 import (
 	"context"
-	"fmt"
+	"slices"
 
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/backup"
+	"github.com/quorate/quorate/internal/reinstate"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
+// withData returns the saved resources that must not return as blank objects, and have not returned completely.
+func (r *rebuilder) withData(all contents) []*v1alpha1.Resource {
+	return slices.DeleteFunc(slices.Clone(r.file.Resources), func(saved *v1alpha1.Resource) bool {
+		hasData := backup.HasHeldData(saved) || len(saved.Spec.Checkpoints) > 0
+		there := all[label(saved)]
+		return !hasData || isCore(saved) || there != nil && !reinstate.Unfinished(there)
+	})
+}
+
+// undelete creates a resource that the hosts have stopped and forgotten. Only its checkpoint needs the former identity,
+// and a resource that was renamed since the backup has taken that identity along.
+func (r *rebuilder) undelete(ctx context.Context, saved *v1alpha1.Resource, all contents) error {
+	renamed := slices.ContainsFunc(all.of(r.file.Cluster.Name).Resources, func(other *v1alpha1.Resource) bool {
+		return other.Identity() == saved.Identity() && label(other) != label(saved)
+	})
+	if len(saved.Spec.Checkpoints) > 0 && !renamed {
+		return r.createWithCheckpoint(ctx, saved)
+	}
+
+	anonymous := saved.DeepCopy()
+	anonymous.UID = ""
+	return r.reinstate(ctx, anonymous)
+}
+
 // createWithCheckpoint creates a deleted resource under its former identity, by which the hosts find its last save. As a new
-// resource it would start from whatever files its first owner has. It is offline until it has that identity.
+// resource it would start from whatever files its first owner has.
 func (r *rebuilder) createWithCheckpoint(ctx context.Context, saved *v1alpha1.Resource) error {
-	offline := saved.DeepCopy()
-	offline.Spec.DesiredState = v1alpha1.DesiredOffline
-	if err := r.createAll(ctx, []client.Object{offline}); err != nil {
+	saved = saved.DeepCopy()
+	// Epochs order the saves, so a group that is created again must not count from 1 (O7).
+	saved.Status.Epoch = max(saved.Status.Epoch, r.savedEpoch(saved))
+	return r.reinstate(ctx, saved)
+}
+
+// reinstate creates a resource that no group holds.
+func (r *rebuilder) reinstate(ctx context.Context, saved *v1alpha1.Resource) error {
+	if err := r.createNamespace(ctx, saved.Namespace); err != nil {
 		return err
 	}
-	err := patchStatus(ctx, r.api, saved, func(o *v1alpha1.Resource) {
-		o.Status.OriginalUID = string(saved.UID)
-		// Epochs order the saves, so a group that is created again must not count from 1 (O7).
-		o.Status.Epoch = max(o.Status.Epoch, r.savedEpoch(saved))
-	})
-	if err == nil && saved.Spec.DesiredState != v1alpha1.DesiredOffline {
-		online := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"desiredState":"Online"}}`))
-		err = r.api.Patch(ctx, blank(saved), online, client.FieldOwner(creator))
-	}
-	if err != nil {
-		return fmt.Errorf("%s was created offline; delete it, and run the command again: %w", label(saved), err)
-	}
-	return nil
+	saved.Status.GroupName = ""
+	return reinstate.Resource(ctx, client.WithFieldOwner(r.api, creator), saved)
 }
 
 // savedEpoch returns the epoch of the resource's group in the backup.

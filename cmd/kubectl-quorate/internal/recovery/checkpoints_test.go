@@ -1,14 +1,17 @@
 package recovery
 
 import (
+	"context"
 	"errors"
 	"testing"
 
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/backup"
@@ -47,5 +50,48 @@ func TestRestoredResourceKeepsItsIdentityAndEpoch(t *testing.T) {
 	}
 	if got.Spec.DesiredState != v1alpha1.DesiredOnline {
 		t.Errorf("the resource stays %s", got.Spec.DesiredState)
+	}
+}
+
+// restoredDisk restores a backup with one disk that has held data, and returns the disk's new object.
+func restoredDisk(t *testing.T, restore func(*rebuilder, contents) error) *v1alpha1.Resource {
+	t.Helper()
+	disk := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: "demo", Name: "disk", UID: "former"}}
+	disk.Spec.DesiredState = v1alpha1.DesiredOnline
+	disk.Status.Provisioned = true
+	file := &backup.File{
+		Cluster: &v1alpha1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}, Resources: []*v1alpha1.Resource{disk},
+	}
+
+	scheme := runtime.NewScheme()
+	if err := errors.Join(v1alpha1.AddToScheme(scheme), corev1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
+	allow := func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+		if review, ok := o.(*authorizationv1.SelfSubjectAccessReview); ok {
+			review.Status.Allowed = true
+			return nil
+		}
+		return c.Create(ctx, o, opts...)
+	}
+	api := fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(disk).
+		WithInterceptorFuncs(interceptor.Funcs{Create: allow}).Build()
+
+	got := &v1alpha1.Resource{}
+	err := restore(&rebuilder{options: &options{}, api: api, file: file, out: t.Output()}, contents{})
+	if err := errors.Join(err, api.Get(t.Context(), client.ObjectKeyFromObject(disk), got)); err != nil {
+		t.Fatal(err)
+	}
+	return got
+}
+
+func TestRestoredStorageIsNotCreatedAgain(t *testing.T) {
+	for name, restore := range map[string]func(*rebuilder, contents) error{
+		"after a deletion": func(r *rebuilder, all contents) error { return r.refill(t.Context(), all, true) },
+		"on new hosts":     func(r *rebuilder, all contents) error { return r.formAnew(t.Context(), all) },
+	} {
+		if got := restoredDisk(t, restore); !got.Status.Provisioned || got.Spec.DesiredState != v1alpha1.DesiredOnline {
+			t.Errorf("%s: got %+v", name, got)
+		}
 	}
 }

@@ -45,7 +45,7 @@ func (r *rebuilder) rebuild(ctx context.Context, refill bool) error {
 	if existing.Cluster != nil && existing.Cluster.Status.ClusterID != "" {
 		return r.refill(ctx, all, refill)
 	}
-	if err := r.checkPermissions(ctx); err != nil {
+	if err := r.checkPermissions(ctx, "clusters", "nodes", "resourcegroups", "resources"); err != nil {
 		return err
 	}
 	risks, err := r.missingSecrets(ctx)
@@ -65,8 +65,7 @@ func (r *rebuilder) rebuild(ctx context.Context, refill bool) error {
 		return err
 	}
 	if !slices.ContainsFunc(nodes, func(n *v1alpha1.Node) bool { return n.Status.Agent == nil || n.Status.Agent.ClusterID != "" }) {
-		r.say("No host belongs to a cluster, so they will form a new one. Its disks may still have the old cluster's reservation keys.")
-		return r.createAsNew(ctx, missing)
+		return r.formAnew(ctx, all)
 	}
 	if err := r.takeOver(ctx); err != nil {
 		return fmt.Errorf("%w\nThe hosts keep running their groups. Run the command again to finish", err)
@@ -106,14 +105,29 @@ func (r *rebuilder) refill(ctx context.Context, all contents, wanted bool) error
 	if len(missing) == 0 {
 		r.say("To undo a deletion, restore the output of `quorate-agent backup --previous` (" + manual.URL + "how-to/recover.md).")
 	}
-	for _, o := range missing {
-		if resource, ok := o.(*v1alpha1.Resource); ok && len(resource.Spec.Checkpoints) > 0 {
-			if err := r.createWithCheckpoint(ctx, resource); err != nil {
-				return err
-			}
+	withData := r.withData(all)
+	if len(withData) > 0 {
+		if err := r.checkPermissions(ctx, "resources"); err != nil {
+			return err
+		}
+	}
+	for _, resource := range withData {
+		if err := r.undelete(ctx, resource, all); err != nil {
+			return err
 		}
 	}
 	return r.createAsNew(ctx, missing)
+}
+
+// formAnew creates the objects for hosts that belong to no cluster.
+func (r *rebuilder) formAnew(ctx context.Context, all contents) error {
+	r.say("No host belongs to a cluster, so they will form a new one. Its disks may still have the old cluster's reservation keys.")
+	for _, resource := range r.withData(all) {
+		if err := r.reinstate(ctx, backup.ForNewCluster(resource)); err != nil {
+			return err
+		}
+	}
+	return r.createAsNew(ctx, all.missing(r.file))
 }
 
 // createAsNew creates objects without their saved identities.
@@ -126,8 +140,8 @@ func (r *rebuilder) createAsNew(ctx context.Context, missing []client.Object) er
 }
 
 // checkPermissions refuses a user who could create the objects but not give them their identities.
-func (r *rebuilder) checkPermissions(ctx context.Context) error {
-	for _, resource := range []string{"clusters", "nodes", "resourcegroups", "resources"} {
+func (r *rebuilder) checkPermissions(ctx context.Context, kinds ...string) error {
+	for _, resource := range kinds {
 		review := &authorizationv1.SelfSubjectAccessReview{}
 		review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{
 			Verb: "patch", Group: v1alpha1.SchemeGroupVersion.Group, Resource: resource, Subresource: "status",

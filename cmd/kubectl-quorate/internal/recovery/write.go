@@ -51,17 +51,25 @@ func (r *rebuilder) createAll(ctx context.Context, objects []client.Object) erro
 	}
 	slices.Sort(namespaces)
 	for _, name := range slices.Compact(namespaces) {
-		if r.api.Get(ctx, client.ObjectKey{Name: name}, &corev1.Namespace{}) == nil {
-			continue
-		}
-		if err := r.api.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); client.IgnoreAlreadyExists(err) != nil {
-			return fmt.Errorf("creating the namespace %s: %w", name, err)
+		if err := r.createNamespace(ctx, name); err != nil {
+			return err
 		}
 	}
 	if err := inParallel(ctx, groups, r.create); err != nil {
 		return err
 	}
 	return inParallel(ctx, resources, r.create)
+}
+
+func (r *rebuilder) createNamespace(ctx context.Context, name string) error {
+	if r.api.Get(ctx, client.ObjectKey{Name: name}, &corev1.Namespace{}) == nil {
+		return nil
+	}
+	err := r.api.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
+	if client.IgnoreAlreadyExists(err) != nil {
+		return fmt.Errorf("creating the namespace %s: %w", name, err)
+	}
+	return nil
 }
 
 // create creates an object like o, unless GitOps or the manager was faster. A Cluster is marked as recovering from the start.

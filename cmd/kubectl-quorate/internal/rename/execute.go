@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/deletion"
+	"github.com/quorate/quorate/internal/backup"
 )
 
 // Check has the API server validate each kind of write, so that a missing permission is found before anything stops.
@@ -149,7 +150,7 @@ func (x *execution) saveAndDelete(ctx context.Context) error {
 		}
 		old := x.old.(*v1alpha1.Resource)
 		x.Resource = successor(old, x.namespace, x.To).(*v1alpha1.Resource)
-		inherit(x.Resource, old)
+		backup.Inherit(x.Resource, old)
 		if err := x.edit(ctx, x.group(), x.annotate); err != nil {
 			return err
 		}
@@ -212,7 +213,7 @@ func (x *execution) writeIdentity(ctx context.Context) error {
 		return nil
 	}
 	before := next.DeepCopy()
-	inherit(next, x.Resource)
+	backup.Inherit(next, x.Resource)
 	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if err := x.api.Status().Patch(ctx, next, patch); err != nil {
 		return fmt.Errorf("writing the identity of %s: %w", x.ref(x.To), err)

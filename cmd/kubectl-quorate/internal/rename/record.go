@@ -110,15 +110,3 @@ func successor(old client.Object, namespace, name string) client.Object {
 	*desiredState(next) = v1alpha1.DesiredOffline
 	return next
 }
-
-// inherit gives a new resource what protects the old one's data: the identity by which the hosts find its checkpoint
-// and records, the epoch of its disk (O7), and the facts that keep them from replacing missing data with nothing.
-func inherit(next, old *v1alpha1.Resource) {
-	next.Status.OriginalUID = old.Identity()
-	next.Status.GroupName = old.Status.GroupName
-	next.Status.Epoch = max(next.Status.Epoch, old.Status.Epoch)
-	next.Status.Provisioned = old.Status.Provisioned
-	if c := old.Status.Checkpoint; c != nil {
-		next.Status.Checkpoint = &v1alpha1.CheckpointStatus{State: c.State, Version: c.Version}
-	}
-}

@@ -16,6 +16,8 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/objects"
+	"github.com/quorate/quorate/internal/backup"
+	"github.com/quorate/quorate/internal/reinstate"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -108,7 +110,9 @@ func (b *fullBackup) workloads() []client.Object {
 		all = append(all, group)
 	}
 	for _, r := range b.Resources {
-		all = append(all, &v1alpha1.Resource{ObjectMeta: metadataOf(r), Spec: r.Spec})
+		resource := &v1alpha1.Resource{ObjectMeta: metadataOf(r), Spec: r.Spec}
+		backup.Inherit(resource, backup.ForNewCluster(r))
+		all = append(all, resource)
 	}
 	return slices.DeleteFunc(all, func(o client.Object) bool {
 		return snapshot.IsControlPlane(o) || o.GetLabels()[v1alpha1.CoreGroupLabel] != ""
@@ -133,17 +137,30 @@ func (a *admin) restoreBackup(ctx context.Context, out io.Writer, b *fullBackup)
 		return err
 	}
 	for _, o := range b.workloads() {
-		if err := client.IgnoreAlreadyExists(a.Create(ctx, o)); err != nil {
-			return fmt.Errorf("restoring %s: %w", client.ObjectKeyFromObject(o), err)
+		if err := a.createWorkload(ctx, o); err != nil {
+			return err
 		}
 	}
 	b.sayNextSteps(out)
 	return nil
 }
 
+func (a *admin) createWorkload(ctx context.Context, o client.Object) error {
+	if r, isResource := o.(*v1alpha1.Resource); isResource {
+		return reinstate.Resource(ctx, a, r)
+	}
+	if err := client.IgnoreAlreadyExists(a.Create(ctx, o)); err != nil {
+		return fmt.Errorf("restoring %s: %w", client.ObjectKeyFromObject(o), err)
+	}
+	return nil
+}
+
 func (b *fullBackup) sayNextSteps(out io.Writer) {
 	say(out, "Restored the backup of %s. Its groups are offline until you run `quorate online GROUP`.",
 		b.Time.Format("2006-01-02 15:04 MST"))
+	if slices.ContainsFunc(b.Resources, backup.HasHeldData) {
+		say(out, "Put their data back first. A disk or database that has held data is not created again empty.")
+	}
 	if len(b.others) == 0 {
 		say(out, "It had no Secrets or roles: create them again.")
 	}
