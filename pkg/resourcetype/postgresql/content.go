@@ -3,6 +3,7 @@ package postgresql
 import (
 	"context"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/quorate/quorate/internal/problem"
@@ -87,6 +88,21 @@ func (m *memory) describeCopy(s *server, w *walFiles, end timeline.LSN) lineage.
 	return own
 }
 
+// ownSettings matches the argument with which every release has started a server, for a restore or an upgrade too. The
+// path contains the resource's identity.
+var ownSettings = regexp.MustCompile(`"config_file=[^"]*-postgresql/(?:restore-)?([^/"]+)/postgresql\.conf"`)
+
+// hasStarted reports whether a command line from postmaster.opts is that of this resource's server. A rename keeps the
+// identity. A Resource that was deleted and created again for the same data keeps the name instead.
+func (s *server) hasStarted(options string) bool {
+	match := ownSettings.FindStringSubmatch(options)
+	if match == nil {
+		return false
+	}
+	sameName := strings.Contains(options, `"cluster_name=`+s.inst.Resource.String()+`"`)
+	return match[1] == s.inst.Resource.UID || sameName
+}
+
 // ranUnmanaged reports whether someone else has run the last server on the data, and not as a standby.
 func (m *memory) ranUnmanaged(s *server) bool {
 	dir := s.spec.DataDirectory
@@ -94,8 +110,7 @@ func (m *memory) ranUnmanaged(s *server) bool {
 		return false
 	}
 	options, _ := s.readData("postmaster.opts")
-	ours := strings.Contains(string(options), `"cluster_name=`+s.inst.Resource.String()+`"`)
-	if len(options) > 0 && !ours {
+	if len(options) > 0 && !s.hasStarted(string(options)) {
 		return true
 	}
 	// Single-user mode leaves no command line. But Quorate makes a standby writable only on a new timeline.

@@ -88,7 +88,7 @@ func (j *restoreJob) createTarget(ctx context.Context) error {
 // runUpgrade runs pg_upgrade in the staged run directory, where its script that deletes the old data is discarded.
 func (j *restoreJob) runUpgrade(ctx context.Context, onOutput func(string), flags ...string) error {
 	s, port := &j.staged, j.live.state.Port
-	name := "cluster_name=" + s.inst.Resource.String() // see noteUnmanagedRun
+	name := "cluster_name=" + s.inst.Resource.String() // see hasStarted
 	options := shellquote.Join("-c", "config_file="+s.runPath(settingsFile), "-c", name)
 	args := []string{
 		"--chdir", s.runPath(socketDir), s.programPath("pg_upgrade"), "--username=postgres",

@@ -82,6 +82,7 @@ type node struct {
 	kind     *postgresql.Type
 	spec     v1alpha1.PostgreSQL
 	password string
+	resource string // its name, if that is not db
 	goal     resourcetype.Goal
 	required []string
 	off      bool
@@ -187,7 +188,7 @@ func (n *node) call() (*postgresql.Type, *resourcetype.Instance, resourcetype.Go
 	defer n.mu.Unlock()
 	spec, _ := json.Marshal(v1alpha1.ResourceParameters{PostgreSQL: &n.spec})
 	inst := &resourcetype.Instance{
-		Resource: resourcetype.Identity{UID: "1", Namespace: "demo", Name: "db"}, NodeName: n.name, Spec: spec,
+		Resource: resourcetype.Identity{UID: "1", Namespace: "demo", Name: cmp.Or(n.resource, "db")}, NodeName: n.name, Spec: spec,
 		CgroupRoot: n.cgroups, RunDir: filepath.Join(n.dir, "run"), Variables: map[string]string{"app": n.password, "postgres": password},
 		Log: funcr.New(func(_, line string) { n.set(func() { n.log = append(n.log, line) }) }, funcr.Options{}),
 	}
