@@ -120,3 +120,6 @@ func (i Invitation) Token() string {
 
 // Command returns the shell command to run on the new host.
 func (i Invitation) Command() string { return shellquote.Join("quorate", "join", i.Address, i.Token()) }
+
+// CA returns the fingerprint that identifies the inviting cluster.
+func (i Invitation) CA() string { return i.caFingerprint }

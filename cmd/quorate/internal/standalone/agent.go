@@ -32,10 +32,15 @@ const (
 
 var namesCluster = regexp.MustCompile(`(^|[\r\n])[ \t]*QUORATE_CLUSTER[ \t]*=[ \t]*["']?\w`)
 
+// agentConfigured is also true if that is unknown.
+func agentConfigured() bool {
+	defaults, err := os.ReadFile(agentDefaults)
+	return namesCluster.Match(defaults) || err != nil && !errors.Is(err, fs.ErrNotExist)
+}
+
 // checkNoAgent refuses a host whose agent was set up by other means.
 func checkNoAgent() error {
-	defaults, _ := os.ReadFile(agentDefaults)
-	if namesCluster.Match(defaults) {
+	if agentConfigured() {
 		return fmt.Errorf("this host is already a member of the cluster in %s: evict it there, then run `quorate reset`", agentDefaults)
 	}
 	if _, err := os.Stat(filepath.Join(agentStateDir, "membership.json")); err == nil {
@@ -88,20 +93,27 @@ func run(ctx context.Context, program string, args ...string) error {
 	return err
 }
 
+var errNoControlPlane = errors.New("this host's copy of the cluster lacks the control plane: use another host")
+
 // hostCopy returns the agent's copy of the cluster's objects. It has the control plane's server and address.
 func hostCopy(ctx context.Context) (*backup.File, error) {
+	file, err := readHostCopy(ctx)
+	if err == nil && !hasControlPlane(file) {
+		return nil, errNoControlPlane
+	}
+	return file, err
+}
+
+func readHostCopy(ctx context.Context) (*backup.File, error) {
 	var text, complaint bytes.Buffer
 	if err := proc.Run(ctx, proc.Command{Path: "quorate-agent", Args: []string{"backup"}, Stdout: &text, Stderr: &complaint}); err != nil {
 		return nil, fmt.Errorf("reading this host's copy of the cluster: %w: %s", err, proc.Summary(complaint.String()))
 	}
-	file, err := backup.Read(&text)
-	if err != nil {
-		return nil, err
-	}
-	if resourceOf(file, objects.ServerResource) == nil || resourceOf(file, objects.AddressResource) == nil {
-		return nil, errors.New("this host's copy of the cluster lacks the control plane: use another host")
-	}
-	return file, nil
+	return backup.Read(&text)
+}
+
+func hasControlPlane(file *backup.File) bool {
+	return resourceOf(file, objects.ServerResource) != nil && resourceOf(file, objects.AddressResource) != nil
 }
 
 func resourceOf(file *backup.File, name string) *v1alpha1.Resource {

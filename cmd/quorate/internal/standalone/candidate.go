@@ -37,7 +37,7 @@ func NewCandidate(ctx context.Context, out io.Writer, nodeFlag, device string) (
 		return nil, fmt.Errorf("--storage: %w", err)
 	}
 	// On a member, a blank disk may belong to a Resource or a witness, which only the cluster knows.
-	if _, err := (member{Node: name}).resumes(); err != nil {
+	if _, err := (&member{Node: name}).resumes(); err != nil {
 		return nil, fmt.Errorf("preflight is for hosts outside a cluster, and `quorate validate` for members: %w", err)
 	}
 	c := &Candidate{own: own}

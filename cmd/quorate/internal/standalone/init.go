@@ -45,8 +45,9 @@ func Init(ctx context.Context, out io.Writer, o InitOptions) error {
 		}
 		networks = from.Cluster.Spec.Networks
 		m.Unfinished = "init --from"
+		m.Source = "the backup of " + from.Time.UTC().Format(time.RFC3339)
 	}
-	if err := beginInit(ctx, m, vip, o.Storage); err != nil {
+	if err := beginInit(ctx, &m, vip, o.Storage); err != nil {
 		return err
 	}
 	say(out, "Creating cluster %s on %s.", m.Cluster, m.Node)
@@ -72,8 +73,12 @@ func completeInit(ctx context.Context, out io.Writer, m member, storage Storage,
 	if err := await(ctx, "the control plane", api.groupReady); err != nil {
 		return err
 	}
-	if from != nil {
+	if from != nil && !m.Restored {
 		if err := api.restoreBackup(ctx, out, from); err != nil {
+			return err
+		}
+		m.Restored = true
+		if err := m.write(); err != nil {
 			return err
 		}
 	}
@@ -102,9 +107,13 @@ func (a *admin) finishInit(ctx context.Context, out io.Writer, m member) error {
 	return m.finish()
 }
 
-func beginInit(ctx context.Context, m member, vip hostAddress, storage Storage) error {
-	if resumes, err := m.resumes(); resumes || err != nil {
+func beginInit(ctx context.Context, m *member, vip hostAddress, storage Storage) error {
+	resumes, err := m.resumes()
+	if err != nil {
 		return err
+	}
+	if resumes {
+		return m.write() // the source may be another one
 	}
 	disk, diskErr := storage.resolve()
 	if disk.Device != "" {
@@ -131,7 +140,7 @@ func bootstrap(ctx context.Context, m member, initial []client.Object) error {
 	if err := createData(m); err != nil {
 		return err
 	}
-	return standIn(ctx, &server.Server{Node: m.Node, Populate: func(ctx context.Context) error {
+	s := &server.Server{Node: m.Node, Populate: func(ctx context.Context) error {
 		api, err := connect()
 		if err != nil {
 			return err
@@ -143,7 +152,11 @@ func bootstrap(ctx context.Context, m member, initial []client.Object) error {
 			}
 		}
 		return startAgent(ctx, m.Cluster, m.Node)
-	}})
+	}}
+	if agentConfigured() { // the data may have served since the first attempt, and must not have gone back (O68)
+		s.Seen = seenPosition
+	}
+	return standIn(ctx, s)
 }
 
 func createData(m member) error {

@@ -26,7 +26,7 @@ func Join(ctx context.Context, out io.Writer, address, token, nodeFlag string) e
 	if err := errors.Join(invitationErr, nodeErr); err != nil {
 		return err
 	}
-	m := member{Node: node, Unfinished: "join"}
+	m := member{Node: node, Unfinished: "join", Source: invitation.CA()}
 	resumes, err := m.resumes()
 	if err == nil && !resumes {
 		err = checkHost(ctx)

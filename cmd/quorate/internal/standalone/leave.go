@@ -34,7 +34,7 @@ func Leave(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if m.Unfinished != "reset" {
+	if !m.isResetting() {
 		if err := evict(ctx, out, m.Node); err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func evict(ctx context.Context, out io.Writer, name string) error {
 // Reset removes this host from its cluster without the cluster's help. It refuses while the host could leave in order.
 func Reset(ctx context.Context, out io.Writer) error {
 	m, _ := readMember() // a host with a damaged record can be reset too
-	if api, err := connect(); err == nil && m.Unfinished != "reset" {
+	if api, err := connect(); err == nil && !m.isResetting() {
 		nodes := &v1alpha1.NodeList{}
 		hasPeers := api.List(ctx, nodes) == nil && len(nodes.Items) > 1
 		if hasPeers && slices.ContainsFunc(nodes.Items, func(n v1alpha1.Node) bool { return n.Name == m.Node }) {

@@ -19,16 +19,21 @@ import (
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/nodename"
 	"github.com/quorate/quorate/internal/pki"
+	"github.com/quorate/quorate/internal/progress"
 )
 
 // member records this host's place in a cluster.
 type member struct {
 	Node string `json:"node"`
-	// Cluster and Address are the arguments of init. Both are zero on a host that joined.
+	// Cluster and Address are those of the last init or rebuild on this host, if any.
 	Cluster string       `json:"cluster,omitempty"`
 	Address netip.Prefix `json:"address,omitzero"`
 	// Unfinished is the command that has to be repeated, if any.
 	Unfinished string `json:"unfinished,omitempty"`
+	// Source identifies what the unfinished command works from: the backup of init, or the CA of the cluster to join.
+	Source string `json:"source,omitempty"`
+	// Restored says that init has created all objects of its backup, so that a missing one has been deleted since.
+	Restored bool `json:"restored,omitempty"`
 }
 
 var (
@@ -57,24 +62,55 @@ func (m member) write() error {
 
 func (m member) finish() error {
 	m.Unfinished = ""
+	m.Source = ""
+	m.Restored = false
 	return m.write()
 }
 
-// resumes reports whether the host has begun the same command before. It fails if the host belongs to a cluster in any other way.
-func (m member) resumes() (bool, error) {
+// resumes reports whether the host has begun the same command before, and then takes over that command's progress. It
+// fails if the host belongs to a cluster in any other way.
+func (m *member) resumes() (bool, error) {
 	recorded, err := readMember()
 	switch {
 	case errors.Is(err, ErrNoCluster):
 		return false, checkNoAgent()
 	case err != nil:
 		return false, err
-	case recorded.Unfinished == "":
-		return false, fmt.Errorf("this host is already a member of a cluster, as node %s: see `quorate status`, or remove it with `quorate leave`", recorded.Node)
-	case recorded != m:
-		return false, fmt.Errorf("an earlier `quorate %s` is unfinished: repeat it with the same arguments, or run `quorate reset`", recorded.Unfinished)
+	}
+	if err := m.continueFrom(recorded, agentConfigured()); err != nil {
+		return false, err
 	}
 	return true, nil
 }
+
+// continueFrom checks that m is a repetition of the recorded command. Until the host has an agent, the command has used
+// nothing of its source, so the operator may still choose another.
+func (m *member) continueFrom(recorded member, hasAgent bool) error {
+	if recorded.Unfinished == "" {
+		return fmt.Errorf("this host is already a member of a cluster, as node %s: see `quorate status`, or remove it with `quorate leave`", recorded.Node)
+	}
+
+	ties := []progress.Tie{
+		{Subject: "the command", Recorded: recorded.Unfinished, Present: m.Unfinished},
+		{Subject: "the node", Recorded: recorded.Node, Present: m.Node},
+		{Subject: "the cluster", Recorded: recorded.Cluster, Present: m.Cluster},
+		{Subject: "the address", Recorded: recorded.Address.String(), Present: m.Address.String()},
+	}
+	if hasAgent {
+		ties = append(ties, progress.Tie{Subject: "its source", Recorded: recorded.Source, Present: m.Source})
+	}
+	if err := progress.Check(ties...); err != nil {
+		return fmt.Errorf("an earlier `quorate %s` is unfinished: repeat it with the same arguments, "+
+			"or run `quorate reset` (%w)", recorded.Unfinished, err)
+	}
+
+	m.Restored = recorded.Restored
+	return nil
+}
+
+// isResetting reports whether an interrupted reset has taken the host out of its cluster. If the agent is still
+// configured, the host may have served since, so the record does not excuse it from the checks.
+func (m member) isResetting() bool { return m.Unfinished == "reset" && !agentConfigured() }
 
 // Exclusively runs a command that changes the host. It requires root, and refuses to run two at once.
 func Exclusively(ctx context.Context, command func() error) error {

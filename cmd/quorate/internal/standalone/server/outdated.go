@@ -30,12 +30,12 @@ func Outdated() bool {
 // AcceptOutdated lets this host serve data that went back, until withdraw is called or the process exits.
 func AcceptOutdated(ctx context.Context) (withdraw func(), err error) { return lock(ctx, acceptLock) }
 
-// readSeen calls Seen while etcd starts. New data, which Populate fills, has nothing to be compared with.
+// readSeen calls Seen while etcd starts.
 func (s *Server) readSeen(ctx context.Context) <-chan position.Position {
 	seen := make(chan position.Position, 1)
 	go func() {
 		defer close(seen)
-		if s.Populate != nil {
+		if s.Seen == nil {
 			return
 		}
 		p, err := s.Seen(ctx)

@@ -107,3 +107,15 @@ func TestUnreadableDataIsNotServed(t *testing.T) {
 		t.Error("the data may be served, although etcd has never answered")
 	}
 }
+
+// A repeated init fills data that may have served for months.
+func TestFillingDoesNotSkipTheComparison(t *testing.T) {
+	want := position.Position{History: 1_800_000_000, Revision: 500}
+	s := quietServer()
+	s.Populate = func(context.Context) error { return nil }
+	s.Seen = func(context.Context) (position.Position, error) { return want, nil }
+
+	if got := <-s.readSeen(t.Context()); got != want {
+		t.Errorf("the data is compared with %v, want %v", got, want)
+	}
+}

@@ -39,7 +39,8 @@ type Server struct {
 	Output *os.File
 	// Populate, if set, creates the cluster's objects. It runs after the CRDs are applied, and before the group is.
 	Populate func(context.Context) error
-	// Seen returns the newest state of the data that this host knows, also with an error. It is unused with Populate.
+	// Seen returns the newest state of the data that this host knows, also with an error.
+	// It is nil only for data that no agent has seen, which has nothing to be compared with.
 	Seen func(context.Context) (position.Position, error)
 	// SavedKeys, if set, returns this host's copy of the data's keys, or nil.
 	SavedKeys func() map[string][]byte
