@@ -19,6 +19,8 @@ type Request struct {
 	Reason string
 	// Key identifies one repair, so that its retries share an entry. It must change when the data has changed.
 	Key string
+	// Successor identifies the data that takes its place, for a command that undoes exactly this replacement.
+	Successor string
 	// Hold keeps the entry until an operator discards it.
 	Hold bool
 	// Beside makes Copy store each path on its own file system, as Move does.
@@ -49,6 +51,8 @@ type Entry struct {
 	Key     string    `json:"key,omitempty"`
 	Hold    bool      `json:"hold,omitempty"`
 	Created time.Time `json:"created"`
+	// Successor is that of the Request. Releases before v0.5.0 did not store it.
+	Successor string `json:"successor,omitempty"`
 	// Confirmed is when the replacement was verified.
 	Confirmed time.Time `json:"confirmed,omitzero"`
 	// Bytes is the size of the files. Entries may share disk space.

@@ -115,7 +115,8 @@ func (s Store) Record(r Request, data External) (entry Entry, err error) {
 // earlierAttempt returns the entry of the same repair. A confirmed entry belongs to a repair that has ended.
 func earlierAttempt(entries []Entry, r Request, state State) (Entry, bool) {
 	for _, e := range slices.Backward(entries) {
-		if r.Key != "" && e.Key == r.Key && e.State == state && e.Confirmed.IsZero() {
+		sameRepair := r.Key != "" && e.Key == r.Key && e.Successor == r.Successor
+		if sameRepair && e.State == state && e.Confirmed.IsZero() {
 			return e, true
 		}
 	}

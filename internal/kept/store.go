@@ -151,7 +151,9 @@ func (s Store) write(e Entry) error {
 func (s Store) newEntry(r Request, state State) Entry {
 	now := time.Now().UTC()
 	id := now.Format("20060102-150405-") + strings.ToLower(rand.Text()[:4])
-	return Entry{ID: id, State: state, Owner: s.Owner, Reason: r.Reason, Key: r.Key, Hold: r.Hold, Created: now}
+	return Entry{
+		ID: id, State: state, Owner: s.Owner, Reason: r.Reason, Key: r.Key, Successor: r.Successor, Hold: r.Hold, Created: now,
+	}
 }
 
 // Confirm records that the present data has passed a verification. Entries from before its beginning may then expire.

@@ -3,6 +3,7 @@ package postgresql
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // A copy is built in the work directory under the name of its stage, newCopy or restoredCopy. Its parts on other
@@ -63,6 +65,10 @@ func (s *server) beginStage(stage string, volumes ...volume) error {
 // first and arrives last, so an interruption leaves a node without data, which takes another copy.
 func (s *server) installStage(ctx context.Context, stage string, store kept.Store, r kept.Request) error {
 	dir, volumes := s.workPath(stage), s.stagedVolumes(stage)
+	// After a late failure of an earlier attempt, the copy is in place already, and must not be set aside for nothing.
+	if _, err := systemID(dir); err != nil {
+		return fmt.Errorf("reading the staged copy: %w", err)
+	}
 	if err := s.setAside(ctx, store, r, volumes...); err != nil {
 		return err
 	}
@@ -74,7 +80,7 @@ func (s *server) installStage(ctx context.Context, stage string, store kept.Stor
 	if err := errors.Join(s.claim(dir), removeIfPresent(filepath.Join(dir, keptMark))); err != nil {
 		return err
 	}
-	if err := os.Rename(dir, s.spec.DataDirectory); err != nil {
+	if err := outside.Rename(dir, s.spec.DataDirectory); err != nil {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(s.spec.DataDirectory))

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -92,22 +92,17 @@ func (j *restoreJob) prepareUpgrade(ctx context.Context) error {
 
 // prepareRollback stages a copy of the data from before the last upgrade.
 func (j *restoreJob) prepareRollback(ctx context.Context) error {
-	entries, err := j.live.keptStore(&j.goal).List()
+	entry, err := j.live.beforeUpgrade(&j.goal)
 	if err != nil {
 		return err
 	}
-	slices.Reverse(entries)
 	data := j.live.spec.DataDirectory
-	at := slices.IndexFunc(entries, func(e kept.Entry) bool { return e.Key == upgradeKey && e.State == kept.Complete })
-	if at < 0 {
-		return errors.New("this node keeps no data from before an upgrade: if another ran one, name it with --node")
-	}
-	old := locationOf(entries[at], data)
+	old := locationOf(entry, data)
 	version, volumes := versionIn(old), linkedVolumes(old)
 	if version == 0 || version == versionIn(data) {
-		return fmt.Errorf("the kept data %s has no other version than the present data", entries[at].ID)
+		return fmt.Errorf("the kept data %s has no other version than the present data", entry.ID)
 	}
-	j.report(v1alpha1.RestorePreparing, "copying the kept data "+entries[at].ID)
+	j.report(v1alpha1.RestorePreparing, "copying the kept data "+entry.ID)
 	if err := j.checkHosts(ctx, version); err != nil {
 		return err
 	}
@@ -118,12 +113,12 @@ func (j *restoreJob) prepareRollback(ctx context.Context) error {
 	for _, v := range volumes {
 		places[v.Path] = v.staged(restoredCopy)
 	}
-	for _, item := range entries[at].Items {
+	for _, item := range entry.Items {
 		if err := stageItem(ctx, item, places); err != nil {
 			return err
 		}
 	}
-	j.report(v1alpha1.RestorePrepared, fmt.Sprintf("version %d, from the kept data %s", version, entries[at].ID))
+	j.report(v1alpha1.RestorePrepared, fmt.Sprintf("version %d, from the kept data %s", version, entry.ID))
 	return nil
 }
 
@@ -148,9 +143,9 @@ func (t *Type) changeVersion(ctx context.Context, i *instance) error {
 	if status == nil || status.Phase != v1alpha1.RestorePrepared {
 		return errors.New("the change of version was withdrawn or interrupted")
 	}
-	replaced := kept.Request{Reason: "before the rollback of an upgrade", Hold: true}
-	if job.request.Change == restore.Upgrade {
-		replaced.Reason, replaced.Key = "before the upgrade from "+status.Message, upgradeKey
+
+	upgrades := job.request.Change == restore.Upgrade
+	if upgrades && !job.canResumeInstall() {
 		// pg_upgrade needs a primary that has shut down cleanly. It copies the files, so a failure leaves them usable.
 		if err := t.Promote(ctx, i.inst, ordinary); err != nil {
 			return err
@@ -163,11 +158,42 @@ func (t *Type) changeVersion(ctx context.Context, i *instance) error {
 	if err := i.stop(ctx); err != nil {
 		return err
 	}
-	history, _ := readHistory(i.spec.DataDirectory)
-	i.replacedTimeline = history.Timeline
-	if err := i.installRestore(ctx, replaced, notes{Restore: status.ID}); err != nil {
+	if err := i.installVersion(ctx, job, status); err != nil {
 		return err
 	}
 	job.report(v1alpha1.RestoreApplied, status.Message)
 	return t.Promote(ctx, i.inst, goal)
+}
+
+// installVersion replaces the data of a stopped server with the staged copy of another version.
+func (i *instance) installVersion(ctx context.Context, job *restoreJob, status *v1alpha1.RestoreStatus) error {
+	replaced := kept.Request{Reason: "before the rollback of an upgrade", Hold: true}
+	successor, err := systemID(job.staged.spec.DataDirectory)
+	if job.request.Change == restore.Upgrade {
+		replaced.Reason = "before the upgrade from " + status.Message
+		replaced.Key = upgradeKey
+		replaced.Successor = successor
+	}
+
+	if !job.installing {
+		history, _ := readHistory(i.spec.DataDirectory)
+		i.replacedTimeline = history.Timeline
+	}
+	job.installing = true
+
+	if err == nil {
+		err = i.installRestore(ctx, replaced, notes{Restore: status.ID})
+	}
+	if err != nil && !job.canResumeInstall() {
+		// A server may now run on the data, so that the staged copy would lack its commits.
+		job.fail(fmt.Errorf("installing the copy: %w; replaced data is in `quorate-agent kept list`", err))
+	}
+	return err
+}
+
+// canResumeInstall reports whether a failed installation has set the data aside, and left the staged copy whole. With
+// other volumes, some parts of that copy may have moved already.
+func (j *restoreJob) canResumeInstall() bool {
+	_, err := os.Lstat(j.live.spec.DataDirectory)
+	return j.installing && errors.Is(err, fs.ErrNotExist) && len(j.volumes) == 0
 }
