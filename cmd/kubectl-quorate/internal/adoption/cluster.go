@@ -127,6 +127,7 @@ func (a *Adoption) stage(objects []client.Object) {
 				o.Spec.Health = nil
 			}
 			a.setMountPath(&o.Spec, a.staging())
+			a.Disk = cmp.Or(a.Disk, a.deviceOf(o))
 		}
 	}
 }

@@ -42,6 +42,23 @@ func (linux) systemctl(ctx context.Context, args ...string) error {
 	return err
 }
 
+// unitState does not ask is-active, whose failure can mean either a stopped unit or a systemd that does not answer.
+func (l linux) unitState(ctx context.Context, unit string) (unitState, error) {
+	args := []string{"show", "--property=ActiveState,UnitFileState", "--", unit}
+	text, err := proc.Output(ctx, proc.Command{Path: "systemctl", Args: args})
+	if err != nil {
+		return unitState{}, err
+	}
+
+	shown := strings.Fields(text)
+	stopped := slices.Contains(shown, "ActiveState=inactive") || slices.Contains(shown, "ActiveState=failed")
+	state := unitState{active: !stopped, enabled: slices.Contains(shown, "UnitFileState=enabled")}
+	if slices.Contains(shown, "UnitFileState=generated") { // only is-enabled knows about an init script
+		state.enabled = l.systemctl(ctx, "is-enabled", "--", unit) == nil
+	}
+	return state, nil
+}
+
 func (l linux) stop(ctx context.Context, unit string) error {
 	show := proc.Command{Path: "systemctl", Args: []string{"show", "--value", "--property=Triggers", "--", unit}}
 	triggered, err := proc.Output(ctx, show)

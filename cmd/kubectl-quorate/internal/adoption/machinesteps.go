@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/tick"
@@ -124,8 +125,14 @@ func (m *Machine) takeOver(ctx context.Context, from phase) error {
 	case from == starting && state.defined:
 		return fmt.Errorf("libvirt has a definition of %s again, which could start a second copy: "+
 			"remove it with virsh undefine --keep-nvram --keep-tpm, or delete the group", m.Domain)
+	case from == undefining && !state.defined && state.running:
+		return fmt.Errorf("%s still runs on its original disks, without a definition, so the copy is out of date: "+
+			"define it again with virsh dumpxml and virsh define", m.Domain)
 	case from == starting, from == undefining && !state.defined:
 		return nil
+	}
+	if err := m.checkStaged(ctx); err != nil {
+		return err
 	}
 	err = m.enter(ctx, copying, m.copyGuest)
 	if err == nil {
@@ -234,8 +241,15 @@ func (m *Machine) restore(ctx context.Context, before guestState) error {
 	if err != nil || !now.defined {
 		return err
 	}
+	if m.Phase == undefining {
+		// The guest is about to change its images, so the record must no longer call the copy complete.
+		m.Phase = copying
+		limited, cancel := context.WithTimeout(ctx, await.CleanupTimeout)
+		defer cancel()
+		err = m.editGroup(limited, m.annotate)
+	}
 	if before.autostart && !now.autostart {
-		err = m.hypervisor.virsh(ctx, "autostart", m.Domain)
+		err = errors.Join(err, m.hypervisor.virsh(ctx, "autostart", m.Domain))
 	}
 	if before.running && !now.running {
 		m.say("Starting %s on its original disks.", m.Domain)

@@ -49,6 +49,9 @@ type record struct {
 	Domain string `json:"domain,omitempty"`
 	// Command is a digest of the command's values.
 	Command string `json:"command"`
+	// GroupUID is the identity of the group, and Disk the device that was found empty. Both are set after the checks.
+	GroupUID string `json:"groupUID,omitempty"`
+	Disk     string `json:"disk,omitempty"`
 	// Preferred are the preferred owners that the group has in the end.
 	Preferred []string `json:"preferred,omitempty"`
 }
@@ -82,8 +85,12 @@ type host interface {
 	// stop stops a unit, and what it has started if it is a timer or socket.
 	stop(ctx context.Context, unit string) error
 	isMounted(path string) bool
+	unitState(ctx context.Context, unit string) (unitState, error)
 	systemctl(ctx context.Context, args ...string) error
 }
+
+// unitState is what systemd knows of a unit. One that is starting or stopping counts as active.
+type unitState struct{ active, enabled bool }
 
 // directory describes the data of a service.
 type directory struct {

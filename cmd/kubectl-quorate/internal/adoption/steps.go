@@ -77,7 +77,13 @@ func (a *Adoption) resume(ctx context.Context, s Session, steps procedure) (done
 	}
 	defer unlock()
 	a.say("An earlier run of this command was interrupted.")
+	if err := a.checkGroup(); err != nil {
+		return false, err
+	}
 	if a.Phase == checking {
+		if err := a.checkStaged(ctx); err != nil {
+			return false, err
+		}
 		return false, a.removeGroup(ctx)
 	}
 	return true, steps.finish(ctx, a.Phase)
@@ -90,7 +96,7 @@ func (a *Adoption) check(ctx context.Context) (phase, error) {
 		return starting, err
 	}
 	data, err := a.host.inspect(a.Directory)
-	if data == nil {
+	if data == nil || err != nil { // a directory that cannot be listed would look empty
 		return "", errors.Join(err, fmt.Errorf("%s cannot be read", a.Directory))
 	}
 	if err := a.compareHosts(ctx, data.user); err != nil {
@@ -128,6 +134,7 @@ func explainFailure(ctx context.Context, err error, page string) error {
 
 func (a *Adoption) enter(ctx context.Context, next phase, run func(context.Context) error) error {
 	a.Phase = next
+	a.GroupUID = a.uid
 	if err := a.editGroup(ctx, a.annotate); err != nil {
 		return err
 	}
@@ -145,7 +152,13 @@ func (a *Adoption) moveData(ctx context.Context) error {
 	if committed {
 		return a.setAside(ctx)
 	}
-	undo := a.undoCommands(ctx)
+	if err := a.checkStaged(ctx); err != nil {
+		return err
+	}
+	undo, err := a.undoCommands(ctx)
+	if err != nil {
+		return err
+	}
 	if err = a.copyData(ctx); err == nil {
 		err = a.setAside(ctx)
 	}
@@ -160,13 +173,15 @@ func (a *Adoption) moveData(ctx context.Context) error {
 }
 
 // undoCommands returns the verbs of systemctl that restore the unit's present state.
-func (a *Adoption) undoCommands(ctx context.Context) (verbs []string) {
-	for check, verb := range map[string]string{"is-enabled": "enable", "is-active": "start"} {
-		if a.host.systemctl(ctx, check, "--", a.Unit) == nil {
-			verbs = append(verbs, verb)
-		}
+func (a *Adoption) undoCommands(ctx context.Context) (verbs []string, err error) {
+	state, err := a.host.unitState(ctx, a.Unit)
+	if state.enabled {
+		verbs = append(verbs, "enable")
 	}
-	return verbs
+	if state.active {
+		verbs = append(verbs, "start")
+	}
+	return verbs, err
 }
 
 func (a *Adoption) copyData(ctx context.Context) error {
@@ -178,7 +193,12 @@ func (a *Adoption) copyData(ctx context.Context) error {
 	if err == nil {
 		err = a.host.copyData(ctx, a.Directory, a.staging())
 	}
-	if err == nil && a.host.systemctl(ctx, "is-active", "--", a.Unit) == nil {
+	if err != nil {
+		return err
+	}
+
+	state, err := a.host.unitState(ctx, a.Unit)
+	if err == nil && state.active {
 		err = fmt.Errorf("%s was started during the copy: stop the socket, timer or program that starts it", a.Unit)
 	}
 	return err
