@@ -118,7 +118,11 @@ func (x *execution) annotate(object client.Object) error {
 func (x *execution) rollBack(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), await.CleanupTimeout)
 	defer cancel()
-	if err := x.edit(ctx, x.ref(x.From), x.release); err != nil {
+	err := x.edit(ctx, x.ref(x.From), x.release)
+	if err == nil && x.Resource != nil { // an earlier attempt has saved the successor, and could not delete the resource
+		err = x.forgetSaved(ctx)
+	}
+	if err != nil {
 		return fmt.Errorf("the rollback failed, so %s may stay offline until you repeat the command: %w", x.ref(x.From), err)
 	}
 	return fmt.Errorf("rolled back: %s keeps its name and its desired state", x.ref(x.From))

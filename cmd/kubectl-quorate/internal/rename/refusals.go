@@ -12,7 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
@@ -37,6 +39,26 @@ func (r *record) checkNames(old, next client.Object) error {
 			"suspend that tool, delete %[1]s, and repeat the command", r.ref(r.From))
 	case next != nil && !r.isOn(next):
 		return fmt.Errorf("%s already exists: choose another name, or delete it", r.ref(r.To))
+	}
+	return r.checkUnused(old, next)
+}
+
+// checkUnused refuses to continue if an operator has put an object to use since an interruption.
+func (r *record) checkUnused(old, next client.Object) error {
+	// The remaining steps of a group's rename expect that the old group has stopped, and do not wait for that again.
+	if old != nil && next != nil && old.GetDeletionTimestamp() == nil {
+		online := *desiredState(old) != v1alpha1.DesiredOffline
+		if err := progress.Check(progress.Unused(r.ref(r.From).String(), online)); err != nil {
+			return fmt.Errorf("the rename cannot continue, because %w: take it offline, and repeat the command", err)
+		}
+	}
+
+	// A resource that has run under an identity of its own would lose its newer checkpoint and records with it.
+	if resource, isResource := next.(*v1alpha1.Resource); isResource && resource.Status.OriginalUID == "" {
+		if err := progress.Check(progress.Unused(r.ref(r.To).String(), backup.HasHeldData(resource))); err != nil {
+			return fmt.Errorf("the rename cannot continue, because %w: remove the annotation %s from it and its group to "+
+				"keep it, or delete it and repeat the command", err, annotation)
+		}
 	}
 	return nil
 }

@@ -188,6 +188,7 @@ func (o *options) startingRecord(objects *snapshot.Objects) (record, error) {
 				err = fmt.Errorf("flag --nodes: the roll also includes %s; to leave it out, use --abort and start again", name)
 			}
 		}
+		r.forgetReplaced(objects)
 		return r, err
 	}
 	if o.resume {

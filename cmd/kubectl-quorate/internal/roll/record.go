@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/pkg/overview"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // annotation of the Cluster holds the record of an unfinished roll. Its presence is the lock. The lock never expires, because
@@ -46,6 +49,8 @@ type record struct {
 type turn struct {
 	Node  string `json:"node"`
 	Phase phase  `json:"phase"`
+	// NodeID is the node's status.id. A host that replaces it under the same name gets another.
+	NodeID int32 `json:"nodeID,omitempty"`
 	// Availability is the node's spec.availability before the drain.
 	Availability v1alpha1.Availability `json:"availability"`
 	// BootID is the host's boot ID before the command.
@@ -81,6 +86,27 @@ func (r *record) encode() string {
 	}
 	text, _ := json.Marshal(r) // cannot fail for these types
 	return string(text)
+}
+
+// forgetReplaced begins the current turn again if its node is another host by now. The recorded phase, boot ID and
+// availability say nothing about that host.
+func (r *record) forgetReplaced(o *snapshot.Objects) {
+	t := r.Current
+	if t == nil || o.Node(t.Node) == nil {
+		return
+	}
+	tie := progress.Tie{Subject: "the node", Recorded: idText(t.NodeID), Present: idText(o.Node(t.Node).Status.ID)}
+	if progress.Check(tie) != nil {
+		r.Pending = r.remaining()
+		r.Current = nil
+	}
+}
+
+func idText(id int32) string {
+	if id == 0 {
+		return ""
+	}
+	return strconv.Itoa(int(id))
 }
 
 // remaining returns the nodes that are not done.

@@ -71,6 +71,7 @@ func (r *roller) selectNext(ctx context.Context) error {
 	r.record.Pending = order[1:]
 	if n := o.Node(order[0]); n != nil {
 		r.record.Current = &turn{Node: n.Name, Phase: draining, Availability: cmp.Or(n.Spec.Availability, v1alpha1.AvailabilityAvailable)}
+		r.record.Current.NodeID = n.Status.ID
 	} else {
 		r.log(order[0] + ": skipped, because it has left the cluster")
 	}

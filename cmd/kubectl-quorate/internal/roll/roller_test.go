@@ -249,3 +249,17 @@ func TestChecks(t *testing.T) {
 		}
 	})
 }
+
+func TestTurnOfAReplacedHostBeginsAgain(t *testing.T) {
+	o := decisiontest.Large(3, 1)
+	id := o.Node(first).Status.ID
+	for recorded, continues := range map[int32]bool{id: true, 0: true, id + 10: false} {
+		r := record{Pending: []string{second}, Current: &turn{Node: first, NodeID: recorded, Phase: returning}}
+
+		r.forgetReplaced(o)
+
+		if (r.Current != nil) != continues || !slices.Equal(r.remaining(), []string{first, second}) {
+			t.Errorf("recorded id %d: got %+v", recorded, r)
+		}
+	}
+}
