@@ -146,7 +146,8 @@ spec: {groupName: work, type: GenericApplication, genericApplication: {command: 
 		}
 	}
 
-	t.Log("etcd's data is damaged")
+	t.Log("etcd's data is damaged, long after an interrupted rebuild")
+	p.a.Run(`sed -i 's/"node":/"unfinished":"control-plane rebuild",&/' /etc/quorate/standalone.json`)
 	p.a.Eventually("quorate-agent backup | grep -q 9999")
 	p.a.Run("quorate control-plane save; shred -n1 -s1M " + dataRoot + "/data/etcd/member/wal/*.wal; kill -9 $(pgrep -x etcd)")
 	p.a.Eventually("grep -q 'etcd failed' /run/quorate/logs/*server.log")

@@ -210,6 +210,7 @@ func restoreBackup(p hostPair) {
 	if after := p.a.Run(password); after != before {
 		p.Error("the password has changed")
 	}
+	p.a.Run("quorate get web-disk -o yaml | grep 'provisioned: true'")
 	p.a.Run("quorate get nodes -l rack=one | grep node-a; quorate online web --wait=false")
 	p.a.Eventually(`key=$(quorate get web-disk -o yaml | grep -oEm1 '0x[0-9a-f]{16}' | head -1)
 		quorate-agent disk clear-foreign-reservation --resource default/web-disk --keys "$key" --reason restored`)
