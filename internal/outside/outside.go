@@ -79,7 +79,7 @@ func Do[T any](ctx context.Context, call Call, perform func() (T, error)) (T, er
 		var zero T
 		return zero, err
 	}
-	return result.(T), err //nolint:errcheck // a model that returns another type is a bug in the test
+	return result.(T), err // a model that returns another type is a bug in the test
 }
 
 // Run is Do for a call without a result.

@@ -92,7 +92,7 @@ func (f Fault) appliesTo(call outside.Call) bool {
 type Options struct {
 	// Faults replaces the usual faults.
 	Faults []Fault
-	// Repeats limits how often the same call of one process is struck within one step, which shortens polling loops.
+	// Repeats limits how often the same call from the same code is struck within one step, which shortens loops.
 	Repeats int
 	// Sample makes only every Sample-th run, for a test tier that has little time.
 	Sample int

@@ -2,6 +2,7 @@ package outsidetest
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -44,7 +45,11 @@ type record struct {
 	call          outside.Call
 	// eligible is false if no fault may strike the call.
 	eligible bool
+	// site is the call's stack. It is recorded only in the run without a fault.
+	site site
 }
+
+type site [16]uintptr
 
 func (r record) identity() string { return r.process + ": " + r.call.String() }
 
@@ -102,6 +107,9 @@ func (r *Run) note(process string, call outside.Call) bool {
 	defer r.mu.Unlock()
 	c := record{number: len(r.log) + 1, at: time.Now(), step: r.step, process: process, call: call}
 	c.eligible = !r.spared && !r.isHealed()
+	if r.target == 0 {
+		runtime.Callers(3, c.site[:])
+	}
 	r.log = append(r.log, c)
 
 	switch {
@@ -116,15 +124,27 @@ func (r *Run) note(process string, call outside.Call) bool {
 
 // candidates returns the calls that an exploration strikes.
 func (r *Run) candidates(repeats int) []record {
-	seen := map[[2]string]int{}
-	return slices.DeleteFunc(slices.Clone(r.log), func(c record) bool {
+	// The previous call is part of the place, because the stack of a call in its own goroutine does not show the caller.
+	type place struct {
+		step, identity string
+		site, previous site
+	}
+	seen := map[place]int{}
+	previous := map[string]site{}
+
+	var chosen []record
+	for _, c := range r.log {
+		at := place{c.step, c.identity(), c.site, previous[c.process]}
+		previous[c.process] = c.site
 		if !c.eligible {
-			return true
+			continue
 		}
-		key := [2]string{c.step, c.identity()}
-		seen[key]++
-		return repeats > 0 && seen[key] > repeats
-	})
+		seen[at]++
+		if repeats == 0 || seen[at] <= repeats {
+			chosen = append(chosen, c)
+		}
+	}
+	return chosen
 }
 
 // finish ends all processes, and explains a failure.

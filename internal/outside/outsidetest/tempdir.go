@@ -1,0 +1,17 @@
+package outsidetest
+
+import (
+	"os"
+	"testing"
+)
+
+// TempDir is t.TempDir in memory where the machine allows that, because an exploration makes thousands of durable writes.
+func TempDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("/dev/shm", "outsidetest-")
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
+}
