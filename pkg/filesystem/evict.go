@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/pidfd"
 )
@@ -23,6 +24,10 @@ const evictGrace = time.Second
 // It ends the processes that use it, then unmounts its other mounts. A process whose mount namespace merely inherited
 // the mount keeps running, unless the copy cannot be unmounted. Process 1 and Quorate's own processes are never signalled.
 func (p Place) Evict(ctx context.Context) []string {
+	return search(outside.Write, "evict", p, func() []string { return p.evict(ctx) })
+}
+
+func (p Place) evict(ctx context.Context) []string {
 	steps := p.end(ctx, func(pid int) bool { return holds(pid, p.number()) != "" })
 	for _, m := range slices.Backward(p.mounts()) {
 		if m.Mountpoint != p.Path && p.ours() && isOn(m.Mountpoint, p.number()) && unix.Unmount(m.Mountpoint, unix.UMOUNT_NOFOLLOW) == nil {

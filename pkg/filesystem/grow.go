@@ -10,6 +10,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // growSlack is how much smaller than its device a file system may be for good: what is left over after its last group.
@@ -73,6 +75,10 @@ func refusal(said string) string {
 
 // DeviceSize is the size of a block device, or of a file, in bytes.
 func DeviceSize(path string) (int64, error) {
+	return outside.Observe("size", path, func() (int64, error) { return deviceSize(path) })
+}
+
+func deviceSize(path string) (int64, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return 0, err

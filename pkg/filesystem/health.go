@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // Place is where a device is mounted, or should be.
@@ -68,7 +71,7 @@ func (p Place) Alive(ctx context.Context) error {
 		return err
 	}
 	done := make(chan error, 1)
-	go func() { done <- writeAlive(p.Path) }()
+	go func() { done <- outside.Change("probe", p.Path, func() error { return writeAlive(p.Path) }) }()
 	select {
 	case err := <-done:
 		return err
@@ -111,13 +114,39 @@ func writeAlive(path string) error {
 // get errors. Nothing mounted there is no error. It is bounded by ctx: a mount whose disk hangs may not let itself be opened.
 func (p Place) TakeAway(ctx context.Context) error {
 	done := make(chan error, 1)
-	go func() { done <- p.takeAway() }()
+	shutdowns.add(p.Path, 1)
+	go func() {
+		err := outside.Change("take away", p.Path, p.takeAway)
+		shutdowns.add(p.Path, -1)
+		done <- err
+	}()
 	select {
 	case err := <-done:
 		return err
 	case <-ctx.Done():
 		return fmt.Errorf("shutting down %s: the file system is not responding: %w", p.Path, ctx.Err())
 	}
+}
+
+// shutdowns counts the running calls of takeAway by path. One that has outlasted its caller would also take away the next
+// file system on that path, so Mount refuses until it has ended.
+var shutdowns = pathCounter{counts: map[string]int{}}
+
+type pathCounter struct {
+	mu     sync.Mutex
+	counts map[string]int
+}
+
+// add changes a path's count, and returns the result.
+func (c *pathCounter) add(path string, delta int) int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	count := c.counts[path] + delta
+	c.counts[path] = count
+	if count == 0 {
+		delete(c.counts, path)
+	}
+	return count
 }
 
 func (p Place) takeAway() error {
@@ -154,7 +183,8 @@ func (p Place) takeAway() error {
 // watchInterval is how often the kernel is asked whether the file system still takes writes; that reads no disk.
 const watchInterval = time.Second
 
-// Watch sends at most one error, when check fails; the channel is closed when ctx ends.
+// Watch sends at most one error, when check fails; the channel is closed when ctx ends. A check that could not read the
+// mounts has not failed.
 func Watch(ctx context.Context, check func() error) <-chan error {
 	failed := make(chan error, 1)
 	go func() {
@@ -167,7 +197,7 @@ func Watch(ctx context.Context, check func() error) <-chan error {
 				return
 			case <-tick.C:
 			}
-			if err := check(); err != nil && ctx.Err() == nil {
+			if err := check(); err != nil && ctx.Err() == nil && !errors.Is(err, ErrMountsUnknown) {
 				failed <- err
 				return
 			}

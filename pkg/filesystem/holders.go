@@ -2,6 +2,7 @@ package filesystem
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // maxUsers is how many holders of a mount a message names.
@@ -19,7 +22,17 @@ const maxUsers = 5
 
 // Holders names the processes and mounts that keep the file system in use; empty if it finds none. It goes by the device
 // number, so it also finds holders in other mount namespaces, and those of a mount that has been detached.
-func (p Place) Holders() string {
+func (p Place) Holders() string { return search(outside.Read, "find holders", p, p.holders) }
+
+// search makes an outside call that reads the open files of all processes, which can be slow. It skips what it cannot
+// read, so it has no error.
+func search[T any](kind outside.Kind, operation string, p Place, perform func() T) T {
+	call := outside.Call{Kind: kind, Name: operation, Args: []string{p.Device}}
+	found, _ := outside.Do(context.Background(), call, func() (T, error) { return perform(), nil })
+	return found
+}
+
+func (p Place) holders() string {
 	var names []string
 	for _, pid := range processes() {
 		if how := holds(pid, p.number()); how != "" {

@@ -12,6 +12,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/internal/tick"
 )
 
@@ -52,11 +53,16 @@ func FindMount(path string) (Mounted, bool, error) {
 	return all[len(all)-1], true, nil
 }
 
+// ErrMountsUnknown says that the kernel's list of mounts could not be read. That is no finding about any mount.
+var ErrMountsUnknown = errors.New("reading the mounts")
+
 // FindMounts returns the mounts at the path, the topmost last. It does not touch the path, which may hang.
 func FindMounts(path string) ([]Mounted, error) {
-	infos, err := mountinfo.GetMounts(func(i *mountinfo.Info) (skip, stop bool) { return i.Mountpoint != path, false })
+	infos, err := outside.Observe("find mounts", path, func() ([]*mountinfo.Info, error) {
+		return mountinfo.GetMounts(func(i *mountinfo.Info) (skip, stop bool) { return i.Mountpoint != path, false })
+	})
 	if err != nil {
-		return nil, fmt.Errorf("reading the mounts: %w", err)
+		return nil, fmt.Errorf("%w: %w", ErrMountsUnknown, err)
 	}
 	all := make([]Mounted, 0, len(infos))
 	for _, i := range infos {
@@ -147,13 +153,17 @@ var flagsOf = map[string]struct {
 
 // Mount mounts a device, which an operator calls name; options come after those that the type needs, and win over them.
 func (t *Type) Mount(device, name, path string, options []string) error {
+	if shutdowns.add(path, 0) > 0 {
+		return fmt.Errorf("%w: an earlier shutdown of the file system on %s has not ended", ErrOccupied, path)
+	}
 	dir, err := mountPoint(path)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = dir.Close() }()
 	flags, data := mountOptions(t.options, options)
-	if err := unix.Mount(device, fdPath(int(dir.Fd())), t.name, flags, data); err != nil {
+	mount := func() error { return unix.Mount(device, fdPath(int(dir.Fd())), t.name, flags, data) }
+	if err := outside.Change("mount", path, mount); err != nil {
 		return t.withAdvice(device, name, fmt.Errorf("mounting %s on %s with options %v: %w", device, path, options, err))
 	}
 	return nil
@@ -224,6 +234,10 @@ func mountOptions(builtIn, spec []string) (flags uintptr, data string) {
 // Unmount detaches the mount if nobody uses it. Users that are about to end are waited for a moment. What is in the cache is written first:
 // where another mount namespace has kept a copy of the mount, it is not the last one, and would write nothing by itself.
 func Unmount(ctx context.Context, path string) error {
+	return outside.Change("unmount", path, func() error { return unmount(ctx, path) })
+}
+
+func unmount(ctx context.Context, path string) error {
 	const patience = time.Second
 	if err := flush(path); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/pidfd"
 )
@@ -22,12 +23,17 @@ const shutdownPoll = 5 * time.Millisecond
 // returns their ids. It does not wait, because their writes may be blocked: a killed process never sees the result.
 // Process 1 and Quorate's own are left alone.
 func (p Place) KillRawWriters() (killed []int) {
-	return killWriters(p.stack(), writableFile.isDevice)
+	return search(outside.Write, "kill writers", p, func() []int { return killWriters(p.stack(), writableFile.isDevice) })
 }
 
 // SilenceWriters keeps applications from seeing their writes in flight succeed. It shuts down the ext4 and XFS file
 // systems on the device and above it, and kills the processes that bypass those. It works while I/O is blocked.
 func (p Place) SilenceWriters(ctx context.Context) (killed []int, err error) {
+	call := outside.Call{Kind: outside.Write, Name: "silence writers", Args: []string{p.Device}}
+	return outside.Do(ctx, call, func() ([]int, error) { return p.silenceWriters(ctx) })
+}
+
+func (p Place) silenceWriters(ctx context.Context) (killed []int, err error) {
 	stack := p.stack()
 	entrances := map[uint64][]string{}
 	for _, pid := range processes() { // only an open file leads to a file system that was unmounted lazily

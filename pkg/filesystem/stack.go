@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/outside"
 )
 
 const sysBlock = "/sys/class/block"
@@ -78,6 +80,10 @@ func glob(pattern string) []string {
 
 // KernelWriters describes the users of the device, or of one above it, that SilenceWriters cannot stop.
 func (p Place) KernelWriters() (found []string) {
+	return search(outside.Read, "find kernel writers", p, p.kernelWriters)
+}
+
+func (p Place) kernelWriters() (found []string) {
 	for _, device := range p.stack() {
 		if target := device.exportedBy(); target != "" {
 			found = append(found, "the kernel target "+target)

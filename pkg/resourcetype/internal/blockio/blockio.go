@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -36,9 +37,15 @@ func Limit(ctx context.Context, usual time.Duration) time.Duration {
 	return max(usual, allowed)
 }
 
+// Do is bounded.Do for an outside call on the device that call.Args names first.
+func Do[T any](ctx context.Context, call outside.Call, limit time.Duration, f func() (T, error)) (T, error) {
+	return bounded.Do(ctx, call.Args[0], limit, func() (T, error) { return outside.Do(context.Background(), call, f) })
+}
+
 // Look reports what is at the start of the device.
 func Look(ctx context.Context, device string) (filesystem.Finding, error) {
-	return bounded.Do(ctx, device, Limit(ctx, LookLimit), func() (filesystem.Finding, error) {
+	call := outside.Call{Kind: outside.Read, Name: "look", Args: []string{device}}
+	return Do(ctx, call, Limit(ctx, LookLimit), func() (filesystem.Finding, error) {
 		file, err := os.Open(device)
 		if err != nil {
 			return filesystem.Finding{}, err
@@ -53,7 +60,8 @@ const flushLimit = time.Minute
 
 // Flush waits until the disk has what was written to the device. A device that is gone has nothing in its cache.
 func Flush(ctx context.Context, device string) error {
-	_, err := bounded.Do(ctx, device, Limit(ctx, flushLimit), func() (struct{}, error) {
+	call := outside.Call{Kind: outside.Write, Name: "flush", Args: []string{device}}
+	_, err := Do(ctx, call, Limit(ctx, flushLimit), func() (struct{}, error) {
 		fd, err := unix.Open(device, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 		if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ENXIO) {
 			return struct{}{}, nil
@@ -69,7 +77,8 @@ func Flush(ctx context.Context, device string) error {
 
 // Readable reads the beginning of the device past every cache. Reads that hang count against the object: see bounded.Do.
 func Readable(ctx context.Context, object, device string) error {
-	_, err := bounded.Do(ctx, object, LookLimit, func() (int, error) {
+	call := outside.Call{Kind: outside.Read, Name: "probe", Args: []string{object}}
+	_, err := Do(ctx, call, LookLimit, func() (int, error) {
 		fd, err := unix.Open(device, unix.O_RDONLY|unix.O_DIRECT|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return 0, err
