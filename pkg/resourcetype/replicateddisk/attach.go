@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
@@ -22,6 +23,15 @@ const (
 	// reattachPause keeps a failing disk from being synchronised over and over.
 	reattachPause = 30 * time.Second
 )
+
+// begin makes the observations that Reconcile and Promote start from.
+func (d *disk) begin(ctx context.Context) (drbd.Status, error) {
+	s, err := d.status(ctx)
+	if err != nil {
+		return s, err
+	}
+	return s, d.readDiscards()
+}
 
 // status returns the device's status. It loads the module if that is needed, except in maintenance.
 func (d *disk) status(ctx context.Context) (drbd.Status, error) {
@@ -44,7 +54,8 @@ func (d *disk) status(ctx context.Context) (drbd.Status, error) {
 
 // attach brings up a device that is down or has lost its disk.
 func (d *disk) attach(ctx context.Context, s drbd.Status) error {
-	if _, err := exec.LookPath("drbdadm"); err != nil {
+	findTool := func() (string, error) { return exec.LookPath("drbdadm") }
+	if _, err := outside.Observe("find program", "drbdadm", findTool); errors.Is(err, exec.ErrNotFound) {
 		return moduleMissing(err)
 	}
 	if err := d.noteFailure(s); err != nil {
@@ -53,7 +64,11 @@ func (d *disk) attach(ctx context.Context, s drbd.Status) error {
 	if err := d.down(ctx); err != nil {
 		return err
 	}
-	if d.marker(failed).isSet() && time.Since(d.attachedAt) < reattachPause {
+	hasFailed, err := d.marker(failed).isSet()
+	if err != nil {
+		return err
+	}
+	if hasFailed && time.Since(d.attachedAt) < reattachPause {
 		return d.diskFailed()
 	}
 	if err := d.configure(ctx, drbd.Status{}, ""); err != nil {
@@ -76,7 +91,10 @@ func (d *disk) attach(ctx context.Context, s drbd.Status) error {
 
 // noteFailure backs up DRBD's own handler, which does not run if an administrator detaches the disk.
 func (d *disk) noteFailure(s drbd.Status) error {
-	if s.Attached() || s.PeerDisk != drbd.UpToDate || d.marker(failed).isSet() {
+	if s.Attached() || s.PeerDisk != drbd.UpToDate {
+		return nil
+	}
+	if set, _ := d.marker(failed).isSet(); set { // if that is unknown, a second write does no harm
 		return nil
 	}
 	return d.marker(failed).set("")
@@ -88,17 +106,21 @@ func (d *disk) inspect(ctx context.Context) (content drbd.Content, current bool,
 	if began.Before(d.inspectAfter) {
 		return d.content, false, nil
 	}
-	info, err := os.Stat(d.spec.Device)
+	info, err := outside.Stat(d.spec.Device)
 	if err == nil && info.Mode().Type() != os.ModeDevice {
 		err = errors.New("it is not a block device")
 	}
 	if err == nil {
-		_ = d.device.FindMetadata(ctx) // Inspect tells what is there
+		searchErr := d.device.FindMetadata(ctx)
 		content, err = bounded.Do(ctx, d.spec.Device, blockio.Limit(ctx, inspectLimit), func() (drbd.Content, error) {
 			return drbd.Inspect(d.spec.Device)
 		})
+		if err == nil && !content.Metadata {
+			err = searchErr // a device that has grown would look as if it had lost its copy
+		}
 	}
 	if err != nil {
+		d.unread = !errors.Is(err, os.ErrNotExist)
 		return content, false, &finding{reasonDeviceUnusable, fmt.Sprintf(
 			"%s cannot be used, and is left untouched: %v. It must be a block device that is not mounted or otherwise in use.", d.spec.Device, err), ""}
 	}
@@ -108,7 +130,12 @@ func (d *disk) inspect(ctx context.Context) (content drbd.Content, current bool,
 
 // prepare creates metadata on a backing device that is blank, or whose data an operator has discarded.
 func (d *disk) prepare(ctx context.Context, content drbd.Content, current bool) error {
-	if !content.Blank && d.goal.Discard != d.dataID(content.Fingerprint) {
+	wiped, unfinished, err := d.marker(wiping).read()
+	if err != nil {
+		return err
+	}
+	givenUp := d.goal.Discard == d.dataID(content.Fingerprint) || unfinished && wiped == content.Fingerprint
+	if !content.Blank && !givenUp {
 		return d.foreign(content)
 	}
 	if err := d.checkSize(ctx); err != nil {
@@ -124,7 +151,7 @@ func (d *disk) prepare(ctx context.Context, content drbd.Content, current bool) 
 			return fmt.Errorf("%s has changed since it was inspected", d.spec.Device)
 		}
 	}
-	return d.initialize(ctx)
+	return d.initialize(ctx, content.Blank)
 }
 
 // checkSize refuses a backing device that does not match the peer's. One that replaces a replica's may be larger.
@@ -145,16 +172,40 @@ func (d *disk) checkSize(ctx context.Context) error {
 }
 
 // initialize destroys what the backing device holds.
-func (d *disk) initialize(ctx context.Context) error {
+func (d *disk) initialize(ctx context.Context, blank bool) error {
 	d.inst.Log.Info("Initialising a backing device", "device", d.spec.Device)
 	d.inspectAfter, d.verifier = time.Time{}, nil
-	if err := d.device.Initialize(ctx); err != nil {
+	if !blank {
+		if err := d.announceWipe(ctx); err != nil {
+			return err
+		}
+	}
+	if err := d.device.Wipe(ctx); err != nil {
 		return err
 	}
-	return errors.Join(
-		d.marker(discarded).set(rand.Text()),
-		d.clearMarkers(failed, formatting, verified, interrupted, serial, rolledBack, restored),
-	)
+
+	// The metadata comes last, so that an interrupted attempt is repeated as a whole.
+	discards := rand.Text()
+	if err := d.marker(discarded).set(discards); err != nil {
+		return err
+	}
+	d.discards = discards
+	if err := d.clearMarkers(failed, formatting, verified, interrupted, serial, rolledBack, restored); err != nil {
+		return err
+	}
+	return d.device.CreateMetadata(ctx)
+}
+
+// announceWipe lets a later attempt recognise what a wipe leaves, which would otherwise look like another program's data.
+// The marker names the content, so it does not apply to data that somebody puts on the device in between.
+func (d *disk) announceWipe(ctx context.Context) error {
+	fingerprint, err := bounded.Do(ctx, d.spec.Device, blockio.Limit(ctx, inspectLimit), func() (string, error) {
+		return drbd.FingerprintAfterWipe(d.spec.Device)
+	})
+	if err != nil {
+		return err
+	}
+	return d.marker(wiping).set(fingerprint)
 }
 
 // keepOrDiscard returns the finding, unless an operator has discarded the data that it is about.
@@ -173,13 +224,16 @@ func (d *disk) startOver(ctx context.Context) error {
 	if err := d.down(ctx); err != nil {
 		return err
 	}
-	if err := d.initialize(ctx); err != nil {
+	if err := d.initialize(ctx, false); err != nil {
 		return err
 	}
 	return d.attachDevice(ctx)
 }
 
 func (d *disk) attachDevice(ctx context.Context) error {
+	if err := d.marker(wiping).clear(); err != nil {
+		return err
+	}
 	if err := d.recordHistory(ctx); err != nil {
 		return err
 	}

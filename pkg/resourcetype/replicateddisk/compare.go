@@ -94,8 +94,9 @@ func (d *disk) judgeReplica(ctx context.Context, c localCopy, primary offer) (ve
 		return keep, err
 	case primary.Restored && c.Disk != drbd.Inconsistent:
 		return keep, nil
-	case d.marker(rolledBack).isSet():
-		return copyAll, nil
+	}
+	if wentBack, err := d.marker(rolledBack).isSet(); err != nil || wentBack {
+		return copyAll, err
 	}
 	return v, nil
 }
@@ -119,7 +120,11 @@ func (d *disk) yieldToPeer(ctx context.Context, c localCopy) (err error) {
 	if decided || !peer.Up || !peer.Required {
 		return nil
 	}
-	theirs := d.awaitEvidence(ctx)
+	last, err := d.lastStamp()
+	if err != nil {
+		return err
+	}
+	theirs := d.awaitEvidence(ctx, last.Offset)
 	if theirs == nil {
 		return ctx.Err()
 	}
@@ -137,11 +142,11 @@ func (d *disk) yieldToPeer(ctx context.Context, c localCopy) (err error) {
 }
 
 // awaitEvidence returns nil if the peer has no complete copy or does not answer.
-func (d *disk) awaitEvidence(ctx context.Context) *evidence {
+func (d *disk) awaitEvidence(ctx context.Context, stampOffset int64) *evidence {
 	ctx, cancel := context.WithTimeout(ctx, compareLimit)
 	defer cancel()
 	for ctx.Err() == nil {
-		o, err := d.ask(ctx, request{Examine: true, StampOffset: d.lastStamp().Offset})
+		o, err := d.ask(ctx, request{Examine: true, StampOffset: stampOffset})
 		if err == nil && !o.Starting {
 			return o.Copy
 		}

@@ -112,7 +112,7 @@ func TestDiscardAppliesOnce(t *testing.T) {
 	if err := d.marker(discarded).set("again"); err != nil {
 		t.Fatal(err)
 	}
-	if d.dataID("same data") == before {
+	if err := d.readDiscards(); err != nil || d.dataID("same data") == before {
 		t.Error("an old request would discard the same data again after it has been restored")
 	}
 }

@@ -53,7 +53,10 @@ func (t *Type) Demote(ctx context.Context, inst *resourcetype.Instance, goal res
 // StopInstance implements resourcetype.Promotable.
 func (t *Type) StopInstance(ctx context.Context, inst *resourcetype.Instance, goal resourcetype.Goal) error {
 	return t.with(inst, goal, func(d *disk) error {
-		before, _ := d.ownStatus(ctx) // down reports the error
+		before, err := d.ownStatus(ctx)
+		if err != nil {
+			return err
+		}
 		if err := d.down(ctx); err != nil {
 			return err
 		}

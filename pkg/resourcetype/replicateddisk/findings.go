@@ -34,8 +34,14 @@ type finding struct{ reason, message, dataID string }
 
 func (f *finding) Error() string { return f.message }
 
+// readDiscards must precede dataID. With a wrong text, an old request would discard the same data again.
+func (d *disk) readDiscards() (err error) {
+	d.discards, err = d.marker(discarded).text()
+	return err
+}
+
 func (d *disk) dataID(fingerprint string) string {
-	sum := sha256.Sum256([]byte(d.marker(discarded).text() + "/" + fingerprint))
+	sum := sha256.Sum256([]byte(d.discards + "/" + fingerprint))
 	return fmt.Sprintf("%x", sum[:8])
 }
 

@@ -35,7 +35,10 @@ func frozenMarker[T comparable](t *testing.T, name string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "marker")
 	write := func(v *T) error { return store(marker(path), *v) }
-	read := func() (*T, error) { return new(load[T](marker(path))), nil }
+	read := func() (*T, error) {
+		value, err := load[T](marker(path))
+		return &value, err
+	}
 	frozen.File(t, name, path, write, read)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
@@ -18,7 +19,7 @@ func (d *disk) recordHistory(ctx context.Context) error {
 	_, err := bounded.Do(ctx, d.spec.Device, blockio.Limit(ctx, inspectLimit), func() (none struct{}, err error) {
 		last, err := drbd.ReadSuperblock(d.spec.Device)
 		if err == nil && (last.Connected || last.Primary) {
-			err = d.requireVerification() // a snapshot of a device in use looks like a crash
+			err = d.requireVerification(time.Now()) // a snapshot of a device in use looks like a crash
 		}
 		if err == nil && last.Connected && !last.Primary {
 			err = d.marker(interrupted).set("")
@@ -36,7 +37,11 @@ func (d *disk) hasStamp() bool { return d.spec.MountPath != "" && !d.place().Rea
 // advanceSerial makes every earlier state of a device without a stamp recognisable. It writes the device before the
 // marker, so a crash never leaves an undamaged device behind its marker.
 func (d *disk) advanceSerial(found uint64) error {
-	expected, err := strconv.ParseUint(d.marker(serial).text(), 10, 64)
+	text, err := d.marker(serial).text()
+	if err != nil {
+		return err
+	}
+	expected, err := strconv.ParseUint(text, 10, 64)
 	wentBack := err == nil && found != expected && expected-found < maxSerialGap
 	if wentBack {
 		if err := d.marker(rolledBack).set(""); err != nil {
@@ -53,14 +58,12 @@ func (d *disk) advanceSerial(found uint64) error {
 // mayHaveMissedWrites reports whether the copy was a connected replica when its host or disk failed, and has not met
 // its peer since. DRBD completes a write that the replica's disk has refused (NEG_ACKED) before the cluster can record
 // that. If the replica then loses power, it cannot tell this from a plain power cut.
-func (d *disk) mayHaveMissedWrites(c localCopy) bool {
-	return c.Disk == drbd.Consistent && d.marker(interrupted).isSet()
-}
+func (c localCopy) mayHaveMissedWrites() bool { return c.Disk == drbd.Consistent && c.interrupted }
 
 // defersToPeer reports whether such a copy must leave the promotion to its peer. Once the peer has answered that its
 // own copy is no better, waiting would protect nothing.
 func (d *disk) defersToPeer(ctx context.Context, c localCopy) bool {
-	if !d.mayHaveMissedWrites(c) {
+	if !c.mayHaveMissedWrites() {
 		return false
 	}
 	o, err := d.ask(ctx, request{Examine: true})
@@ -69,7 +72,11 @@ func (d *disk) defersToPeer(ctx context.Context, c localCopy) bool {
 
 // acceptHistory makes a promoted copy the reference, whatever has happened to it.
 func (d *disk) acceptHistory() error {
-	if d.marker(rolledBack).isSet() {
+	wentBack, err := d.marker(rolledBack).isSet()
+	if err != nil {
+		return err
+	}
+	if wentBack {
 		if err := d.marker(restored).set(""); err != nil {
 			return err
 		}

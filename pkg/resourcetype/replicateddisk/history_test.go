@@ -49,7 +49,7 @@ func TestSerialRevealsARevertedRawDisk(t *testing.T) {
 		d := rawDisk(t)
 		startFrom(t, d, first, 0)
 		startFrom(t, d, found, 0)
-		if got := d.marker(rolledBack).isSet(); got != want {
+		if got, err := d.marker(rolledBack).isSet(); err != nil || got != want {
 			t.Errorf("serial %d: rolled back = %t", found, got)
 		}
 	}
@@ -74,7 +74,12 @@ func TestCrashedReplicaDefersToItsPeer(t *testing.T) {
 		startFrom(t, d, 2, stopped) // another restart proves nothing
 		d.goal.Peers = []resourcetype.Peer{{Name: "peer", Up: tc.peer != nil}}
 		d.goal.Call = func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(tc.peer) }
-		if got := d.defersToPeer(t.Context(), localCopy{Status: drbd.Status{Disk: drbd.Consistent}}); got != tc.want {
+		crashed, err := d.marker(interrupted).isSet()
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := localCopy{Status: drbd.Status{Disk: drbd.Consistent}, interrupted: crashed}
+		if got := d.defersToPeer(t.Context(), c); got != tc.want {
 			t.Errorf("%s: defers = %t", name, got)
 		}
 	}

@@ -1,11 +1,13 @@
 package replicateddisk
 
 import (
-	"os"
+	"errors"
+	"io/fs"
 	"path/filepath"
 
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // Names of the markers in Goal.StateDir.
@@ -32,6 +34,8 @@ const (
 	rolledBack = "rolled-back"
 	// restored says that such a copy was promoted by force, and has not had a replica since.
 	restored = "restored"
+	// wiping holds the fingerprint that the device has once it is wiped, from before the wipe until it has new metadata.
+	wiping = "wiping"
 )
 
 // marker is the path of a fact that survives a power cut.
@@ -39,23 +43,33 @@ type marker string
 
 func (d *disk) marker(name string) marker { return marker(filepath.Join(d.goal.StateDir, name)) }
 
-func (m marker) isSet() bool {
-	_, err := os.Stat(string(m))
-	return err == nil
+// read returns the marker's text, and whether it is set. After an error that is unknown: most markers are the only sign
+// that a copy is damaged, so one that cannot be read must not count as absent.
+func (m marker) read() (text string, set bool, err error) {
+	raw, err := outside.ReadFile(string(m))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", false, nil
+	}
+	return string(raw), err == nil, err
 }
 
-func (m marker) text() string {
-	raw, _ := os.ReadFile(string(m))
-	return string(raw)
+func (m marker) isSet() (bool, error) {
+	_, set, err := m.read()
+	return set, err
+}
+
+func (m marker) text() (string, error) {
+	text, _, err := m.read()
+	return text, err
 }
 
 func (m marker) set(text string) error { return durable.Replace(string(m), []byte(text), 0o600) }
 
 func (m marker) clear() error {
-	if !m.isSet() {
-		return nil
+	if set, err := m.isSet(); err != nil || !set {
+		return err
 	}
-	if err := os.Remove(string(m)); err != nil {
+	if err := outside.Remove(string(m)); err != nil {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(string(m)))
@@ -64,17 +78,18 @@ func (m marker) clear() error {
 // markerFormat is the version of the markers that hold JSON.
 const markerFormat = 1
 
-// load returns the value in a marker, or the zero value if it has none that can be read.
-func load[T comparable](m marker) T {
+// load returns the value in a marker, or the zero value if it has none that can be decoded.
+func load[T comparable](m marker) (T, error) {
 	var value, zero T
-	if fileformat.Unmarshal([]byte(m.text()), markerFormat, &value) != nil {
-		return zero
+	text, err := m.text()
+	if err != nil || fileformat.Unmarshal([]byte(text), markerFormat, &value) != nil {
+		return zero, err
 	}
-	return value
+	return value, nil
 }
 
 func store[T comparable](m marker, value T) error {
-	if load[T](m) == value {
+	if stored, err := load[T](m); err == nil && stored == value {
 		return nil
 	}
 	raw, err := fileformat.Marshal(markerFormat, value)

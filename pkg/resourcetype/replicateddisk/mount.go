@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -51,13 +52,23 @@ func (d *disk) promoted() (drbd.Status, error) {
 	s, err := d.device.Status()
 	switch {
 	case err != nil:
-		return s, fmt.Errorf("reading the state of %s: %w", d.device.Path(), err)
+		return s, d.statusError(err)
 	case !s.Primary:
 		return s, fmt.Errorf("%s is not primary", d.device.Path())
 	case s.Disk != drbd.UpToDate:
 		return s, resourcetype.Unmet(model.PreconditionStorage, fmt.Errorf("the backing device %s has failed (%s): see the kernel log", d.spec.Device, s.Disk))
 	}
 	return s, nil
+}
+
+// errUnobserved marks a failure to read the device's state. Unlike a missing module, it says nothing about the device.
+var errUnobserved = errors.New("cannot read the state")
+
+func (d *disk) statusError(err error) error {
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, drbd.ErrVersion) {
+		return fmt.Errorf("reading the state of %s: %w", d.device.Path(), err)
+	}
+	return fmt.Errorf("%w of %s: %w", errUnobserved, d.device.Path(), err)
 }
 
 // Online checks and mounts the file system of the promoted device.
@@ -161,62 +172,6 @@ func (t *Type) Flush(inst *resourcetype.Instance) error {
 		}
 		return d.place().Flush()
 	})
-}
-
-// LooksAlive checks that the device is primary and mounted.
-func (t *Type) LooksAlive(_ context.Context, inst *resourcetype.Instance) error {
-	return t.with(inst, resourcetype.Goal{}, (*disk).looksAlive)
-}
-
-func (d *disk) looksAlive() error {
-	s, err := d.promoted()
-	limit := cmp.Or(d.inst.PendingTimeout, v1alpha1.DefaultPendingTimeout)
-	if d.freeze.observe(err == nil && s.Frozen, time.Now()) > limit {
-		return fmt.Errorf("I/O on %s has been frozen for longer than pendingTimeout (%s): the replica does not answer, and the cluster has not "+
-			"recorded that it is out of sync; check the other nodes and the witness", d.device.Path(), limit)
-	}
-	if err != nil || d.spec.MountPath == "" {
-		return err
-	}
-	return d.place().Mounted()
-}
-
-// Adopt implements resourcetype.Type.
-func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
-	return t.LooksAlive(ctx, inst)
-}
-
-// Watch implements resourcetype.Watcher.
-func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan error, error) {
-	d, err := t.open(inst, resourcetype.Goal{})
-	if err != nil {
-		return nil, err
-	}
-	return filesystem.Watch(ctx, d.looksAlive), nil
-}
-
-// IsAlive writes to the file system, or reads a raw device. A freeze is a failure only when it outlasts the pendingTimeout.
-func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
-	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
-		if err := d.looksAlive(); err != nil || d.frozen() {
-			return err
-		}
-		var err error
-		if d.spec.MountPath == "" {
-			err = blockio.Readable(ctx, d.device.Path(), d.device.Path())
-		} else {
-			err = d.place().Alive(ctx)
-		}
-		if errors.Is(err, filesystem.ErrFull) || d.frozen() {
-			return nil // Maintain reports a full file system
-		}
-		return d.faults().Classify(ctx, err)
-	})
-}
-
-func (d *disk) frozen() bool {
-	s, err := d.device.Status()
-	return err == nil && s.Frozen
 }
 
 // Maintain implements resourcetype.Maintainer: it grows the device and its file system, and reports a full one.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/blocks"
@@ -56,7 +57,7 @@ type offer struct {
 	Complete bool `json:"complete,omitempty"`
 	// Restored is set by a primary whose copy has gone back in time without DRBD's knowledge.
 	Restored bool `json:"restored,omitempty"`
-	// Starting is true if the instance has not tried to attach its device yet.
+	// Starting is true until the instance has attached its device, or has found out why it cannot.
 	Starting bool     `json:"starting,omitempty"`
 	Sums     []uint64 `json:"sums,omitempty"`
 }
@@ -74,7 +75,8 @@ func (d *disk) ask(ctx context.Context, r request) (offer, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.limit())
 	defer cancel()
-	raw, err = d.goal.Call(ctx, peer.Name, raw)
+	call := outside.Call{Kind: outside.Peer, Name: "ask", Args: []string{peer.Name}}
+	raw, err = outside.Do(ctx, call, func() ([]byte, error) { return d.goal.Call(ctx, peer.Name, raw) })
 	if err == nil {
 		err = json.Unmarshal(raw, &o)
 	}
@@ -95,23 +97,34 @@ func (t *Type) Serve(ctx context.Context, inst *resourcetype.Instance, goal reso
 		return nil, err
 	}
 	var o offer
-	stampOffset := cmp.Or(d.lastStamp().Offset, r.StampOffset)
 	switch {
 	case r.Hash.Length > 0:
 		o.Sums, err = blocks.Sums(ctx, d.spec.Device, r.Hash)
 	case r.Verification != nil:
 		err = d.storeVerification(*r.Verification)
-	case r.Snapshot:
-		err = d.serveSnapshot(ctx, stampOffset)
-	case r.Examine:
-		o, err = d.offerEvidence(ctx, stampOffset)
 	default:
-		o, err = d.offerConnection(ctx, stampOffset)
+		o, err = d.serveWithStamp(ctx, r)
 	}
 	if err != nil {
 		return nil, err
 	}
 	return json.Marshal(o)
+}
+
+// serveWithStamp answers the requests for which this copy's stamp is read.
+func (d *disk) serveWithStamp(ctx context.Context, r request) (offer, error) {
+	last, err := d.lastStamp()
+	if err != nil {
+		return offer{}, err
+	}
+	stampOffset := cmp.Or(last.Offset, r.StampOffset)
+	switch {
+	case r.Snapshot:
+		return offer{}, d.serveSnapshot(ctx, stampOffset)
+	case r.Examine:
+		return d.offerEvidence(ctx, stampOffset)
+	}
+	return d.offerConnection(ctx, stampOffset)
 }
 
 // offerEvidence answers "no copy" only if the copy is known to be lost, because that lets the peer promote one that may
@@ -124,8 +137,9 @@ func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) (offer, err
 	case err != nil:
 		return offer{}, err
 	case !s.Attached():
-		lost := d.lacksMetadata.Load() || d.marker(failed).isSet()
-		return offer{Starting: !started, Complete: !lost}, nil
+		hasFailed, err := d.marker(failed).isSet()
+		lost := d.lacksMetadata.Load() || hasFailed
+		return offer{Starting: !started, Complete: !lost}, err
 	case s.Disk == drbd.Inconsistent:
 		return offer{}, nil
 	}
@@ -134,7 +148,7 @@ func (d *disk) offerEvidence(ctx context.Context, stampOffset int64) (offer, err
 		return offer{}, err
 	}
 	c, err := d.localCopy(ctx)
-	return offer{Copy: &e, Complete: c.intact() && !d.mayHaveMissedWrites(c)}, err
+	return offer{Copy: &e, Complete: c.intact() && !c.mayHaveMissedWrites()}, err
 }
 
 func (d *disk) offerConnection(ctx context.Context, stampOffset int64) (o offer, err error) {
@@ -142,9 +156,15 @@ func (d *disk) offerConnection(ctx context.Context, stampOffset int64) (o offer,
 		return o, err
 	}
 	s, err := d.promoted()
-	ready := err == nil && d.goal.Promoted && s.Listening() && !s.Frozen && !d.marker(formatting).isSet()
+	ready := err == nil && d.goal.Promoted && s.Listening() && !s.Frozen
 	if !ready {
 		return o, nil
+	}
+	if unformatted, err := d.marker(formatting).isSet(); err != nil || unformatted {
+		return o, err
+	}
+	if o.Restored, err = d.marker(restored).isSet(); err != nil {
+		return o, err
 	}
 	link, err := d.device.Link()
 	if err != nil {
@@ -152,6 +172,5 @@ func (d *disk) offerConnection(ctx context.Context, stampOffset int64) (o offer,
 	}
 	e, _, err := d.examine(ctx, stampOffset)
 	o.Secret, o.Generations, o.Copy = link.Secret, e.Generations, &e
-	o.Restored = d.marker(restored).isSet()
 	return o, err
 }

@@ -27,7 +27,7 @@ func withSlowPeer(t *testing.T, delay time.Duration) *disk {
 func TestSlowPeerIsHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := withSlowPeer(t, 19*time.Second)
-		if d.awaitEvidence(t.Context()) == nil {
+		if d.awaitEvidence(t.Context(), 0) == nil {
 			t.Error("the promotion would skip the comparison")
 		}
 		if _, err := d.ask(t.Context(), request{}); err != nil {
@@ -44,7 +44,7 @@ func TestHungPeerDoesNotBlockAPromotion(t *testing.T) {
 			t.Errorf("a connected replica has waited for %s: %v", time.Since(start), err)
 		}
 		start = time.Now()
-		if e := d.awaitEvidence(t.Context()); e != nil || time.Since(start) > 21*time.Second {
+		if e := d.awaitEvidence(t.Context(), 0); e != nil || time.Since(start) > 21*time.Second {
 			t.Errorf("the comparison has ended with %v after %s", e, time.Since(start))
 		}
 	})

@@ -10,9 +10,9 @@ import (
 	"os"
 	"slices"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
-	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/lvm"
 )
 
 const defaultSyncMiBPerSecond = 100
@@ -76,7 +76,7 @@ func (d *disk) configure(ctx context.Context, s drbd.Status, secret string) erro
 	}
 	changed, err := d.device.Configure(drbd.Config{
 		Link: link, Host: host, SyncMiBPerSecond: d.maxRate(), MinSyncMiBPerSecond: d.minRate(), FailureMarker: string(d.marker(failed)),
-		GuardResync: lvm.IsVolume(d.spec.Device), // DRBD reconnects by itself, and would not wait for a snapshot
+		GuardResync: !d.lacksSnapshots(), // DRBD reconnects by itself, and would not wait for a snapshot
 	})
 	if err == nil && changed && secret == "" && s.Attached() {
 		err = d.device.ApplyDiskOptions(ctx)
@@ -94,14 +94,20 @@ func (d *disk) connect(ctx context.Context, discard bool) error {
 		return d.noAddress()
 	}
 	// DRBD would report a port that is in use only in the kernel log.
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", link.Local.String())
-	if err != nil {
+	if err := tryListening(ctx, link.Local.String()); err != nil {
 		return &finding{reasonCannotListen, fmt.Sprintf("DRBD cannot use its address: %v. Free the port, or bring the address up.", err), ""}
 	}
-	if err := listener.Close(); err != nil {
-		return err
-	}
 	return d.device.Connect(ctx, discard)
+}
+
+func tryListening(ctx context.Context, address string) error {
+	return outside.Change("listen", address, func() error {
+		listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", address)
+		if err != nil {
+			return err
+		}
+		return listener.Close()
+	})
 }
 
 func (d *disk) maxRate() int32 { return cmp.Or(d.spec.MaxSyncMiBPerSecond, defaultSyncMiBPerSecond) }

@@ -33,7 +33,7 @@ func (t *Type) Promote(ctx context.Context, inst *resourcetype.Instance, goal re
 }
 
 func (d *disk) promote(ctx context.Context) error {
-	s, err := d.status(ctx)
+	s, err := d.begin(ctx)
 	if err != nil {
 		return err
 	}
@@ -144,8 +144,11 @@ func (d *disk) release(ctx context.Context, s drbd.Status) error {
 
 // format creates the file system at the first promotion of a blank device, or after that was interrupted.
 func (d *disk) format(ctx context.Context) error {
-	if !d.goal.Create || d.spec.FSType == "" || !d.marker(formatting).isSet() {
+	if !d.goal.Create || d.spec.FSType == "" {
 		return nil
+	}
+	if unformatted, err := d.marker(formatting).isSet(); err != nil || !unformatted {
+		return err
 	}
 	fs, err := diskfault.FileSystem(d.inst, d.spec.FSType)
 	if err != nil {
@@ -170,7 +173,7 @@ func (d *disk) reconcilePrimary(ctx context.Context) (resourcetype.InstanceState
 	if err := d.device.AllowAlone(len(d.required()) == 0); err != nil {
 		return state, err
 	}
-	s, err := d.device.Status()
+	s, err := d.device.Identify(ctx)
 	if err != nil || !s.Primary {
 		return state, err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
-	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/lvm"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/stamp"
 )
 
 // findingInterval is how often an instance that waits for an operator is checked.
@@ -28,11 +28,13 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 		} else {
 			state, err = d.reconcileReplica(ctx)
 			hasNoMessage := err == nil && state.Message == ""
-			if hasNoMessage && state.Ready && !lvm.IsVolume(d.spec.Device) {
+			if hasNoMessage && state.Ready && d.lacksSnapshots() {
 				state.Message = noSnapshotsNote
 			}
 		}
-		if ctx.Err() == nil {
+		// After a failed call, the peer must still wait for this copy before it promotes its own without a comparison.
+		_, isFinding := errors.AsType[*finding](err)
+		if conclusive := err == nil || isFinding && !d.unread; conclusive && ctx.Err() == nil {
 			d.started.Store(true)
 		}
 		return err
@@ -53,8 +55,8 @@ type localCopy struct {
 	// evidence and head are read only while the device is not connected.
 	evidence
 	head drbd.Content
-	// failed is the marker of that name.
-	failed bool
+	// failed and interrupted are the markers of those names. interrupted is read only while the device is not connected.
+	failed, interrupted bool
 	// reverted is true if the copy lacks data that it once had.
 	reverted bool
 	// defers is the result of defersToPeer.
@@ -91,23 +93,49 @@ func (c localCopy) state() resourcetype.InstanceState {
 	return state
 }
 
+// localCopy examines the device. After an error, the copy may have any defect that the result does not show.
 func (d *disk) localCopy(ctx context.Context) (c localCopy, err error) {
-	c.failed = d.marker(failed).isSet()
-	if c.Status, err = d.device.Status(); err != nil || !c.Attached() || c.Connected() {
+	if c.Status, err = d.device.Status(); err != nil {
 		return c, err
 	}
-	last := d.lastStamp()
+	if c.failed, err = d.marker(failed).isSet(); err != nil || !c.Attached() || c.Connected() {
+		return c, err
+	}
+	if c.interrupted, err = d.marker(interrupted).isSet(); err != nil {
+		return c, err
+	}
+
+	last, err := d.lastStamp()
+	if err != nil {
+		return c, err
+	}
 	if c.evidence, c.head, err = d.examine(ctx, last.Offset); err != nil {
 		return c, err
 	}
+	if c.reverted, err = d.hasLostData(c, last); err != nil || !c.empty() {
+		return c, err
+	}
+
+	if initialised, err := d.marker(discarded).isSet(); err != nil || initialised {
+		return c, err
+	}
+	c.head, err = d.inspectBody(ctx)
+	return c, err
+}
+
+// hasLostData reports whether the copy lacks data that it once had. last is the stamp that this host wrote last.
+func (d *disk) hasLostData(c localCopy, last stamp.Stamp) (bool, error) {
+	if c.Disk == drbd.Inconsistent {
+		return false, nil
+	}
 	// A missing stamp proves nothing here: its file may have been deleted.
 	olderStamp := c.Stamp.Count > 0 && predates(c.Stamp, last)
-	lostData := olderStamp || d.marker(rolledBack).isSet() || d.marker(superseded).text() == c.id()
-	c.reverted = c.Disk != drbd.Inconsistent && lostData
-	if c.empty() && !d.marker(discarded).isSet() {
-		c.head, err = d.inspectBody(ctx)
+	wentBack, err := d.marker(rolledBack).isSet()
+	if err != nil {
+		return false, err
 	}
-	return c, err
+	refused, err := d.marker(superseded).text()
+	return olderStamp || wentBack || refused == c.id(), err
 }
 
 // inspectBody looks for data behind a blank start, on a device that Quorate has not initialised.
@@ -126,7 +154,7 @@ func (d *disk) inspectBody(ctx context.Context) (drbd.Content, error) {
 
 func (d *disk) reconcileReplica(ctx context.Context) (resourcetype.InstanceState, error) {
 	stopped := resourcetype.InstanceState{Role: v1alpha1.RoleStopped}
-	s, err := d.status(ctx)
+	s, err := d.begin(ctx)
 	if err != nil {
 		return stopped, err
 	}
@@ -136,8 +164,11 @@ func (d *disk) reconcileReplica(ctx context.Context) (resourcetype.InstanceState
 		}
 	}
 	c, err := d.localCopy(ctx)
+	if err != nil { // a copy that could not be examined is neither ready nor empty
+		return resourcetype.InstanceState{Role: c.state().Role}, err
+	}
 	c.defers = d.defersToPeer(ctx, c)
-	if err == nil && c.Attached() && !d.goal.Frozen {
+	if c.Attached() && !d.goal.Frozen {
 		err = d.follow(ctx, c)
 	}
 	if err == nil && !c.Connected() {
@@ -221,7 +252,7 @@ func (d *disk) resynchronise(ctx context.Context, c localCopy, primary offer) er
 	if verdict == keep {
 		return d.keepOrDiscard(ctx, d.diverged(c.Generations, relation))
 	}
-	if err := d.keepBeforeResync(ctx, c); err != nil {
+	if err := d.keepBeforeResync(ctx, c, verdict == copyChanges && relation == drbd.Behind); err != nil {
 		return err
 	}
 	if verdict == copyAll {

@@ -37,15 +37,23 @@ func (d *disk) snapshots() kept.Store {
 	}
 }
 
-// keepBeforeResync returns nil once the primary may overwrite this copy.
-func (d *disk) keepBeforeResync(ctx context.Context, c localCopy) error {
+// lacksSnapshots reports whether the backing device is known not to be a logical volume.
+func (d *disk) lacksSnapshots() bool {
+	isVolume, err := lvm.IsVolume(d.spec.Device)
+	return err == nil && !isVolume
+}
+
+// keepBeforeResync returns nil once the primary may overwrite this copy. A routine resynchronisation only adds the
+// writes that the copy has missed.
+func (d *disk) keepBeforeResync(ctx context.Context, c localCopy, routine bool) error {
 	// Each resynchronisation changes the generation.
 	id := d.dataID("snapshot of " + position(c.Generations))
 	// An inconsistent copy is empty, or had its snapshot before an earlier attempt.
 	if c.Disk == drbd.Inconsistent || d.goal.Discard == id {
 		return nil
 	}
-	if err := d.takeSnapshot(ctx, id, "resynchronisation from "+d.goal.Primary); err != nil {
+	r := kept.Request{Key: id, Reason: "resynchronisation from " + d.goal.Primary}
+	if err := d.takeSnapshot(ctx, r, routine); err != nil {
 		return d.snapshotFailed(err, id)
 	}
 	return nil
@@ -63,7 +71,10 @@ func (d *disk) keepBeforeFsck(ctx context.Context, c localCopy) error {
 	if err != nil || !willCheck {
 		return err
 	}
-	_, err = d.ask(ctx, request{Snapshot: true, StampOffset: d.lastStamp().Offset})
+	last, err := d.lastStamp()
+	if err == nil {
+		_, err = d.ask(ctx, request{Snapshot: true, StampOffset: last.Offset})
+	}
 	if err != nil && found.Damaged {
 		return d.repairWaits(err)
 	}
@@ -75,19 +86,22 @@ func (d *disk) keepBeforeFsck(ctx context.Context, c localCopy) error {
 
 // serveSnapshot is the replica's side of keepBeforeFsck.
 func (d *disk) serveSnapshot(ctx context.Context, stampOffset int64) error {
-	if !lvm.IsVolume(d.spec.Device) {
+	if d.lacksSnapshots() {
 		return nil
+	}
+	if err := d.readDiscards(); err != nil {
+		return err
 	}
 	e, _, err := d.examine(ctx, stampOffset)
 	if err != nil {
 		return err
 	}
-	return d.takeSnapshot(ctx, d.dataID(e.id()), "file system check on "+d.peer().Name)
+	return d.takeSnapshot(ctx, kept.Request{Key: d.dataID(e.id()), Reason: "file system check on " + d.peer().Name}, false)
 }
 
 // takeSnapshot keeps the content of the backing device, if the device allows that.
-func (d *disk) takeSnapshot(ctx context.Context, key, reason string) error {
-	if !lvm.IsVolume(d.spec.Device) {
+func (d *disk) takeSnapshot(ctx context.Context, r kept.Request, routine bool) error {
+	if d.lacksSnapshots() {
 		d.inst.Log.Info("Repairing a copy without a snapshot, because it is not on LVM", "device", d.spec.Device)
 		return nil
 	}
@@ -95,12 +109,13 @@ func (d *disk) takeSnapshot(ctx context.Context, key, reason string) error {
 		d.snapshotting.Lock()
 		defer d.snapshotting.Unlock()
 		// Killing LVM halfway can leave the volume suspended.
-		return struct{}{}, d.ensureSnapshot(context.WithoutCancel(ctx), kept.Request{Key: key, Reason: reason})
+		return struct{}{}, d.ensureSnapshot(context.WithoutCancel(ctx), r, routine)
 	})
 	return err
 }
 
-func (d *disk) ensureSnapshot(ctx context.Context, r kept.Request) error {
+// ensureSnapshot returns nil once the copy has a snapshot that does not expire before the repair has been verified.
+func (d *disk) ensureSnapshot(ctx context.Context, r kept.Request, routine bool) error {
 	store := d.snapshots()
 	for {
 		volume, err := lvm.Find(ctx, d.spec.Device)
@@ -111,11 +126,8 @@ func (d *disk) ensureSnapshot(ctx context.Context, r kept.Request) error {
 		if err != nil {
 			return err
 		}
-		taken := slices.ContainsFunc(entries, func(e kept.Entry) bool {
-			return e.Key == r.Key && !e.Expires() && e.External != nil && volume.Has(*e.External)
-		})
-		if taken {
-			return d.requireVerification()
+		if e, found := reusable(volume, entries, r.Key, routine); found {
+			return d.reuseSnapshot(e)
 		}
 		noRoom := volume.CheckRoom()
 		switch id := expendable(entries, noRoom != nil); {
@@ -129,6 +141,47 @@ func (d *disk) ensureSnapshot(ctx context.Context, r kept.Request) error {
 			return d.createSnapshot(ctx, volume, r)
 		}
 	}
+}
+
+// reusable returns the existing snapshot that serves for a repair, if there is one.
+//
+// An unverified snapshot serves if there is no room for another. It is an older way back, but waiting would never end:
+// a snapshot gives way only after a verification, which needs the resynchronisation that waits. It also serves for a
+// routine resynchronisation, because each classic snapshot slows every write.
+func reusable(volume lvm.Volume, entries []kept.Entry, key string, routine bool) (kept.Entry, bool) {
+	// A record is written before its snapshot, so only LVM knows which snapshots exist.
+	existing := slices.DeleteFunc(slices.Clone(entries), func(e kept.Entry) bool {
+		return e.External == nil || !volume.Has(*e.External)
+	})
+	noRoom := volume.CheckRoom() != nil
+
+	for _, e := range slices.Backward(existing) {
+		if !e.Expires() {
+			return e, e.Key == key || routine || noRoom
+		}
+	}
+
+	// A thin snapshot shares its blocks, so giving up the last one might leave neither room nor a way back.
+	if noRoom && volume.Thin() && len(existing) == 1 {
+		return existing[0], true
+	}
+	return kept.Entry{}, false
+}
+
+// reuseSnapshot makes an existing snapshot last until the coming repair has been verified. A comparison that began after
+// an unverified snapshot continues, because it would never end on a replica that reconnects often.
+func (d *disk) reuseSnapshot(e kept.Entry) error {
+	if e.Expires() {
+		if err := d.requireVerification(time.Now()); err != nil {
+			return err
+		}
+		return d.snapshots().Doubt()
+	}
+	after, err := d.verificationRequiredAfter()
+	if err != nil || after >= e.Created.Unix() {
+		return err
+	}
+	return d.requireVerification(time.Now())
 }
 
 // expendable returns the id of the snapshot that gives way to a new one, or "". Only one whose replacement has been
@@ -152,5 +205,5 @@ func (d *disk) createSnapshot(ctx context.Context, volume lvm.Volume, r kept.Req
 		return errors.Join(err, d.snapshots().Discard(ctx, entry.ID))
 	}
 	d.inst.Log.Info("Took a snapshot before a repair", "device", d.spec.Device, "id", entry.ID, "reason", r.Reason)
-	return d.requireVerification()
+	return d.requireVerification(time.Now())
 }

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/stamp"
 )
@@ -41,16 +42,19 @@ func (d *disk) advanceStamp() (last stamp.Stamp, err error) {
 		if err != nil || !s.Mirrored() {
 			return last, err
 		}
-		if d.spec.ReserveLastMiB {
-			last, err = stamp.AdvanceRaw(d.device.Path(), d.inst.Resource.UID)
-		} else {
-			last, err = stamp.Advance(d.spec.MountPath, unix.Mkdev(drbd.Major, uint32(d.spec.Minor)), d.inst.Resource.UID)
-		}
-		if err != nil {
+		call := outside.Call{Kind: outside.Write, Name: "advance stamp", Args: []string{d.device.Path()}}
+		if last, err = outside.Do(context.Background(), call, d.writeStamp); err != nil {
 			return last, err
 		}
 	}
 	return last, nil
+}
+
+func (d *disk) writeStamp() (stamp.Stamp, error) {
+	if d.spec.ReserveLastMiB {
+		return stamp.AdvanceRaw(d.device.Path(), d.inst.Resource.UID)
+	}
+	return stamp.Advance(d.spec.MountPath, unix.Mkdev(drbd.Major, uint32(d.spec.Minor)), d.inst.Resource.UID)
 }
 
 // keepStamping advances the stamp when that is due, and reports the last failure. It writes in the background, because only a later
@@ -76,7 +80,7 @@ func (d *disk) keepStamping() error {
 }
 
 // lastStamp returns the stamp that this host wrote last. If it has followed another primary since, only the offset is set.
-func (d *disk) lastStamp() stamp.Stamp { return load[stamp.Stamp](d.marker(stamped)) }
+func (d *disk) lastStamp() (stamp.Stamp, error) { return load[stamp.Stamp](d.marker(stamped)) }
 
 // readStamp reads the stamp of the attached device. That of a raw device is always at the copy's own end: an offset
 // from before a growth lies in the guest's part, which may hold anything.

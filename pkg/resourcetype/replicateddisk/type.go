@@ -52,7 +52,7 @@ type memory struct {
 	content      drbd.Content
 	inspectAfter time.Time
 	attachedAt   time.Time
-	// started is true once a Reconcile has tried to attach the device.
+	// started is true once a Reconcile has attached the device, or has found out why it cannot.
 	started atomic.Bool
 	// lacksMetadata is true from an inspection that finds no DRBD metadata until the device is attached.
 	lacksMetadata atomic.Bool
@@ -63,15 +63,21 @@ type memory struct {
 	freeze freezeTimer
 
 	// stamping is held while the stamp's file is open, and while the file system is being unmounted.
-	stamping     sync.Mutex
+	stamping     lock
 	stampRunning atomic.Bool
 	stampedAt    time.Time
 	stampFailure atomic.Pointer[finding]
 	verifier     *verifier
 
 	// snapshotting is held while LVM works, which may outlast a call.
-	snapshotting sync.Mutex
+	snapshotting lock
 }
+
+// lock is a mutex that is held during outside calls. Unlike a sync.Mutex, it lets the clock of a test run meanwhile.
+type lock chan struct{}
+
+func (l lock) Lock()   { l <- struct{}{} }
+func (l lock) Unlock() { <-l }
 
 // disk is an instance for the duration of one call.
 type disk struct {
@@ -81,6 +87,10 @@ type disk struct {
 	device drbd.Device
 	// goal is empty in the methods of resourcetype.Type.
 	goal resourcetype.Goal
+	// discards is the text of the marker discarded, once readDiscards has read it.
+	discards string
+	// unread is true if this call has failed to read a backing device that exists.
+	unread bool
 	// killed are the processes that this call has killed.
 	killed []int
 }
@@ -108,7 +118,7 @@ func (t *Type) open(inst *resourcetype.Instance, goal resourcetype.Goal) (*disk,
 	defer t.mu.Unlock()
 	uid := inst.Resource.UID
 	if t.memories[uid] == nil {
-		t.memories[uid] = &memory{}
+		t.memories[uid] = &memory{stamping: make(lock, 1), snapshotting: make(lock, 1)}
 	}
 	return &disk{
 		memory: t.memories[uid], inst: inst, spec: spec, goal: goal,

@@ -31,13 +31,19 @@ type verifier struct {
 // verify continues the comparison with the primary's copy, and reports the result.
 func (d *disk) verify(ctx context.Context, size int64, state *resourcetype.InstanceState) error {
 	if d.verifier == nil {
-		d.verifier = &verifier{verification: load[verification](d.marker(verified))}
+		stored, err := load[verification](d.marker(verified))
+		if err != nil { // a new start would forget the differences that were found
+			return verificationFailed(err)
+		}
+		d.verifier = &verifier{verification: stored}
 	}
 	v, began := d.verifier, time.Now()
-	after, _ := strconv.ParseInt(d.marker(verifyAfter).text(), 10, 64) // 0 without the marker
+	after, err := d.verificationRequiredAfter()
+	if err != nil { // an earlier comparison must not count for a later repair
+		return verificationFailed(err)
+	}
 	v.verification = v.require(after, began).schedule(d.spec, began)
 	wanted := d.spec.VerifyAt != nil || d.spec.VerifyInterval != nil || v.Required && v.running()
-	var err error
 	if wanted && v.running() {
 		err = d.verifyRange(ctx, size)
 		pace := time.Second * (blocks.MaxLength >> 20) / time.Duration(d.minRate())
@@ -54,9 +60,13 @@ func (d *disk) verify(ctx context.Context, size int64, state *resourcetype.Insta
 	}
 	if err != nil {
 		state.Again = findingInterval
-		return &finding{reasonVerificationFailed, "The copies cannot be compared, and Quorate keeps trying: " + err.Error() + ".", ""}
+		return verificationFailed(err)
 	}
 	return nil
+}
+
+func verificationFailed(err error) *finding {
+	return &finding{reasonVerificationFailed, "The copies cannot be compared, and Quorate keeps trying: " + err.Error() + ".", ""}
 }
 
 func (d *disk) verifyRange(ctx context.Context, size int64) error {
@@ -103,9 +113,16 @@ func (d *disk) shareVerification(ctx context.Context) error {
 	return nil
 }
 
-// requireVerification has the copies compared once this one is an up-to-date replica.
-func (d *disk) requireVerification() error {
-	return d.marker(verifyAfter).set(strconv.FormatInt(time.Now().Unix(), 10))
+// requireVerification asks for a comparison that begins after a time. It runs once this copy is an up-to-date replica.
+func (d *disk) requireVerification(after time.Time) error {
+	return d.marker(verifyAfter).set(strconv.FormatInt(after.Unix(), 10))
+}
+
+// verificationRequiredAfter returns the Unix time of requireVerification, or 0.
+func (d *disk) verificationRequiredAfter() (int64, error) {
+	text, err := d.marker(verifyAfter).text()
+	after, _ := strconv.ParseInt(text, 10, 64) // 0 without the marker
+	return after, err
 }
 
 // storeVerification also decides whether this host's snapshots may expire.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/bounded"
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 )
 
@@ -30,7 +30,8 @@ type Range struct {
 
 // Read passes the range's content to parse, which must not keep it. Like DRBD's writes, it bypasses the page cache.
 func Read[T any](ctx context.Context, device string, r Range, parse func([]byte) T) (T, error) {
-	return bounded.Do(ctx, device, blockio.LookLimit, func() (result T, err error) {
+	call := outside.Call{Kind: outside.Read, Name: "read blocks", Args: []string{device}, Input: r}
+	return blockio.Do(ctx, call, blockio.LookLimit, func() (result T, err error) {
 		if r.Length > MaxLength {
 			return result, fmt.Errorf("a read of %d bytes exceeds the limit of %d", r.Length, MaxLength)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/filesystem"
 )
 
@@ -39,6 +40,10 @@ type Content struct {
 
 // Inspect reads a backing device that nothing uses. It fails with EBUSY if the device is mounted or otherwise claimed.
 func Inspect(path string) (Content, error) {
+	return outside.Observe("inspect", path, func() (Content, error) { return inspect(path) })
+}
+
+func inspect(path string) (Content, error) {
 	file, size, err := openBacking(path, os.O_RDONLY|unix.O_EXCL)
 	if err != nil {
 		return Content{}, err
@@ -51,27 +56,38 @@ func Inspect(path string) (Content, error) {
 	if m := binary.BigEndian.Uint32(magic[:]); m == magicClean || m == magicUnclean {
 		return Content{Metadata: true}, nil
 	}
-	return scan(file, size)
+	return scan(file, size, 0)
 }
 
 // InspectHead reads only the start of a backing device, which DRBD may have attached.
 func InspectHead(path string) (Content, error) {
-	file, _, err := openBacking(path, os.O_RDONLY)
-	if err != nil {
-		return Content{}, err
-	}
-	defer func() { _ = file.Close() }()
-	return scan(file, chunk)
+	return inspectPart("inspect head", path, func(file *os.File, _ int64) (Content, error) { return scan(file, chunk, 0) })
 }
 
 // InspectBody reads the part of a backing device before the metadata. DRBD may have attached the device.
 func InspectBody(path string) (Content, error) {
-	file, size, err := openBacking(path, os.O_RDONLY)
-	if err != nil {
-		return Content{}, err
-	}
-	defer func() { _ = file.Close() }()
-	return scan(file, UsableSize(size))
+	return inspectPart("inspect body", path, func(file *os.File, size int64) (Content, error) {
+		return scan(file, UsableSize(size), 0)
+	})
+}
+
+// FingerprintAfterWipe returns the fingerprint that Inspect will find after Wipe, if the device is then not blank.
+func FingerprintAfterWipe(path string) (string, error) {
+	content, err := inspectPart("inspect rest", path, func(file *os.File, size int64) (Content, error) {
+		return scan(file, size, 1)
+	})
+	return content.Fingerprint, err
+}
+
+func inspectPart(operation, path string, read func(file *os.File, size int64) (Content, error)) (Content, error) {
+	return outside.Observe(operation, path, func() (Content, error) {
+		file, size, err := openBacking(path, os.O_RDONLY)
+		if err != nil {
+			return Content{}, err
+		}
+		defer file.Close()
+		return read(file, size)
+	})
 }
 
 func openBacking(path string, flags int) (*os.File, int64, error) {
@@ -92,11 +108,12 @@ func openBacking(path string, flags int) (*os.File, int64, error) {
 	return file, size, nil
 }
 
-func scan(file *os.File, size int64) (Content, error) {
+// scan finds the first data from the chunk with the index first on.
+func scan(file *os.File, size, first int64) (Content, error) {
 	chunks := (size + chunk - 1) / chunk
 	stride := (chunks + sampleChunks - 1) / sampleChunks
 	buffer, zeros := make([]byte, chunk), make([]byte, chunk)
-	for i := range chunks {
+	for i := first; i < chunks; i++ {
 		if i >= edgeChunks && i < chunks-edgeChunks && i%stride != 0 {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // Link is the network configuration of a device.
@@ -124,7 +125,7 @@ func (d Device) file(extension string) string { return filepath.Join(d.Dir, d.Na
 // Link returns the link that Configure wrote last; the zero value if there is none.
 func (d Device) Link() (Link, error) {
 	var l Link
-	raw, err := os.ReadFile(d.file("link"))
+	raw, err := outside.ReadFile(d.file("link"))
 	if errors.Is(err, os.ErrNotExist) {
 		return l, nil
 	}
@@ -140,7 +141,7 @@ func (d Device) Configure(c Config) (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if old, _ := os.ReadFile(d.file("conf")); string(old) == text {
+	if old, _ := outside.ReadFile(d.file("conf")); string(old) == text {
 		return false, nil
 	}
 	link, err := json.Marshal(c.Link)
@@ -172,7 +173,7 @@ func (d Device) AllowAlone(allow bool) error {
 }
 
 func (d Device) aloneAllowed() bool {
-	_, err := os.Stat(d.file("alone"))
+	_, err := outside.Stat(d.file("alone"))
 	return err == nil
 }
 
@@ -190,7 +191,7 @@ func (d Device) Forget() error {
 }
 
 func remove(path string) error {
-	if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
+	if err := outside.Remove(path); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return nil

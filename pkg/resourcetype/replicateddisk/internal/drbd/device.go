@@ -8,8 +8,10 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
@@ -17,6 +19,12 @@ import (
 
 // commandLimit allows for writing the bitmap of a large device.
 const commandLimit = 2 * time.Minute
+
+// The exit codes of drbdsetup and drbdmeta for a request that the kernel has refused, and for one that did not get through.
+const exitRefused, exitFailed = 10, 20
+
+// errNoResource is the kernel's answer to a question about an unknown resource. drbdsetup then exits with exitFailed too.
+var errNoResource = errors.New("the kernel has no such resource")
 
 // Tools are the programs that a Device runs.
 func Tools() []string { return []string{"drbdadm", "drbdsetup", "drbdmeta"} }
@@ -46,7 +54,7 @@ func LoadModule(ctx context.Context) error {
 
 // Status reads the device's state without starting a process. It fails with os.ErrNotExist if the module is not loaded.
 func (d Device) Status() (Status, error) {
-	proc, err := os.ReadFile("/proc/drbd")
+	proc, err := outside.ReadFile("/proc/drbd")
 	if err != nil {
 		return Status{}, err
 	}
@@ -54,7 +62,12 @@ func (d Device) Status() (Status, error) {
 	if err != nil || !s.Exists {
 		return s, err
 	}
-	if config, _ := os.Readlink(d.registration()); filepath.Base(config) == d.Name+".conf" {
+	config, err := outside.Readlink(d.registration())
+	noLink := errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.EINVAL)
+	switch {
+	case err != nil && !noLink:
+		return Status{}, err
+	case filepath.Base(config) == d.Name+".conf":
 		return s, nil
 	}
 	return Status{}, ErrMinorInUse
@@ -77,9 +90,10 @@ func (d Device) Identify(ctx context.Context) (Status, error) {
 
 func (d Device) reregister(ctx context.Context) error {
 	shown, err := run(ctx, d.Name, "drbdsetup", "show", d.Name)
-	_, answered := proc.ExitCode(err)
-	_, unconfigured := os.Stat(d.file("conf"))
-	mayBeOurs := !answered && unconfigured == nil
+	_, unconfigured := outside.Stat(d.file("conf"))
+	code, _ := proc.ExitCode(err)
+	kernelAnswered := err == nil || errors.Is(err, errNoResource) || code == exitRefused
+	mayBeOurs := !kernelAnswered && !errors.Is(unconfigured, os.ErrNotExist)
 	if mayBeOurs {
 		return err // the minor may be primary, so a stop must not skip it
 	}
@@ -87,10 +101,12 @@ func (d Device) reregister(ctx context.Context) error {
 		return ErrMinorInUse
 	}
 	link := d.registration()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), remove(link)); err != nil {
-		return err
-	}
-	return os.Symlink(d.file("conf"), link)
+	return outside.Change("link", link, func() error {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), remove(link)); err != nil {
+			return err
+		}
+		return os.Symlink(d.file("conf"), link)
+	})
 }
 
 // Generations returns the generation identifiers of an attached device.
@@ -102,18 +118,23 @@ func (d Device) Generations(ctx context.Context) (Generations, error) {
 	return ParseGenerations(out)
 }
 
-// Initialize destroys what the backing device holds, and creates metadata. The device must be down.
-func (d Device) Initialize(ctx context.Context) error {
-	if _, err := bounded.Do(ctx, d.Backing, commandLimit, func() (struct{}, error) { return struct{}{}, wipe(d.Backing) }); err != nil {
-		return err
-	}
-	return d.adm(ctx, "create-md", "--force")
+// Wipe destroys what the backing device holds. The device must be down.
+func (d Device) Wipe(ctx context.Context) error {
+	call := outside.Call{Kind: outside.Write, Name: "wipe", Args: []string{d.Backing}}
+	_, err := blockio.Do(ctx, call, commandLimit, func() (struct{}, error) { return struct{}{}, wipe(d.Backing) })
+	return err
 }
 
+// CreateMetadata makes a wiped backing device an empty copy.
+func (d Device) CreateMetadata(ctx context.Context) error { return d.adm(ctx, "create-md", "--force") }
+
 // FindMetadata records the size of the backing device. If that has grown since the last call, it moves the metadata to the new end.
-// It fails if there is no metadata.
+// A device without metadata is no error. After an error, the metadata may still be at the former end.
 func (d Device) FindMetadata(ctx context.Context) error {
 	_, err := run(ctx, d.Name, "drbdmeta", d.minor(), "v08", d.Backing, "internal", "check-resize")
+	if code, exited := proc.ExitCode(err); exited && code != exitFailed {
+		return nil
+	}
 	return err
 }
 
@@ -140,7 +161,7 @@ func (d Device) Connect(ctx context.Context, discard bool) error {
 
 // Size returns the bytes of data. It also works on a replica, whose device cannot be opened.
 func (d Device) Size() (int64, error) {
-	raw, err := os.ReadFile("/sys/block/drbd" + d.minor() + "/size")
+	raw, err := outside.ReadFile("/sys/block/drbd" + d.minor() + "/size")
 	if err != nil {
 		return 0, err
 	}
@@ -215,6 +236,9 @@ func run(ctx context.Context, object, name string, args ...string) (string, erro
 		err := proc.Run(ctx, proc.Command{
 			Path: name, Args: args, Env: []string{"DRBD_DONT_WARN_ON_VERSION_MISMATCH=1"}, Stdout: &out, Stderr: &problems,
 		})
+		if err != nil && strings.Contains(problems.String(), "netlink error reply: No such device") {
+			err = fmt.Errorf("%w: %w", err, errNoResource)
+		}
 		if err != nil {
 			return "", fmt.Errorf("%s %s: %w: %.400s", name, strings.Join(args, " "), err, summary(problems.String()))
 		}

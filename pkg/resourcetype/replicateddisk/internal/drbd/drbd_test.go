@@ -124,6 +124,20 @@ func TestInspect(t *testing.T) {
 	}
 }
 
+func TestFingerprintAfterWipe(t *testing.T) {
+	path := backing(t, chunk-2, []byte("data on both sides of the wiped part"))
+	want, err := FingerprintAfterWipe(path)
+	if err == nil {
+		err = wipe(path)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Inspect(path); err != nil || got.Blank || got.Fingerprint != want {
+		t.Errorf("got %+v, %v; want the fingerprint %s", got, err, want)
+	}
+}
+
 func TestConfigure(t *testing.T) {
 	d := Device{Name: "quorate-1", Minor: 3, Backing: "/dev/vg/data", Dir: t.TempDir()}
 	c := Config{

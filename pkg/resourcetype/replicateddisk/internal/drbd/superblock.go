@@ -1,12 +1,15 @@
 package drbd
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // See struct meta_data_on_disk, MDF_PRIMARY_IND and MDF_CONNECTED_IND.
@@ -26,6 +29,10 @@ func superblockAt(size int64) int64 { return size&^(superblockSize-1) - superblo
 
 // ReadSuperblock reads a backing device that is not attached.
 func ReadSuperblock(path string) (Superblock, error) {
+	return outside.Observe("read superblock", path, func() (Superblock, error) { return readSuperblock(path) })
+}
+
+func readSuperblock(path string) (Superblock, error) {
 	file, size, err := openBacking(path, os.O_RDONLY)
 	if err != nil {
 		return Superblock{}, err
@@ -48,6 +55,11 @@ func ReadSuperblock(path string) (Superblock, error) {
 
 // WriteSerial durably changes the superblock that ReadSuperblock has just found. It fails on an attached device.
 func WriteSerial(path string, serial uint64) error {
+	call := outside.Call{Kind: outside.Write, Name: "write serial", Args: []string{path}, Input: serial}
+	return outside.Run(context.Background(), call, func() error { return writeSerial(path, serial) })
+}
+
+func writeSerial(path string, serial uint64) error {
 	file, size, err := openBacking(path, os.O_WRONLY|unix.O_EXCL)
 	if err != nil {
 		return err

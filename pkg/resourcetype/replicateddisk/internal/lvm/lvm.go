@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/internal/devmapper"
 	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/blockdev"
 )
 
@@ -38,9 +39,13 @@ exit 1`
 )
 
 // IsVolume reports whether a device is a logical volume. It starts no process.
-func IsVolume(path string) bool {
-	device, err := blockdev.Host().Find(path)
-	return err == nil && device.Kind == blockdev.Volume
+func IsVolume(path string) (bool, error) {
+	device, err := findDevice(path)
+	return device.Kind == blockdev.Volume, err
+}
+
+func findDevice(path string) (blockdev.Device, error) {
+	return outside.Observe("find device", path, func() (blockdev.Device, error) { return blockdev.Host().Find(path) })
 }
 
 // Volume is a logical volume at the time of Find.
@@ -64,7 +69,7 @@ func (r row) number(column string) float64 {
 
 // Find describes the logical volume at a path.
 func Find(ctx context.Context, path string) (Volume, error) {
-	device, err := blockdev.Host().Find(path)
+	device, err := findDevice(path)
 	if err != nil {
 		return Volume{}, err
 	}
@@ -98,7 +103,9 @@ func parse(report, number string) (Volume, error) {
 }
 
 func (v Volume) qualified(name string) string { return v.own["vg_name"] + "/" + name }
-func (v Volume) thin() bool                   { return v.own["segtype"] == "thin" }
+
+// Thin reports whether the volume is in a thin pool.
+func (v Volume) Thin() bool { return v.own["segtype"] == "thin" }
 
 // OptedOut reports whether the volume has OptOutTag.
 func (v Volume) OptedOut() bool {
@@ -121,7 +128,7 @@ func (v Volume) snapshotBytes() float64 {
 func (v Volume) CheckRoom() error {
 	where := "the volume group " + v.own["vg_name"]
 	free := v.own.number("vg_free")
-	if v.thin() {
+	if v.Thin() {
 		pool := v.group[v.own["pool_lv"]]
 		where = "the thin pool " + v.qualified(v.own["pool_lv"])
 		free = pool.number("lv_size") * (1 - pool.number("data_percent")/100)
@@ -148,7 +155,7 @@ func (v Volume) Describe(name string) kept.External {
 // Snapshot creates a snapshot.
 func (v Volume) Snapshot(ctx context.Context, name string) error {
 	args := []string{"--snapshot", "--name", name, "--addtag", name, v.qualified(v.own["lv_name"])}
-	if !v.thin() {
+	if !v.Thin() {
 		size := fmt.Sprintf("%.0fk", math.Ceil(v.snapshotBytes()/1024))
 		args = append(args, "--size", size, "--chunksize", fmt.Sprintf("%dk", chunkSize/1024))
 	}

@@ -1,0 +1,106 @@
+package replicateddisk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/filesystem"
+	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
+	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
+)
+
+// adoptRetry is the pause between two attempts to observe a disk that is being adopted.
+const adoptRetry = 250 * time.Millisecond
+
+// LooksAlive checks that the device is primary and mounted.
+func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
+	return t.with(inst, resourcetype.Goal{}, func(d *disk) error { return d.looksAlive(ctx) })
+}
+
+// looksAlive returns only failures that it has observed. A host that cannot read /proc for a moment, for example for
+// lack of memory, must not stop a working disk. The I/O of IsAlive finds a real failure without /proc.
+func (d *disk) looksAlive(ctx context.Context) error {
+	if err := d.observeHealth(ctx); !unobserved(err) {
+		return err
+	}
+	return nil
+}
+
+func unobserved(err error) bool {
+	return errors.Is(err, errUnobserved) || errors.Is(err, filesystem.ErrMountsUnknown)
+}
+
+func (d *disk) observeHealth(ctx context.Context) error {
+	s, err := d.promoted()
+	if errors.Is(err, drbd.ErrMinorInUse) { // the minor may only have lost its link
+		if _, err := d.device.Identify(ctx); errors.Is(err, drbd.ErrMinorInUse) {
+			return fmt.Errorf("%s is not primary: %w", d.device.Path(), err)
+		}
+		s, err = d.promoted()
+	}
+	if unobserved(err) {
+		return err
+	}
+
+	limit := cmp.Or(d.inst.PendingTimeout, v1alpha1.DefaultPendingTimeout)
+	if d.freeze.observe(err == nil && s.Frozen, time.Now()) > limit {
+		return fmt.Errorf("I/O on %s has been frozen for longer than pendingTimeout (%s): the replica does not answer, and the cluster has not "+
+			"recorded that it is out of sync; check the other nodes and the witness", d.device.Path(), limit)
+	}
+	if err != nil || d.spec.MountPath == "" {
+		return err
+	}
+	return d.place().Mounted()
+}
+
+// Adopt implements resourcetype.Type. It waits until it has observed the disk, because an error stops the resource, and
+// nil reports it as online.
+func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
+	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
+		for {
+			err := d.observeHealth(ctx)
+			if !unobserved(err) || tick.Sleep(ctx, adoptRetry) != nil {
+				return err
+			}
+		}
+	})
+}
+
+// Watch implements resourcetype.Watcher.
+func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan error, error) {
+	d, err := t.open(inst, resourcetype.Goal{})
+	if err != nil {
+		return nil, err
+	}
+	return filesystem.Watch(ctx, func() error { return d.looksAlive(ctx) }), nil
+}
+
+// IsAlive writes to the file system, or reads a raw device. A freeze is a failure only when it outlasts the pendingTimeout.
+func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
+	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
+		if err := d.looksAlive(ctx); err != nil || d.frozen() {
+			return err
+		}
+		var err error
+		if d.spec.MountPath == "" {
+			err = blockio.Readable(ctx, d.device.Path(), d.device.Path())
+		} else {
+			err = d.place().Alive(ctx)
+		}
+		if errors.Is(err, filesystem.ErrFull) || d.frozen() {
+			return nil // Maintain reports a full file system
+		}
+		return d.faults().Classify(ctx, err)
+	})
+}
+
+func (d *disk) frozen() bool {
+	s, err := d.device.Status()
+	return err == nil && s.Frozen
+}
