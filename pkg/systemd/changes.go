@@ -19,7 +19,8 @@ type changes struct {
 func (m *Manager) Changes(ctx context.Context, name string) (<-chan struct{}, error) {
 	told := make(chan struct{}, 1)
 	m.changes.add(told, name)
-	if _, err := m.connected(ctx); err != nil {
+	connect := func(context.Context, *dbus.Conn) (any, error) { return nil, nil }
+	if _, err := ask(ctx, m, question("watch", name), connect); err != nil {
 		m.changes.remove(told)
 		return nil, err
 	}

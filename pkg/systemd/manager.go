@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/dbus"
+	godbus "github.com/godbus/dbus/v5"
 
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/bounded"
 )
@@ -81,25 +83,61 @@ func (m *Manager) connected(ctx context.Context) (*dbus.Conn, error) {
 	return conn, nil
 }
 
-// ask asks one question.
-func ask[T any](ctx context.Context, m *Manager, about string, f func(context.Context, *dbus.Conn) (T, error)) (T, error) {
+// question and order describe a call that only observes, and one that changes something.
+func question(operation, about string) outside.Call {
+	return outside.Call{Kind: outside.Read, Name: "systemd", Args: []string{operation, about}}
+}
+
+func order(operation, about string) outside.Call {
+	return outside.Call{Kind: outside.Peer, Name: "systemd", Args: []string{operation, about}}
+}
+
+// ask makes one call.
+func ask[T any](ctx context.Context, m *Manager, call outside.Call, f func(context.Context, *dbus.Conn) (T, error)) (T, error) {
 	var none T
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	conn, err := m.connected(ctx)
+	v, err := outside.Do(ctx, call, func() (T, error) {
+		conn, err := m.connected(ctx)
+		if err != nil {
+			return none, err
+		}
+		v, err := f(ctx, conn)
+		if err != nil {
+			return none, fmt.Errorf("calling systemd about %s: %w", call.Args[1], err)
+		}
+		return v, nil
+	})
 	if err != nil {
-		return none, err
-	}
-	v, err := f(ctx, conn)
-	if err != nil {
-		return none, fmt.Errorf("calling systemd about %s: %w", about, err)
+		return none, markUnanswered(err)
 	}
 	return v, nil
 }
 
+// unansweredError is an error that systemd has not sent.
+type unansweredError struct{ error }
+
+func (e unansweredError) Unwrap() error { return e.error }
+
+// markUnanswered leaves out systemd's own refusals, and a host without systemd.
+func markUnanswered(err error) error {
+	_, refused := errors.AsType[godbus.Error](err)
+	if err == nil || refused || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	return unansweredError{err}
+}
+
+// Unanswered reports whether a call has failed without an answer, because systemd was busy or was replacing itself. Such
+// an error says nothing about a unit, and systemd may still carry out the request.
+func Unanswered(err error) bool {
+	_, marked := errors.AsType[unansweredError](err)
+	return marked || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, bounded.ErrHung)
+}
+
 // Unit has systemd load a unit, unless it has, and describes it. One that is not there has Load not-found and is no error.
 func (m *Manager) Unit(ctx context.Context, name string) (*Unit, error) {
-	return ask(ctx, m, name, func(ctx context.Context, conn *dbus.Conn) (*Unit, error) {
+	return ask(ctx, m, question("unit", name), func(ctx context.Context, conn *dbus.Conn) (*Unit, error) {
 		p, err := conn.GetAllPropertiesContext(ctx, name)
 		if err != nil {
 			return nil, err
@@ -110,7 +148,7 @@ func (m *Manager) Unit(ctx context.Context, name string) (*Unit, error) {
 
 // State is the part of Unit that changes as it runs, all of it at one moment, and cheaper.
 func (m *Manager) State(ctx context.Context, name string) (State, error) {
-	return ask(ctx, m, name, func(ctx context.Context, conn *dbus.Conn) (State, error) {
+	return ask(ctx, m, question("state", name), func(ctx context.Context, conn *dbus.Conn) (State, error) {
 		all, err := conn.ListUnitsByNamesContext(ctx, []string{name})
 		if err != nil {
 			return State{}, err
@@ -124,7 +162,7 @@ func (m *Manager) State(ctx context.Context, name string) (State, error) {
 
 // Instances returns the instances of a template, such as getty@.service, that run or have a job.
 func (m *Manager) Instances(ctx context.Context, template string) ([]string, error) {
-	return ask(ctx, m, template, func(ctx context.Context, conn *dbus.Conn) (names []string, err error) {
+	return ask(ctx, m, question("instances", template), func(ctx context.Context, conn *dbus.Conn) (names []string, err error) {
 		all, err := conn.ListUnitsByPatternsContext(ctx, nil, []string{strings.Replace(template, "@.", "@*.", 1)})
 		for _, u := range all {
 			if (State{Active: u.ActiveState}).Runs() || u.JobId != 0 {
@@ -138,24 +176,24 @@ func (m *Manager) Instances(ctx context.Context, template string) ([]string, err
 // Start has systemd start a unit and waits for the job's end, as long as ctx allows. The result is systemd's word for it: done, failed,
 // timeout, dependency, canceled, skipped; empty when the connection broke meanwhile. How the unit fares now is for Unit to tell.
 func (m *Manager) Start(ctx context.Context, name string) (result string, err error) {
-	return m.job(ctx, name, (*dbus.Conn).StartUnitContext)
+	return m.job(ctx, "start", name, (*dbus.Conn).StartUnitContext)
 }
 
 // Stop has systemd stop a unit, as Start starts one.
 func (m *Manager) Stop(ctx context.Context, name string) (result string, err error) {
-	return m.job(ctx, name, stopUnit)
+	return m.job(ctx, "stop", name, stopUnit)
 }
 
 // begin is a method of a connection that makes a job and returns before it is done.
 type begin func(conn *dbus.Conn, ctx context.Context, name, mode string, ch chan<- string) (int, error)
 
-func (m *Manager) job(ctx context.Context, name string, begin begin) (string, error) {
+func (m *Manager) job(ctx context.Context, operation, name string, begin begin) (string, error) {
 	type under struct {
 		conn *dbus.Conn
 		done chan string
 	}
 	// "replace": what is asked for last counts, as with systemctl.
-	j, err := ask(ctx, m, name, func(ctx context.Context, conn *dbus.Conn) (under, error) {
+	j, err := ask(ctx, m, order(operation, name), func(ctx context.Context, conn *dbus.Conn) (under, error) {
 		j := under{conn, make(chan string, 1)}
 		_, err := begin(conn, ctx, name, "replace", j.done)
 		return j, err
@@ -163,16 +201,22 @@ func (m *Manager) job(ctx context.Context, name string, begin begin) (string, er
 	if err != nil {
 		return "", err
 	}
+	result, err := outside.Do(ctx, question("await", name), func() (string, error) { return m.await(ctx, name, j.conn, j.done) })
+	return result, markUnanswered(err)
+}
+
+// await returns the result of a job.
+func (m *Manager) await(ctx context.Context, name string, conn *dbus.Conn, done <-chan string) (string, error) {
 	look := time.NewTicker(reconnect)
 	defer look.Stop()
 	for {
 		select {
-		case result := <-j.done:
+		case result := <-done:
 			return result, nil
 		case <-ctx.Done():
 			return "", fmt.Errorf("waiting for the systemd job of %s: %w", name, ctx.Err())
 		case <-look.C:
-			if !j.conn.Connected() {
+			if !conn.Connected() {
 				return "", m.settled(ctx, name)
 			}
 		}
@@ -194,7 +238,7 @@ func (m *Manager) settled(ctx context.Context, name string) error {
 
 // Cancel has systemd drop what is asked of a unit, and stop it; it does not wait.
 func (m *Manager) Cancel(ctx context.Context, name string) error {
-	_, err := ask(ctx, m, name, func(ctx context.Context, conn *dbus.Conn) (int, error) {
+	_, err := ask(ctx, m, order("stop", name), func(ctx context.Context, conn *dbus.Conn) (int, error) {
 		return stopUnit(conn, ctx, name, "replace", nil)
 	})
 	return err
@@ -202,7 +246,7 @@ func (m *Manager) Cancel(ctx context.Context, name string) error {
 
 // Kill sends a signal to all processes of a unit.
 func (m *Manager) Kill(ctx context.Context, name string, signal int32) error {
-	_, err := ask(ctx, m, name, func(ctx context.Context, conn *dbus.Conn) (any, error) {
+	_, err := ask(ctx, m, order("kill", name), func(ctx context.Context, conn *dbus.Conn) (any, error) {
 		return nil, conn.KillUnitWithTarget(ctx, name, dbus.All, signal)
 	})
 	return err
@@ -210,7 +254,7 @@ func (m *Manager) Kill(ctx context.Context, name string, signal int32) error {
 
 // ResetFailed makes a failed unit inactive, and forgets how often it was started. A unit that is not loaded needs none.
 func (m *Manager) ResetFailed(ctx context.Context, name string) error {
-	_, err := ask(ctx, m, name, func(ctx context.Context, conn *dbus.Conn) (any, error) {
+	_, err := ask(ctx, m, order("reset", name), func(ctx context.Context, conn *dbus.Conn) (any, error) {
 		return nil, conn.ResetFailedUnitContext(ctx, name)
 	})
 	return err

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
+
+	"github.com/quorate/quorate/internal/outside"
 )
 
 // reloads shares reloads: systemd does nothing else meanwhile, so that many groups that start at once must not each have one.
@@ -17,15 +19,19 @@ type reloads struct {
 // Reload has systemd read the files of all units again: those that were there when it was called.
 func (m *Manager) Reload(ctx context.Context) error {
 	return m.reloads.shared(ctx, func(ctx context.Context) error {
-		conn, err := m.connected(ctx)
-		if err != nil {
-			return err
-		}
-		if err := conn.ReloadContext(ctx); err != nil {
-			return fmt.Errorf("reloading the systemd configuration: %w", err)
-		}
-		return nil
+		return outside.Run(ctx, order("reload", "all"), func() error { return m.reload(ctx) })
 	})
+}
+
+func (m *Manager) reload(ctx context.Context) error {
+	conn, err := m.connected(ctx)
+	if err != nil {
+		return err
+	}
+	if err := conn.ReloadContext(ctx); err != nil {
+		return fmt.Errorf("reloading the systemd configuration: %w", err)
+	}
+	return nil
 }
 
 // shared runs f, or waits for one that has begun after this call.

@@ -11,7 +11,7 @@ const ShutdownUnit = "quorate-shutdown.service"
 
 // ShuttingDown reports whether a reboot, halt or power-off of the host has begun.
 func (m *Manager) ShuttingDown(ctx context.Context) (bool, error) {
-	return ask(ctx, m, "the state of the host", shuttingDown)
+	return ask(ctx, m, question("shutdown", "the state of the host"), shuttingDown)
 }
 
 func shuttingDown(ctx context.Context, conn *dbus.Conn) (bool, error) {
@@ -21,7 +21,7 @@ func shuttingDown(ctx context.Context, conn *dbus.Conn) (bool, error) {
 
 // HasStopJob reports whether systemd is stopping the unit with no start to follow. It is false during a restart.
 func (m *Manager) HasStopJob(ctx context.Context, name string) (bool, error) {
-	return ask(ctx, m, name, func(ctx context.Context, conn *dbus.Conn) (bool, error) {
+	return ask(ctx, m, question("stop job", name), func(ctx context.Context, conn *dbus.Conn) (bool, error) {
 		units, err := conn.ListUnitsByNamesContext(ctx, []string{name})
 		return len(units) == 1 && units[0].JobType == "stop", err
 	})

@@ -14,6 +14,7 @@ import (
 	"unicode"
 
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
@@ -25,7 +26,7 @@ const shutdownOrder = "Before=" + systemd.ShutdownUnit + "\n"
 
 // addShutdownOrder updates a drop-in that an earlier version of the agent wrote.
 func (s *subject) addShutdownOrder(ctx context.Context) error {
-	raw, err := os.ReadFile(s.record.DropIn)
+	raw, err := outside.ReadFile(s.record.DropIn)
 	if err != nil || strings.Contains(string(raw), shutdownOrder) {
 		return err
 	}
@@ -101,16 +102,29 @@ const markPrefix = "# Resource: "
 // mark is a line of the drop-in that tells whose it is.
 func (s *subject) mark() string { return markPrefix + s.inst.Resource.UID + "\n" }
 
-// wasOurs reports that the drop-in of an earlier start of this resource is there.
-func (s *subject) wasOurs() bool {
-	raw, err := os.ReadFile(s.dropInPath())
-	return err == nil && strings.Contains(string(raw), s.mark())
-}
+// writer is the resource that has written a drop-in.
+type writer int
 
-// belongsToOther reports whether the drop-in of another resource is there.
-func (s *subject) belongsToOther() bool {
-	raw, err := os.ReadFile(s.dropInPath())
-	return err == nil && strings.Contains(string(raw), markPrefix) && !strings.Contains(string(raw), s.mark())
+const (
+	noResource writer = iota
+	thisResource
+	otherResource
+)
+
+// dropInOwner returns whose drop-in the unit has. After an error, that is unknown.
+func (s *subject) dropInOwner() (writer, error) {
+	raw, err := outside.ReadFile(s.dropInPath())
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return noResource, nil
+	case err != nil:
+		return noResource, fmt.Errorf("reading the drop-in of %s: %w", s.unit, err)
+	case strings.Contains(string(raw), s.mark()):
+		return thisResource, nil
+	case strings.Contains(string(raw), markPrefix):
+		return otherResource, nil
+	}
+	return noResource, nil
 }
 
 // quote makes one word of a value, on one line, from which systemd reads the value again (systemd.syntax(7), and % is for specifiers).
@@ -196,7 +210,7 @@ func (s *subject) remove() error {
 			return err
 		}
 	}
-	if err := os.Remove(s.record.DropIn); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := outside.Remove(s.record.DropIn); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing the drop-in: %w", err)
 	}
 	_ = os.Remove(filepath.Dir(s.record.DropIn)) // others may have theirs there

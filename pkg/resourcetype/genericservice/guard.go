@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
@@ -139,7 +140,8 @@ func (t *Type) permitPath(unit string) string { return filepath.Join(t.dropIns, 
 
 // grantPermit lets the unit start on this node. The drop-in's directory exists.
 func (s *subject) grantPermit() error {
-	if err := os.WriteFile(s.permitPath(s.fileName()), nil, 0o644); err != nil {
+	path := s.permitPath(s.fileName())
+	if err := outside.Change("create", path, func() error { return os.WriteFile(path, nil, 0o644) }); err != nil {
 		return fmt.Errorf("permitting the start of %s: %w", s.unit, err)
 	}
 	if service := s.service(s.record); service != nil {
@@ -148,9 +150,10 @@ func (s *subject) grantPermit() error {
 	return nil
 }
 
-func (s *subject) hasPermit() bool {
-	_, err := os.Stat(s.permitPath(s.fileName()))
-	return err == nil
+// lacksPermit reports whether the permit is known to be missing.
+func (s *subject) lacksPermit() bool {
+	_, err := outside.Stat(s.permitPath(s.fileName()))
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // revokePermit comes before every stop, so that nothing can start the unit again behind it.
@@ -160,7 +163,7 @@ func (s *subject) revokePermit() error {
 			return err
 		}
 	}
-	if err := os.Remove(s.permitPath(s.fileName())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := outside.Remove(s.permitPath(s.fileName())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("revoking the permit to start %s: %w", s.unit, err)
 	}
 	return nil

@@ -5,12 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
+	"io/fs"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/outside"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec"
-	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
 )
@@ -29,6 +30,18 @@ func serves(s systemd.State) error {
 	return fmt.Errorf("it is %s (%s)", s.Active, s.Sub)
 }
 
+// errUnobserved marks a check that could not find out how the unit fares. That is no failure of the unit.
+var errUnobserved = errors.New("the unit's state is unknown")
+
+// verdict returns the result of a health check, in which only an observed failure counts.
+func (s *subject) verdict(err error) error {
+	if errors.Is(err, errUnobserved) {
+		s.inst.Log.Info("Failed to check a unit; leaving it as it is", "unit", s.unit, "reason", err.Error())
+		return nil
+	}
+	return err
+}
+
 // LooksAlive asks systemd for the unit's state.
 func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	s, err := t.subject(inst)
@@ -37,9 +50,9 @@ func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) erro
 	}
 	state, err := s.units.State(ctx, s.unit)
 	if err != nil {
-		return s.withoutSystemd(err)
+		return s.verdict(s.withoutSystemd(err))
 	}
-	return s.judge(ctx, state)
+	return s.verdict(s.judge(ctx, state))
 }
 
 // withoutSystemd judges by the unit's processes when systemd does not answer: it may be busy, or be replacing itself (daemon-reexec).
@@ -50,8 +63,13 @@ func (s *subject) withoutSystemd(why error) error {
 	if s.isTrigger() { // it has no processes to judge by, and a busy systemd is no failure
 		return s.controlsService()
 	}
-	if populated, err := cgroup.At(s.record.Cgroup).Populated(); err != nil || !populated {
-		return errors.Join(why, err)
+	populated, err := hasProcesses(s.record.Cgroup)
+	_, expected := s.withProcesses.Load(s.unit)
+	switch {
+	case err != nil, !populated && !expected: // a unit with RemainAfterExit=, or one that is restarting, needs no process
+		return errors.Join(errUnobserved, why, err)
+	case !populated:
+		return why
 	}
 	s.inst.Log.Info("Failed to query systemd; treating the unit as running because it has processes", "unit", s.unit, "reason", why.Error())
 	return nil
@@ -63,6 +81,11 @@ func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
+	return s.verdict(s.observe(ctx))
+}
+
+// observe is the thorough check. Its error may be errUnobserved.
+func (s *subject) observe(ctx context.Context) error {
 	u, err := s.units.Unit(ctx, s.unit)
 	if err != nil {
 		return s.withoutSystemd(err)
@@ -91,7 +114,7 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if !s.record.Started {
 		return fmt.Errorf("the start of %s has not finished", s.unit)
 	}
-	if _, err := os.Stat(s.record.DropIn); err != nil {
+	if _, err := outside.Stat(s.record.DropIn); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s may have been started outside the cluster: %w", s.unit, err)
 	}
 	if err := s.grantPermit(); err != nil { // an earlier version of the agent wrote none
@@ -100,7 +123,14 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if err := s.addShutdownOrder(ctx); err != nil {
 		inst.Log.Error(err, "Failed to update the drop-in; a host shutdown may stop the unit out of order", "unit", s.unit)
 	}
-	return t.IsAlive(ctx, inst)
+
+	// An error stops the unit, and nil reports it as online, so only an observation may end the wait.
+	for {
+		err := s.observe(ctx)
+		if !errors.Is(err, errUnobserved) || tick.Sleep(ctx, time.Second) != nil {
+			return err
+		}
+	}
 }
 
 // Watch sees that the unit ends as soon as systemd does.
@@ -122,7 +152,7 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 			// The first look is for what has changed before anybody watched.
 			var recheck <-chan time.Time
 			if state, err := s.units.State(ctx, s.unit); err == nil {
-				if err := s.judge(ctx, state); err != nil {
+				if err := s.verdict(s.judge(ctx, state)); err != nil {
 					failed <- err
 					return
 				}
@@ -185,7 +215,7 @@ func (t *Type) Check(ctx context.Context, spec json.RawMessage) []resourcetype.P
 // serves, and a restart would probably end that, so this must not fail a health check.
 func (s *subject) failedReload(u *systemd.Unit) []resourcetype.Problem {
 	failed := u.ReloadResult != "" && u.ReloadResult != "success"
-	if !failed || !u.Runs() || !s.hasPermit() {
+	if !failed || !u.Runs() || s.lacksPermit() {
 		return nil
 	}
 	consequence := "its next start on this host may fail"

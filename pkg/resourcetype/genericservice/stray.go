@@ -23,10 +23,14 @@ func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (stri
 		return "", err
 	}
 	state, err := s.units.State(ctx, s.unit)
-	if err != nil || s.belongsToOther() {
+	if err != nil {
 		return "", err
 	}
-	if s.isTrigger() && s.wasOurs() { // killed while systemd was busy; its drop-ins still block the service
+	owner, err := s.dropInOwner()
+	if err != nil || owner == otherResource {
+		return "", err
+	}
+	if s.isTrigger() && owner == thisResource { // killed while systemd was busy; its drop-ins still block the service
 		return s.unit + " was left by a forced stop", nil
 	}
 	if !state.Runs() {
@@ -48,7 +52,11 @@ func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error
 	if u.Name != s.unit { // the unit behind an alias may be another resource's
 		return fmt.Errorf("%s is an alias of %s", s.unit, u.Name)
 	}
-	if owner := s.otherOwner(u); owner != "" {
+	owner, err := s.otherOwner(u)
+	if err != nil {
+		return err
+	}
+	if owner != "" {
 		return fmt.Errorf("%s belongs to %s", s.unit, owner)
 	}
 	if s.record, err = s.recordOf(u); err != nil {
@@ -61,14 +69,16 @@ func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error
 }
 
 // otherOwner names who else runs the unit by right, or returns "".
-func (s *subject) otherOwner(u *systemd.Unit) string {
-	switch {
-	case s.belongsToOther():
-		return "another Resource"
+func (s *subject) otherOwner(u *systemd.Unit) (string, error) {
+	switch owner, err := s.dropInOwner(); {
+	case err != nil:
+		return "", err
+	case owner == otherResource:
+		return "another Resource", nil
 	case slices.ContainsFunc(u.DropIns, func(path string) bool { return filepath.Base(path) == pacemakerDropIn }):
-		return "Pacemaker"
+		return "Pacemaker", nil
 	}
-	return ""
+	return "", nil
 }
 
 // stopPredecessor stops a copy that runs on the node where the resource is about to start. That copy may hold

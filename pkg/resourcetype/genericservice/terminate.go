@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/tick"
-	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -60,9 +59,8 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 
 // end kills until nothing of the unit is left and systemd says so (told), or does not answer.
 func (s *subject) end(ctx context.Context) (told bool, err error) {
-	own := cgroup.At(s.record.Cgroup)
 	for pause := again; ; pause = min(2*pause, rarely) {
-		if err := errors.Join(s.killServices(ctx, (*cgroup.Cgroup).KillProcesses), own.KillProcesses(ctx)); err != nil {
+		if err := errors.Join(s.killServices(ctx, killProcesses), killProcesses(ctx, s.record.Cgroup)); err != nil {
 			return false, fmt.Errorf("killing %s: %w", s.unit, err)
 		}
 		left, told, err := s.left(ctx)
@@ -73,7 +71,7 @@ func (s *subject) end(ctx context.Context) (told bool, err error) {
 		case err != nil:
 			return told, fmt.Errorf("killing %s: %w", s.unit, err)
 		case !told:
-			return false, s.endAlone(ctx, own, left)
+			return false, s.endAlone(ctx, left)
 		case left == "":
 			return true, nil
 		}
@@ -86,14 +84,14 @@ func (s *subject) end(ctx context.Context) (told bool, err error) {
 // endAlone ends a unit while systemd does not answer, and may still act. Without its control group nothing more of the unit can be started:
 // systemd makes one only for a unit that starts, and the drop-in, which stays, keeps it from starting this one again. (Freezing the control group
 // would be simpler, and hang a systemd that starts something in it.)
-func (s *subject) endAlone(ctx context.Context, own *cgroup.Cgroup, why string) error {
+func (s *subject) endAlone(ctx context.Context, why string) error {
 	s.inst.Log.Info("Killing the processes of a unit without systemd", "unit", s.unit, "reason", why)
 	for {
-		err := errors.Join(s.killServices(ctx, (*cgroup.Cgroup).Kill), own.Kill(ctx))
+		err := errors.Join(s.killServices(ctx, killAndRemove), killAndRemove(ctx, s.record.Cgroup))
 		if err == nil {
 			break
 		}
-		if ctx.Err() != nil {
+		if tick.Sleep(ctx, again) != nil {
 			return fmt.Errorf("killing %s: %w", s.unit, err)
 		}
 	}
@@ -123,7 +121,7 @@ func (s *subject) left(ctx context.Context) (what string, told bool, err error) 
 		if err != nil {
 			return "", true, err
 		}
-		if err := cgroup.At(filepath.Join(mount, u.ControlGroup)).KillProcesses(ctx); err != nil {
+		if err := killProcesses(ctx, filepath.Join(mount, u.ControlGroup)); err != nil {
 			return "", true, err
 		}
 	}
@@ -141,7 +139,7 @@ func (s *subject) left(ctx context.Context) (what string, told bool, err error) 
 		}
 		return "systemd reports it as " + u.Active + ", " + u.Sub, true, nil
 	}
-	populated, err := cgroup.At(s.record.Cgroup).Populated()
+	populated, err := hasProcesses(s.record.Cgroup)
 	if err != nil || !populated {
 		return "", true, err
 	}

@@ -3,6 +3,7 @@ package genericservice
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -69,14 +70,26 @@ func isLocked(path string) bool {
 	return unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
 }
 
+// noteState remembers an answer of systemd for the checks that get none.
+func (s *subject) noteState(state systemd.State) {
+	s.silences.end(s.unit)
+	if settled(state) && state.Sub != "exited" && state.Job == 0 {
+		s.withProcesses.Store(s.unit, true)
+	} else {
+		s.withProcesses.Delete(s.unit)
+	}
+}
+
 // judge returns nil if an online unit runs, or is in a transition that has not taken too long.
 func (s *subject) judge(ctx context.Context, state systemd.State) error {
 	if state.Active == "inactive" && !s.inTransition(state) {
 		// A package manager may have started the unit and exited since the state was read.
-		if now, err := s.units.State(ctx, s.unit); err == nil {
-			state = now
+		var err error
+		if state, err = s.units.State(ctx, s.unit); err != nil {
+			return errors.Join(errUnobserved, err)
 		}
 	}
+	s.noteState(state)
 	if settled(state) {
 		s.transitions.end(s.unit)
 		return nil
@@ -85,7 +98,15 @@ func (s *subject) judge(ctx context.Context, state systemd.State) error {
 		return s.why(ctx, state)
 	}
 	pending := cmp.Or(s.inst.PendingTimeout, defaultTimeout)
-	if age := s.transitions.age(s.unit); age > pending && age > s.ownLimit(ctx, state) {
+	age := s.transitions.age(s.unit)
+	if age <= pending {
+		return nil
+	}
+	own, err := s.ownLimit(ctx, state)
+	if err != nil {
+		return errors.Join(errUnobserved, err)
+	}
+	if age > own {
 		return fmt.Errorf("%s is not running: it has been restarting or reloading for longer than pendingTimeout (%s), and is %s (%s)",
 			s.unit, pending, state.Active, state.Sub)
 	}
@@ -94,18 +115,18 @@ func (s *subject) judge(ctx context.Context, state systemd.State) error {
 
 // ownLimit is how long the unit's own timeouts let a job of systemd take. A timeout without end adds nothing, and an explicit
 // pendingTimeout replaces them.
-func (s *subject) ownLimit(ctx context.Context, state systemd.State) time.Duration {
+func (s *subject) ownLimit(ctx context.Context, state systemd.State) (time.Duration, error) {
 	if s.spec.PendingTimeout != nil || !state.Runs() {
-		return 0
+		return 0, nil
 	}
 	u, err := s.units.Unit(ctx, s.unit)
 	switch {
 	case err != nil:
-		return 0
+		return 0, err
 	case state.Active == "deactivating":
-		return u.StopTimeout
+		return u.StopTimeout, nil
 	}
-	return u.StartTimeout
+	return u.StartTimeout, nil
 }
 
 // Restarting implements resourcetype.Restarter.
@@ -116,7 +137,8 @@ func (t *Type) Restarting(ctx context.Context, inst *resourcetype.Instance, sinc
 	}
 	u, err := s.units.Unit(ctx, s.unit)
 	if err != nil {
-		return false
+		// A restart is possible, and gets its usual time. After that, the failed probe counts without systemd.
+		return s.silences.age(s.unit) <= cmp.Or(inst.PendingTimeout, defaultTimeout)
 	}
 	var now unix.Timespec
 	if !settled(u.State) || unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) != nil {

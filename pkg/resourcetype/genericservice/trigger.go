@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/typespec"
-	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
@@ -59,10 +58,11 @@ func (s *subject) service(r record) *subject {
 	if r.Service == "" {
 		return nil
 	}
-	if service := s.instance(r, loadable(r.Service)); !service.belongsToOther() {
-		return service
+	service := s.instance(r, loadable(r.Service))
+	if owner, _ := service.dropInOwner(); owner == otherResource { // while that is unknown, the record's claim stands
+		return nil
 	}
-	return nil
+	return service
 }
 
 // runningServices returns the units of a record's service that run or have a job.
@@ -106,7 +106,11 @@ func (s *subject) claimService(ctx context.Context, trigger *systemd.Unit, r *re
 	if err != nil {
 		return err
 	}
-	if owner := service.otherOwner(u); owner != "" {
+	owner, err := service.otherOwner(u)
+	if err != nil {
+		return err
+	}
+	if owner != "" {
 		return fmt.Errorf("%s starts %s, which belongs to %s: keep only one of the two", s.unit, r.Service, owner)
 	}
 	found, err := service.recordOf(u)
@@ -125,7 +129,11 @@ func (s *subject) prepareService(ctx context.Context) error {
 
 // controlsService fails if the service's drop-in is gone, without which a kill would not keep it stopped.
 func (s *subject) controlsService() error {
-	if service := s.service(s.record); service == nil || !service.wasOurs() {
+	owner, err := s.instance(s.record, loadable(s.record.Service)).dropInOwner()
+	if err != nil {
+		return fmt.Errorf("%w: %w", errUnobserved, err)
+	}
+	if owner != thisResource {
 		return fmt.Errorf("the drop-in of %s, which %s starts, was removed, or replaced by another Resource",
 			s.record.Service, s.unit)
 	}
@@ -151,7 +159,7 @@ func (s *subject) stopServices(ctx context.Context, r record) error {
 }
 
 // killServices applies kill to the service's control groups, without systemd. The slice may also hold other units.
-func (s *subject) killServices(ctx context.Context, kill func(*cgroup.Cgroup, context.Context) error) error {
+func (s *subject) killServices(ctx context.Context, kill func(context.Context, string) error) error {
 	if s.service(s.record) == nil {
 		return nil
 	}
@@ -163,7 +171,7 @@ func (s *subject) killServices(ctx context.Context, kill func(*cgroup.Cgroup, co
 		name := strings.TrimPrefix(entry.Name(), "_") // systemd escapes names such as memory.service
 		prefix, _, isInstance := strings.Cut(name, "@")
 		if name == s.record.Service || isInstance && prefix+"@"+filepath.Ext(name) == s.record.Service {
-			err = errors.Join(err, kill(cgroup.At(filepath.Join(s.record.Slice, entry.Name())), ctx))
+			err = errors.Join(err, kill(ctx, filepath.Join(s.record.Slice, entry.Name())))
 		}
 	}
 	return err
@@ -184,7 +192,7 @@ func (s *subject) servicesLeft(ctx context.Context) (what string, told bool, err
 		what = name + " has not stopped"
 	}
 	// With KillMode=process, a unit that has just stopped may have left processes behind.
-	return what, true, s.killServices(ctx, (*cgroup.Cgroup).KillProcesses)
+	return what, true, s.killServices(ctx, killProcesses)
 }
 
 // findStrayService finds a service that runs although its trigger does not.

@@ -9,12 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/internal/tick"
-	calls "github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/cgroup"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
@@ -53,6 +53,10 @@ type Type struct {
 	packageLocks []string
 	guards       guards
 	transitions  transitions
+	// silences has the time since which systemd has not said whether a unit is restarting.
+	silences transitions
+	// withProcesses has the units that had processes, and no job, when they were last seen.
+	withProcesses sync.Map
 }
 
 // New returns the type, for the units of this host.
@@ -155,10 +159,10 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 
 // resume continues the start that the previous agent asked systemd for. It returns false if there is none.
 func (s *subject) resume(ctx context.Context) (resumed bool, err error) {
-	if !s.inst.Resumed || !s.record.Begun || !s.hasPermit() {
+	if !s.inst.Resumed || !s.record.Begun || s.lacksPermit() {
 		return false, nil
 	}
-	u, err := s.units.Unit(ctx, s.unit)
+	u, err := patiently(ctx, s.units.Unit, s.unit)
 	switch {
 	case err != nil:
 		return false, err
@@ -199,7 +203,11 @@ func (s *subject) begin(ctx context.Context) error {
 // claim records the unit, and ends any copy of it that already runs.
 func (s *subject) claim(ctx context.Context, u *systemd.Unit) error {
 	inUse := u.Runs() || u.Job != 0
-	if owner := s.otherOwner(u); inUse && owner != "" {
+	owner, err := s.otherOwner(u)
+	if err != nil {
+		return err
+	}
+	if inUse && owner != "" {
 		return fmt.Errorf("%s is already %s on this host, but this resource did not start it: it belongs to %s", s.unit, u.Active, owner)
 	}
 	found, err := s.recordOf(u)
@@ -209,7 +217,15 @@ func (s *subject) claim(ctx context.Context, u *systemd.Unit) error {
 	if err := s.claimService(ctx, u, &found); err != nil {
 		return err
 	}
-	ours := s.wasOurs()
+	earlier, err := s.dropInOwner()
+	if err != nil {
+		return err
+	}
+	return s.takeOver(ctx, found, inUse, earlier == thisResource)
+}
+
+// takeOver ends what runs of the unit, and records it. ours says that an earlier start of this resource has left its drop-in.
+func (s *subject) takeOver(ctx context.Context, found record, inUse, ours bool) error {
 	if inUse && !ours {
 		if err := s.stopPredecessor(ctx); err != nil {
 			return err
@@ -266,15 +282,15 @@ func (s *subject) start(ctx context.Context) error {
 		return err
 	}
 	goesOn := s.follow(ctx, "starts", func(u *systemd.Unit) time.Duration { return u.StartTimeout })
-	result, err := s.units.Start(ctx, s.unit)
+	result, err := patiently(ctx, s.units.Start, s.unit)
 	goesOn()
 	if err != nil {
 		return err
 	}
-	u, err := s.units.Unit(ctx, s.unit)
+	u, err := patiently(ctx, s.units.Unit, s.unit)
 	if err == nil && u.Active == "active" && (u.Type == "simple" || u.Type == "idle") {
 		time.Sleep(settle)
-		u, err = s.units.Unit(ctx, s.unit)
+		u, err = patiently(ctx, s.units.Unit, s.unit)
 	}
 	if err != nil {
 		return err
@@ -286,6 +302,7 @@ func (s *subject) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.noteState(u.State)
 	s.record.Started, s.record.Cgroup = true, running.Cgroup
 	return s.inst.Save(s.record)
 }
@@ -398,14 +415,8 @@ func (s *subject) shutDown(ctx context.Context) error {
 // stop asks systemd to stop the unit, or joins the stop that is under way, and waits for it.
 func (s *subject) stop(ctx context.Context) error {
 	defer s.follow(ctx, "stops", func(u *systemd.Unit) time.Duration { return u.StopTimeout })()
-	for {
-		_, err := s.units.Stop(ctx, s.unit)
-		// A failed stop ends with a kill. A busy systemd says nothing about the service, so it gets the stop's whole time.
-		unanswered := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, calls.ErrHung)
-		if !unanswered || tick.Sleep(ctx, time.Second) != nil {
-			return err
-		}
-	}
+	_, err := patiently(ctx, s.units.Stop, s.unit)
+	return err
 }
 
 // forget notes that nothing of the instance is left.
