@@ -91,3 +91,21 @@ func TestVerdictsThatOnlyTheManagerCanReachStay(t *testing.T) {
 		t.Errorf("without the checks (-manager +host):\n%s", diff)
 	}
 }
+
+func TestNodeIsDrainingUntilItsGroupHasArrived(t *testing.T) {
+	o := settled()
+	o.Nodes[0].Spec.Availability = v1alpha1.AvailabilityDrained
+	drained := func(a *v1alpha1.Assignment) bool {
+		o.Groups[0].Status.Assignment = a
+		conditions := derive.Nodes(o, derive.Options{Now: now})[0].Status.Conditions
+		return meta.IsStatusConditionTrue(conditions, v1alpha1.NodeConditionDrained)
+	}
+
+	former := v1alpha1.UnprovenOwner{Node: "node-01", NodeID: 1, Generation: 1, Epoch: 5}
+	if drained(&v1alpha1.Assignment{Epoch: 6, Target: "node-02", Unproven: []v1alpha1.UnprovenOwner{former}}) {
+		t.Error("the node is drained while its group is stopping there")
+	}
+	if !drained(&v1alpha1.Assignment{Epoch: 7, Node: "node-02", NodeID: 2, Generation: 1}) {
+		t.Error("the node is not drained after its group has left")
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
 )
@@ -12,11 +13,12 @@ import (
 func Nodes(o *snapshot.Objects, opts Options) []*v1alpha1.Node {
 	view := o.View()
 	owned, shared := GroupCounts(o)
+	moving := movingGroups(o, view)
 	facts := make([]*status.NodeFacts, len(o.Nodes))
 	for i, n := range o.Nodes {
 		facts[i] = &status.NodeFacts{
 			Node: n, Cluster: o.Cluster, View: view, Nodes: o.Nodes, Owns: owned[n.Name], Members: shared[n.Name],
-			Now: opts.Now, ChangedAt: opts.ChangedAt,
+			Moving: moving[n.Name], Now: opts.Now, ChangedAt: opts.ChangedAt,
 		}
 		if opts.Refusal != nil {
 			facts[i].Refused = opts.Refusal(o, n)
@@ -60,4 +62,23 @@ func GroupCounts(o *snapshot.Objects) (owned, shared map[string]int) {
 		}
 	}
 	return owned, shared
+}
+
+// movingGroups counts, by the name of each node, the groups without an owner that may still run there. Such a group is
+// stopping on the node, or its unfinished move may yet end there.
+func movingGroups(o *snapshot.Objects, view *model.View) map[string]int {
+	moving := map[string]int{}
+	for _, g := range o.Groups {
+		a := g.Status.Assignment
+		if a == nil || a.Node != "" {
+			continue
+		}
+		for _, former := range a.Unproven {
+			generation, member := view.Generation(model.NodeID(former.NodeID))
+			if member && int64(generation) == former.Generation {
+				moving[former.Node]++
+			}
+		}
+	}
+	return moving
 }

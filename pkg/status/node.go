@@ -33,6 +33,8 @@ type NodeFacts struct {
 	Owns int
 	// Members is how many groups of mode LoadBalanced have the node as a member. Every node may, so they make none Active.
 	Members int
+	// Moving is how many groups without an owner are still stopping on the node, or may return to it.
+	Moving int
 	// Refused says why the node is not let into the cluster (Cluster.spec.requireValidation); empty when it is.
 	Refused string
 	Now     time.Time
@@ -114,9 +116,9 @@ func nodeConditions(st *v1alpha1.NodeStatus, f *NodeFacts, v quarantine.Verdict)
 	switch {
 	case f.Node.Spec.Availability != v1alpha1.AvailabilityDrained && f.Node.DeletionTimestamp == nil && !st.Cordoned:
 		set.set(v1alpha1.NodeConditionDrained, metav1.ConditionFalse, v1alpha1.NodeReasonNotDrained, "no drain is requested")
-	case f.Owns+f.Members > 0:
+	case f.Owns+f.Members+f.Moving > 0:
 		set.set(v1alpha1.NodeConditionDrained, metav1.ConditionFalse, v1alpha1.NodeReasonDraining,
-			fmt.Sprintf("%d groups have not left the node yet", f.Owns+f.Members))
+			fmt.Sprintf("%d groups have not left the node yet", f.Owns+f.Members+f.Moving))
 	default:
 		set.set(v1alpha1.NodeConditionDrained, metav1.ConditionTrue, v1alpha1.NodeReasonDrained, "no groups remain on the node")
 	}
