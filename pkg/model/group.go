@@ -137,6 +137,8 @@ type Group struct {
 	// DrainedFrom is the node that the group left when it came to its present owner because that node was drained; empty when it
 	// came for another reason. FailbackOnResume of that node speaks of the group.
 	DrainedFrom string
+	// FailedTarget is the node that the group's last move did not reach, if the present assignment has ended that move.
+	FailedTarget string `json:",omitempty"`
 	// Namesake is the node on which another group of this name still runs: one that was deleted, or that a restored API server does not know.
 	// Empty for none.
 	Namesake string

@@ -39,6 +39,9 @@ func (p *planner) failback(g *groupState) {
 	if n == nil {
 		return
 	}
+	if retry := retryTime(g, n); retry.After(due) {
+		due = retry
+	}
 	if due.After(p.now) {
 		p.lookAgain(due)
 		note := p.result.Groups[g.Key]

@@ -58,18 +58,31 @@ func (p *planner) continueHandOver(g *groupState) {
 	case !exists || !p.alive(next) || p.proven(g.Group, next):
 		p.cancelHandOver(g, next.Node+" has left the view or given the group up")
 	case p.proven(g.Group, *former):
-		p.confirmHandOver(g, &p.nodes[target])
+		p.endHandOver(g, &p.nodes[target])
 	case p.awaitsOwner(g, !p.nodes[target].Connected):
 		p.note(g.Key, model.ReasonWaitingForStop, p.stoppingText(g, former))
 	case g.Move != nil:
 		p.cancelHandOver(g, "an operator requested another move")
-	case p.target(g) == nil || g.Invalid != "" || p.missingProvider(g) != "":
+	case !p.successorMayStart(g):
 		p.cancelHandOver(g, next.Node+" can no longer start the group")
 	case p.alive(*former):
 		p.note(g.Key, model.ReasonWaitingForStop, p.stoppingText(g, former))
 	default:
 		p.confirmHandOver(g, &p.nodes[target])
 	}
+}
+
+// endHandOver decides about a group that its owner has released.
+func (p *planner) endHandOver(g *groupState, successor *nodeState) {
+	if p.strandsGroup(g, successor) {
+		p.cancelHandOver(g, successor.Name+" can no longer run the group")
+		return
+	}
+	p.confirmHandOver(g, successor)
+}
+
+func (p *planner) successorMayStart(g *groupState) bool {
+	return g.Invalid == "" && p.missingProvider(g) == "" && (p.target(g) != nil || p.finishesAnyway(g))
 }
 
 // loseSuccessor ends a hand-over whose successor has left the view. An owner that still serves keeps the group.
@@ -115,16 +128,19 @@ func (p *planner) keepWithOwner(g *groupState, owner *nodeState) {
 	next := *g.Assignment.Successor()
 	a.Unproven = orNone(slices.DeleteFunc(a.Unproven, func(o model.Owner) bool { return o == next && p.alive(o) }))
 	why := next.Node + " did not get ready, so the group stays on " + owner.Name + "; check the agent on " + next.Node
+	recorded := owner.Name
 	switch {
 	case a.Reason == model.ReasonNodeCannotRecord:
 		why = owner.Name + " runs the group and has declined the hand-over, so the group stays there"
 	case g.MovesLive:
 		a.Reason = model.ReasonMigrationFailed
 		why = migrationFailure(g, owner.ID) + "; the group stays on " + owner.Name
+	default:
+		recorded = next.Node // so that the next attempt avoids that node
 	}
 	d := Decision{Kind: Assign, Reason: a.Reason, Assignment: a, From: owner.Name, Note: why}
 	if g.Move == nil { // an outcome would also use up a newer request
-		d.Move = &MoveOutcome{Target: owner.Name, Outcome: MoveDiverted, Message: why}
+		d.Move = &MoveOutcome{Target: recorded, Outcome: MoveDiverted, Message: why}
 	}
 	p.decide(g, d)
 }
@@ -159,7 +175,7 @@ func (p *planner) mayStay(g *groupState, owner model.Owner) bool {
 	living := slices.DeleteFunc(p.ownersBefore(g.Group), func(o model.Owner) bool { return !p.alive(o) })
 	onlyOwner := len(living) == 1 && living[0].ID == owner.ID
 	mayRun := g.Move == nil && g.Invalid == "" && p.missingProvider(g) == ""
-	return exists && optional && onlyOwner && mayRun && p.mayTake(g, &p.nodes[i])
+	return exists && optional && onlyOwner && mayRun && p.mayReturn(g, &p.nodes[i])
 }
 
 // undoHandOver gives the group back to its owner, where it keeps running (O9). The lost successor stays unproven, because the owner's
@@ -185,6 +201,9 @@ func (p *planner) cancelHandOver(g *groupState, why string) {
 		return
 	}
 	a.Target = g.Assignment.Target
+	if former := g.Assignment.Unproven[0]; p.remembersOrigin(g) && p.proven(g.Group, former) {
+		a.Unproven = slices.Insert(a.Unproven, 0, former)
+	}
 	a.Unproven = slices.DeleteFunc(a.Unproven, func(o model.Owner) bool {
 		return o.Node == a.Target && !enforced(RuleSuccessor) || o.Node != a.Target && !enforced(RuleFormerOwner)
 	})

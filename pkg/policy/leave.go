@@ -199,12 +199,6 @@ func (p *planner) drain(g *groupState) bool {
 	owner := &p.nodes[g.owner]
 	reason := p.mustLeave(g)
 	n, candidates := p.findPlanned(g, search{occasion: drained, from: g.owner, exclude: -1})
-	target := n
-	if g.Move != nil && n != nil {
-		if t, _ := p.moveTarget(g, n); t != nil && t != owner {
-			target = t
-		}
-	}
 	p.noteCandidates(g.Key, candidates)
 	if p.forced(g) && owner.Connected && (n == nil || g.Invalid != "") {
 		p.evict(g, owner, candidates)
@@ -216,6 +210,10 @@ func (p *planner) drain(g *groupState) bool {
 	}
 	if !owner.Connected {
 		p.note(g.Key, model.ReasonAgentDisconnected, "the group must leave "+owner.Name+", but the agent there cannot reach the API server")
+		return false
+	}
+	target := p.drainTarget(g, n, candidates)
+	if target == nil {
 		return false
 	}
 	a, ok := p.plannedWithdrawal(g, target, reason)
@@ -236,6 +234,18 @@ func (p *planner) drain(g *groupState) bool {
 	return true
 }
 
+// drainTarget returns the node to which a drain takes the group, or nil if the drain has to wait. An operator's
+// request never waits.
+func (p *planner) drainTarget(g *groupState, first *nodeState, found Candidates) *nodeState {
+	if g.Move == nil {
+		return p.nextTarget(g, first, found)
+	}
+	if t, _ := p.moveTarget(g, first); t != nil && t.index != g.owner {
+		return t
+	}
+	return first
+}
+
 // answerMove adds the outcome of a requested move to the decision that drains the group to target.
 func (p *planner) answerMove(g *groupState, target *nodeState, d *Decision) {
 	switch g.Move.Target {
@@ -249,8 +259,9 @@ func (p *planner) answerMove(g *groupState, target *nodeState, d *Decision) {
 }
 
 // forced says that the group's node is drained by force: what no other node may take goes offline (A44).
-func (p *planner) forced(g *groupState) bool {
-	n := &p.nodes[g.owner]
+func (p *planner) forced(g *groupState) bool { return forcedFrom(g, &p.nodes[g.owner]) }
+
+func forcedFrom(g *groupState, n *nodeState) bool {
 	if g.ControlPlane && !n.ShuttingDown {
 		return false
 	}

@@ -38,6 +38,9 @@ func (p *planner) place(g *groupState) {
 	s, d := p.searchFor(g)
 	first, candidates := p.find(g, s)
 	p.noteCandidates(g.Key, candidates)
+	if first == nil && p.resumeMove(g, d) {
+		return
+	}
 	first = p.orRestricted(g, s, first, candidates)
 	if first == nil {
 		if !p.makeRoom(g, s) {
@@ -63,7 +66,9 @@ func (p *planner) place(g *groupState) {
 // waits notes why a wanted group is nowhere, and still lets go of owners that are proven.
 func (p *planner) waits(g *groupState, reason model.Reason, message string) {
 	p.note(g.Key, reason, message)
-	p.settleLater(g)
+	if !p.remembersOrigin(g) {
+		p.settleLater(g)
+	}
 }
 
 // startsByItself is A34: a group of priority 0 is started only by a move to a node, by being wanted online after it was wanted

@@ -100,7 +100,8 @@ const (
 
 // MoveOutcome is the record of an operator's move.
 type MoveOutcome struct {
-	// Target is the node, with "best" resolved where that was possible.
+	// Target is the node, with "best" resolved where that was possible. Of a diverted move it is the new owner, or the node
+	// that the next attempt should avoid (Group.FailedTarget).
 	Target string
 	// Token is the request's; empty when the request had none, and in the second step of a move (then it is the token that the
 	// first step recorded).

@@ -55,6 +55,7 @@ func groupOf(g *v1alpha1.ResourceGroup, resources []*v1alpha1.Resource, reports 
 		NewlyDeparted:       newlyDeparted(g, facts.leaving[Key(g)]),
 		Outranked:           outranked(g, resources),
 		DrainedFrom:         drainedFrom(status),
+		FailedTarget:        failedTarget(status),
 		Doubt:               facts.doubts[g.Identity()],
 		Reports:             reports,
 		Move:                MoveRequest(g),
@@ -114,6 +115,18 @@ func drainedFrom(status *v1alpha1.ResourceGroupStatus) string {
 		return ""
 	}
 	return last.From
+}
+
+// failedTarget is the node that the last move did not reach, if that move has ended with the present assignment.
+func failedTarget(status *v1alpha1.ResourceGroupStatus) string {
+	a, last := status.Assignment, status.LastMove
+	if a == nil || last == nil || last.Outcome != v1alpha1.MoveFailed || last.Epoch != a.Epoch {
+		return ""
+	}
+	if a.Node == "" || last.To == a.Node {
+		return ""
+	}
+	return last.To
 }
 
 func failbackOf(f *v1alpha1.Failback) model.Failback {

@@ -94,6 +94,9 @@ func affinities(s *model.Snapshot, r policy.Result) []string {
 		switch {
 		case d.Kind == policy.Assign && !again(d):
 			node = d.Assignment.Node
+			if _, returns := endsMove(s, groupOf(s, d.Group), node); returns && !hasEligible(r, d.Group) {
+				continue
+			}
 		case d.Kind != policy.Withdraw || again(d):
 			continue
 		case d.Reason == model.ReasonAffinity && (node == "" || node == d.From):
@@ -145,4 +148,8 @@ func Separated(s *model.Snapshot, r policy.Result) []string {
 		}
 	}
 	return wrong
+}
+
+func hasEligible(r policy.Result, key model.GroupKey) bool {
+	return slices.ContainsFunc(r.Groups[key].Candidates.All(), func(c policy.Candidate) bool { return c.Eligible })
 }

@@ -94,6 +94,8 @@ func setCluster(c *model.Cluster, k, v string) error {
 		c.AntiAffinityRequired = v == "required"
 	case "required-classes":
 		c.RequiredClasses = model.Classes(list(v)...)
+	case "hand-over":
+		c.HandOver = v == "yes"
 	case "preempt":
 		c.Preempt = v == "yes"
 	case "require-fencing":

@@ -35,7 +35,13 @@ func overloads(s *model.Snapshot, r policy.Result) []string {
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		for j := range s.Nodes {
-			if n := &s.Nodes[j]; placed[g.Key][n.Name] && !fits(s, at, n, g) {
+			n := &s.Nodes[j]
+			if !placed[g.Key][n.Name] || fits(s, at, n, g) {
+				continue
+			}
+			// A node that takes no groups still has the room that the group has left there.
+			closed := n.Availability != model.Available || n.Quarantined || n.Incompatible
+			if _, returns := endsMove(s, g, n.Name); !returns || !closed {
 				wrong = append(wrong, fmt.Sprintf("capacity: %s does not fit on %s", g.Key.Name, n.Name))
 			}
 		}

@@ -164,10 +164,19 @@ func checkUnproven(s *model.Snapshot, g *model.Group, d policy.Decision, report 
 			return e.ID == o.ID && e.Generation == o.Generation && e.Epoch >= o.Epoch
 		})
 		mine := d.Assignment.Node != "" && d.Assignment.ID == o.ID && d.Assignment.Generation == o.Generation
-		if !listed && !mine && !harmless(s, g, o) {
+		if !listed && !mine && !harmless(s, g, o) && !neverReleasedTo(g, o) {
 			report("O2", "%s.%d@%d left the list without proof", o.Node, o.Generation, o.Epoch)
 		}
 	}
+}
+
+// neverReleasedTo is O49: an owner that runs the group at the epoch of the hand-over never sends the release.
+func neverReleasedTo(g *model.Group, o model.Owner) bool {
+	next := g.Assignment.Successor()
+	return next != nil && *next == o && slices.ContainsFunc(g.Reports, func(r model.OwnerReport) bool {
+		former := g.Assignment.Unproven[0]
+		return r.ID == former.ID && r.Generation == former.Generation && r.Running == g.Assignment.Epoch
+	})
 }
 
 // harmless is what counts as proof: a newer life in the view, the owner's own word, the proof of a later owner of record; and for
@@ -212,6 +221,25 @@ func checkTarget(s *model.Snapshot, g *model.Group, d policy.Decision, report re
 	}
 }
 
+// endsMove is the exception of A44: the node is one of the two ends of a planned move whose origin still lives, and is
+// not drained by force. returns says that it is the origin.
+func endsMove(s *model.Snapshot, g *model.Group, node string) (ends, returns bool) {
+	a, n := &g.Assignment, nodeOf(s, node)
+	if a.Node != "" || a.Target == "" || a.Reason == model.ReasonResourceFailed || n == nil {
+		return false, false
+	}
+	for _, o := range a.Unproven {
+		if life, member := s.View.Generation(o.ID); member && life == o.Generation && o.Node != a.Target {
+			returns = returns || o.ID == n.ID
+			ends = returns || node == a.Target
+		}
+	}
+	if n.Availability == model.Drained && n.ForceDrain {
+		return false, false
+	}
+	return ends, returns
+}
+
 // again says that the group is there already: nothing that runs is judged by a rule about placing.
 func again(d policy.Decision) bool {
 	return d.Reason == model.ReasonAdopted || d.Reason == model.ReasonEpochRaised || d.Reason == model.ReasonRetry
@@ -237,11 +265,17 @@ func checkReceiver(s *model.Snapshot, g *model.Group, node string, report report
 		generation, member := s.View.Generation(m.ID)
 		return member && generation == m.Generation && !m.Withdrawn
 	}
+	ends, returns := endsMove(s, g, node)
 	for i := range s.Nodes {
-		if n := &s.Nodes[i]; n.Name == node && (n.Availability != model.Available || n.Incompatible || n.Maintenance || !n.Connected) {
+		n := &s.Nodes[i]
+		if n.Name != node {
+			continue
+		}
+		restricted := n.Availability != model.Available && !ends || n.Incompatible && !returns
+		if restricted || n.Maintenance || !n.Connected {
 			report("A22", "%s may take no group", node)
 		}
-		if n := &s.Nodes[i]; n.Name == node && n.Quarantined && slices.ContainsFunc(g.Members, serves) {
+		if n.Quarantined && slices.ContainsFunc(g.Members, serves) {
 			report("A43", "%s is quarantined, and the group has another member", node)
 		}
 	}

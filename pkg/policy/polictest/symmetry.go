@@ -131,6 +131,7 @@ func renameGroup(g *model.Group, m naming) {
 	g.Key, g.UID = m.key(g.Key), m.uid(g.UID)
 	g.PreferredOwners, g.PossibleOwners = m.nodes(g.PreferredOwners), m.nodes(g.PossibleOwners)
 	g.DrainedFrom, g.Assignment = m.nodeOrNone(g.DrainedFrom), m.assignment(g.Assignment)
+	g.FailedTarget = m.nodeOrNone(g.FailedTarget)
 	g.Members = m.members(g.Members)
 	renamePlacement(g, m)
 	cutOff := map[string]string{}

@@ -178,6 +178,10 @@ func (w *World) Apply(d policy.Decision) {
 	if d.Kind == policy.Assign || d.Kind == policy.Withdraw {
 		g.history = append(g.history, d.Assignment)
 		g.recordDrain(d)
+		g.FailedTarget = ""
+		if m := d.Move; m != nil && m.Outcome == policy.MoveDiverted && m.Target != d.Assignment.Node {
+			g.FailedTarget = m.Target
+		}
 	}
 	g.Assignment = d.Assignment
 	g.Assignment.Unproven = slices.Clone(d.Assignment.Unproven)
