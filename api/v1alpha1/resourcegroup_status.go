@@ -320,7 +320,7 @@ type MoveRecord struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	From string `json:"from,omitempty"`
-	// to is the name of the new owner.
+	// to is the name of the new owner, or of the target that a failed move did not reach.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	To string `json:"to,omitempty"`

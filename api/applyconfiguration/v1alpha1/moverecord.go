@@ -14,7 +14,7 @@ import (
 type MoveRecordApplyConfiguration struct {
 	// from is the name of the old owner.
 	From *string `json:"from,omitempty"`
-	// to is the name of the new owner.
+	// to is the name of the new owner, or of the target that a failed move did not reach.
 	To *string `json:"to,omitempty"`
 	// epoch of the new assignment.
 	Epoch *int64 `json:"epoch,omitempty"`

@@ -931,7 +931,8 @@ spec:
                     format: date-time
                     type: string
                   to:
-                    description: to is the name of the new owner.
+                    description: to is the name of the new owner, or of the target
+                      that a failed move did not reach.
                     maxLength: 63
                     type: string
                   token:
