@@ -4,6 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // AcceptCheckpointAnnotation on a Resource lets it start from an older checkpoint when the newest one may be on an unreachable
 // node, or save a path that has lost all its files. Its value is the version that status.checkpoint.message names, so it applies only once.
+// With the value VERSION/NODE,NODE the resource starts only if those nodes are down, and no other node may have a newer checkpoint.
 const AcceptCheckpointAnnotation = "quorate.io/accept-checkpoint"
 
 // CheckpointState says whether a resource's checkpointed files would survive a failover.

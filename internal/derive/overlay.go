@@ -35,9 +35,11 @@ func Overlay(o *snapshot.Objects, live Live) *snapshot.Objects {
 	out.Resources = autonomy.ReportedResources(o, slices.Collect(maps.Values(live.Reports)))
 	for i, reported := range out.Resources {
 		if stored := o.Resources[i]; reported != stored {
-			// Reports lack these fields.
-			reported.Status.Checkpoint = stored.Status.Checkpoint
+			// Reports lack this field, and have a checkpoint only while a start waits for it.
 			reported.Status.Provisioned = stored.Status.Provisioned
+			if c := stored.Status.Checkpoint; reported.Status.Checkpoint == nil && c != nil && c.State != v1alpha1.CheckpointWaiting {
+				reported.Status.Checkpoint = c
+			}
 		}
 	}
 	return &out

@@ -36,6 +36,8 @@ type State struct {
 	Objects *snapshot.Objects `json:"objects"`
 	// Doubt is why the statuses are only the last known ones. It is empty if they are current.
 	Doubt string `json:"doubt,omitempty"`
+	// Silent are the nodes that the host does not hear while it has no quorum.
+	Silent []string `json:"silent,omitempty"`
 }
 
 // Notice tells the user where an answer comes from.

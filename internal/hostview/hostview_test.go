@@ -24,3 +24,12 @@ func TestFrozenOperations(t *testing.T) {
 	frozen.JSON[Consent](t, "wire/hostview-consent.json")
 	frozen.JSON[Output](t, "wire/hostview-output.json")
 }
+
+func TestFrozenGoneOperations(t *testing.T) {
+	frozen.Unchanged(t, "wire/hostview-gone-operations.json", []string{OpSurvey, OpForceWithout, OpConfirmOff, OpAcceptCheckpoint})
+	frozen.JSON[SurveyRequest](t, "wire/hostview-survey-request.json")
+	frozen.JSON[Survey](t, "wire/hostview-survey.json")
+	frozen.JSON[ForceWithout](t, "wire/hostview-force-without.json")
+	frozen.JSON[ConfirmOff](t, "wire/hostview-confirm-off.json")
+	frozen.JSON[CheckpointConsent](t, "wire/hostview-checkpoint-consent.json")
+}

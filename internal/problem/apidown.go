@@ -4,8 +4,8 @@ package problem
 const APIDown = "APIDown"
 
 // RestoreAPI is its advice.
-const RestoreAPI = "start the API's host, or read " + ControlPlaneLog + " there; if that host or the API's data is " +
-	"lost, `quorate control-plane rebuild` brings the API up on this host"
+const RestoreAPI = "start the API's host, or read " + ControlPlaneLog + " there; if that host is lost, " +
+	"`quorate quorum force --gone NODE` restores the API on this host; if only the API's data is lost, run `quorate control-plane rebuild`"
 
 // DecisionsNotRecorded is reported by readers of the API, which lags behind the hosts after an outage.
 const DecisionsNotRecorded = "DecisionsNotRecorded"

@@ -14,9 +14,18 @@ var Cluster = newTable([]Definition{{
 	Risk:    "hosts without quorum freeze or stop their groups",
 	Advice:  restoreQuorum,
 }, {
+	Code: "NoQuorum", Cause: HostsMissing,
+	Meaning:    "A host without quorum gets no heartbeats from other hosts.",
+	Advice:     giveUpOnHost,
+	Standalone: giveUpOnStandalone,
+}, {
 	Code:    "ReporterSilent",
 	Meaning: "Quorum is lost, or no member reaches the API server.",
 	Advice:  "on a host, `quorate-agent status` shows the last API error; without quorum, " + restoreQuorum,
+}, {
+	Code: "ReporterSilent", Cause: HostsMissing,
+	Meaning: "The hosts that still report get no heartbeats from the others.",
+	Advice:  giveUp,
 }, {
 	Code:    "ClusterNotFound",
 	Meaning: "There is no such Cluster.",
@@ -50,6 +59,10 @@ var Cluster = newTable([]Definition{{
 	Code: APIDown, Severity: Warning, Urgency: Transient, Risk: riskControl,
 	Meaning: "A standalone cluster's API is down, so the command line answers from its host's copy.",
 	Advice:  RestoreAPI,
+}, {
+	Code: APIDown, Cause: HostsMissing,
+	Meaning: "The only host with the API's data is down.",
+	Advice:  giveUpOnStandalone,
 }, {
 	Code: "ManagerSilent", Urgency: Transient, Risk: riskControl,
 	Meaning:    "No manager renews its Lease, so the health is [unknown](../concepts/control-plane-outages.md#stale-status).",
@@ -220,9 +233,9 @@ var API = newTable([]Definition{{
 	Severity: Warning, Urgency: Transient, Risk: riskNoGroups,
 	Meaning: "`NoAPI`: any other cause.",
 	Advice:  "check that the API server is running, and the network between it and the host",
-	Standalone: "the hosts start the API when they have quorum and a host with its data is up; if it stays down, " +
-		"check the network, read " + ControlPlaneLog + " on that host, and see `quorate control-plane start " +
-		"--help`",
+	Standalone: "the hosts start the API when they have quorum and a host with its data is up; `quorate status` on a host " +
+		"names any host that they wait for; otherwise check the network, read " + ControlPlaneLog + " on the API's host, and see " +
+		"`quorate control-plane start --help`",
 }, {
 	Code:    "CredentialsRejected",
 	Meaning: "The API server rejects the agent's certificate or token.",

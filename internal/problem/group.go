@@ -86,7 +86,11 @@ var Group = newTable([]Definition{{
 	Code: "CheckpointWaiting", Severity: Error,
 	Meaning: "A resource [does not start](../resources/checkpoints.md#a-resource-is-waiting), because its newest " +
 		"checkpoint may be on an unreachable node.",
-	Advice: "{describeResource}",
+	Advice: "follow the message, which names the nodes and the command",
+}, {
+	Code: "CheckpointWaiting", Cause: HostsMissing,
+	Meaning: "The nodes that may have the newest checkpoint are down.",
+	Advice:  giveUp,
 }, {
 	Code: "CheckpointNotSaved", Severity: Warning, Urgency: Transient,
 	Meaning: "A resource's latest files are not saved.",

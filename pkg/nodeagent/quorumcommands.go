@@ -5,8 +5,10 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/membership"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/override"
 )
 
 // Operations of the agent's socket about quorum, beside OpQuorumStatus.
@@ -36,6 +38,30 @@ func (a *agent) serveQuorum(server *localapi.Server) {
 	localapi.Query(server, OpQuorumStatus, a.quorumStatus)
 	localapi.Act(server, OpQuorumForce, a.quorumForce)
 	localapi.Act(server, OpQuorumPrevent, a.quorumPrevent)
+	localapi.Query(server, hostview.OpSurvey, a.survey)
+	localapi.Act(server, hostview.OpForceWithout, a.forceWithout)
+	localapi.Act(server, hostview.OpAcceptCheckpoint, a.acceptCheckpoint)
+}
+
+func (a *agent) survey(ctx context.Context, q *hostview.SurveyRequest) (*hostview.Survey, error) {
+	survey, err := override.Survey(ctx, a.member.Snapshot, q.Probe)
+	if err != nil {
+		return nil, err
+	}
+	survey.Checkpoints = a.checkpoints.Waiting()
+	return survey, nil
+}
+
+func (a *agent) forceWithout(ctx context.Context, caller localapi.Caller, q *hostview.ForceWithout) (Nothing, error) {
+	if err := override.CheckGone(a.member.Snapshot(), q.Gone); err != nil {
+		return Nothing{}, err
+	}
+	return a.quorumForce(ctx, caller, &QuorumForce{Reason: q.Reason})
+}
+
+func (a *agent) acceptCheckpoint(_ context.Context, _ localapi.Caller, q *hostview.CheckpointConsent) (Nothing, error) {
+	a.checkpoints.Consent(q.UID, q.Accept)
+	return Nothing{}, nil
 }
 
 func (a *agent) quorumForce(ctx context.Context, _ localapi.Caller, q *QuorumForce) (Nothing, error) {

@@ -72,6 +72,6 @@ func (w *worker) accepted() string {
 }
 
 func (w *worker) acceptCommand(version string) string {
-	return fmt.Sprintf(manual.Commands("kubectl annotate --overwrite -n %[1]s resources.quorate.io/%[2]s %[3]s=%[4]s (without the API server, on the owner: echo %[4]s >%[5]s)"),
-		w.want.id.Namespace, w.want.id.Name, v1alpha1.AcceptCheckpointAnnotation, version, w.acceptFile())
+	return fmt.Sprintf(manual.Commands("kubectl annotate --overwrite -n %s resources.quorate.io/%s %s=%s"),
+		w.want.id.Namespace, w.want.id.Name, v1alpha1.AcceptCheckpointAnnotation, version)
 }

@@ -36,6 +36,8 @@ type resource struct {
 	start      *startRequest
 	stop       *stopRequest
 	report     report
+	// consent is what an operator has accepted on this host for the current start.
+	consent string
 	// onlineAt is when the resource came online or was adopted, and 0 while it is not online.
 	onlineAt time.Duration
 }
@@ -129,6 +131,7 @@ func (s *Service) Restore(ctx context.Context, inst *resourcetype.Instance) erro
 		return nil
 	}
 	r.start = request
+	r.consent = ""
 	s.worker(r.id.UID).wakeUp()
 	s.mu.Unlock()
 	for progress := time.Tick(min(time.Second, inst.PendingTimeout/3)); ; {
@@ -139,7 +142,7 @@ func (s *Service) Restore(ctx context.Context, inst *resourcetype.Instance) erro
 			return s.endStart(r, request, ctx.Err())
 		case <-progress:
 			if status := s.Status(r.id.UID); status != nil && status.State == v1alpha1.CheckpointWaiting {
-				inst.Report("waiting for the newest checkpoint; see status.checkpoint")
+				inst.Report("waiting for the newest checkpoint: " + status.Message)
 			}
 		}
 	}

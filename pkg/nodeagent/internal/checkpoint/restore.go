@@ -29,6 +29,10 @@ func (w *worker) start() {
 	hints := w.want.hints
 	hints.Accept = w.accepted()
 	decision := w.machine.Decide(w.now(), hints)
+	if !decision.Ready && w.givenUp(decision.Missing) {
+		hints.Accept = w.machine.Replica().Head.Version.String()
+		decision = w.machine.Decide(w.now(), hints)
+	}
 	if !decision.Ready {
 		w.progress.waiting, w.progress.lost = decision.Missing, decision.Lost
 		return

@@ -17,6 +17,7 @@ const (
 	keptLocal      = "this host's own files, replaced by the checkpoint"
 	keptHandedOver = "an earlier checkpoint, replaced by another host's changes"
 	keptSave       = "a checkpoint, replaced by this host's files"
+	keptSuperseded = "a checkpoint that the cluster replaced while this host was away"
 	keptWorking    = "a checkpoint with which the resource ran"
 )
 

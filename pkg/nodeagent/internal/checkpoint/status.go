@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
@@ -91,7 +92,7 @@ func (w *worker) publish() {
 	}
 	s.mu.Unlock()
 	if changed && status.State == v1alpha1.CheckpointWaiting {
-		_ = durable.MakeDir(s.dir) // for the file that the message names
+		_ = durable.MakeDir(s.dir) // for the operator's acceptFile
 		w.log().Info("Not starting the resource without its newest checkpoint", "reason", status.Message)
 	}
 	if changed {
@@ -135,9 +136,12 @@ func (w *worker) waitingMessage(reachable protocol.Version) string {
 		return "the checkpoint was saved before, but no node has it any more. Put the right files on this node, such as those of the last " +
 			"owner, and then start with this node's files: " + accept
 	}
-	return fmt.Sprintf("a newer save than %s may be on %s, and no witness has it (a disk holds about 1 MiB). "+
-		"Either bring those nodes up and allow TCP on the Cluster's heartbeat.port, "+
-		"or give up the newer changes: %s", reachable, w.names(w.progress.waiting), accept)
+
+	newer := fmt.Sprintf("a newer save than %s may be on %s, and no witness has it (a disk holds about 1 MiB)", reachable, w.names(w.progress.waiting))
+	if absent := w.absent(w.progress.waiting); absent != nil {
+		return newer + "; " + problem.GiveUp(absent)
+	}
+	return newer + ". Either bring those nodes up and allow TCP on the Cluster's heartbeat.port, or give up the newer changes: " + accept
 }
 
 func (w *worker) pendingMessage() string {

@@ -206,6 +206,7 @@ func (w *worker) receive(from model.NodeID, msg protocol.Message) {
 		w.lastError = string(msg.Kind)
 		w.log().Info("A node's file system hangs; not waiting for its final save of the checkpoint", "node", w.names([]model.NodeID{from}))
 	}
+	w.keepSuperseded(msg)
 	err := w.machine.Receive(w.now(), from, msg)
 	if err == nil {
 		return

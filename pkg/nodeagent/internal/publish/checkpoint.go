@@ -18,3 +18,14 @@ func (p *Publisher) checkpointStatus(r *v1alpha1.Resource, before *v1alpha1.Chec
 	}
 	return status
 }
+
+// waitingCheckpoint returns the status of a checkpoint for which a start waits, or nil. Without the API server, only reports can show that.
+func (p *Publisher) waitingCheckpoint(uid string) *v1alpha1.CheckpointStatus {
+	if p.cfg.Checkpoint == nil {
+		return nil
+	}
+	if status := p.cfg.Checkpoint(uid); status != nil && status.State == v1alpha1.CheckpointWaiting {
+		return status
+	}
+	return nil
+}

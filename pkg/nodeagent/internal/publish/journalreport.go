@@ -28,6 +28,7 @@ func (p *Publisher) JournalReport(o *Observation, before map[string]v1alpha1.Res
 			}
 			status := ResourceStatus(resource, report.Group.Name, p.cfg.NodeName, epoch, generation, p.cfg.Boot, &said)
 			before[resource.UID] = status
+			status.Checkpoint = p.waitingCheckpoint(resource.UID)
 			r.Resources = append(r.Resources, autonomy.ResourceReport{UID: resource.UID, Status: status})
 		}
 	}

@@ -100,7 +100,7 @@ func TestAbsentHostWaitsForTheOperator(t *testing.T) {
 	p.PowerOn(b)
 
 	r := p.awaitState(v1alpha1.CheckpointWaiting)
-	if c := r.Status.Checkpoint; !strings.Contains(c.Message, a) || !strings.Contains(c.Message, v1alpha1.AcceptCheckpointAnnotation+"="+c.Version) {
+	if c := r.Status.Checkpoint; !strings.Contains(c.Message, "quorate quorum force --gone "+a) {
 		t.Errorf("the message does not give the choices: %s", c.Message)
 	}
 	p.want(b, "test -e /run/stale.started || echo not started", "not started")

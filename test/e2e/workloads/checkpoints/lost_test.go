@@ -14,7 +14,7 @@ func TestEmptiedDirectoryKeepsItsCheckpointAndACLs(t *testing.T) {
 	acls := p.run(a, "touch secret; chmod 600 secret; setfacl -m u:33:rw secret; setfacl -dm g:33:r .; getfacl -n . secret")
 	p.change(a, "good", a, b)
 	p.run(a, `mv "$PWD" "$PWD.old"; mkdir "$1"`)
-	if r := p.awaitState(v1alpha1.CheckpointFailed); !strings.HasSuffix(r.Status.Checkpoint.Message, ".accept)") {
+	if r := p.awaitState(v1alpha1.CheckpointFailed); !strings.Contains(r.Status.Checkpoint.Message, v1alpha1.AcceptCheckpointAnnotation+"=") {
 		t.Errorf("the message lacks the choices: %s", r.Status.Checkpoint.Message)
 	}
 	p.Move(p.name, b)

@@ -2,13 +2,13 @@ package roles
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/protocol"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -199,13 +199,20 @@ func (m *Machine) findRecord() bool {
 	case len(silent) > 0: // no other node could be promoted either, and the answer may come without a change of the view
 		m.request.waiting = "waiting for " + strings.Join(silent, ", ") + " to answer: check the TCP connection between the agents, or power it off"
 	case len(missing) > 0:
-		m.request.waiting = fmt.Sprintf("waiting for %s, which may have newer data: bring it back to lose nothing, or accept the loss of "+
-			manual.Commands("any newer writes with kubectl quorate promote"), strings.Join(missing, ", "))
+		m.request.waiting = "waiting for " + strings.Join(missing, ", ") + ", which may have newer data: " + m.withoutNodes(missing)
 		if !m.store.Patient(m.now) {
 			m.doubt = doubt{view: m.cluster.View, version: m.version(), message: m.request.waiting}
 		}
 	}
 	return d.Ready
+}
+
+// withoutNodes says how to promote although the nodes may have newer data. Only a node of the cluster that is down can be declared gone.
+func (m *Machine) withoutNodes(nodes []string) string {
+	if slices.ContainsFunc(nodes, func(node string) bool { return m.cluster.IDs[node] == 0 || m.cluster.Up(node) }) {
+		return manual.Commands("bring it back to lose nothing, or accept the loss of any newer writes with kubectl quorate promote")
+	}
+	return problem.GiveUp(nodes)
 }
 
 // usable reports whether a Reconcile since the last step of the promotion has found the instance ready. It ends the request if
