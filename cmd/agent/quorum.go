@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/internal/hostloss"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/nodeagent"
 )
@@ -20,17 +22,24 @@ func quorumCommand() *cobra.Command {
 }
 
 func quorumForceCommand() *cobra.Command {
-	client, act := &localapi.Client{}, nodeagent.QuorumForce{}
+	client, act, gone := &localapi.Client{}, nodeagent.QuorumForce{}, &goneOptions{}
 	cmd := &cobra.Command{
-		Use:   "force --reason TEXT",
-		Short: "Force quorum on this node without a majority",
-		Long: "Give this node quorum without a majority and without the API server.\n\n" +
+		Use:   "force {--gone NODES | --reason TEXT}",
+		Short: "Restore service without hosts that are lost, or only force quorum on this node",
+		Long: hostloss.Help + "\nIt exits with 1 if it refuses, and with 2 if it fails or a group stays down.\n\n" +
+			"Without --gone, only give this node quorum without a majority. Neither form needs the API server.\n\n" +
 			"WARNING: forced quorum can cause split brain. Make sure that no other node of the cluster runs groups: power the other nodes off,\n" +
 			"or run 'quorate-agent quorum prevent' on them first.\n\n" +
 			"When the other nodes return, this node's vote record overrides theirs. The cluster returns to normal quorum by itself once a\n" +
 			"majority of the configured votes is back. The agent logs the action and its reason, and the QuorumConfig shows status.forced.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("gone") {
+				return gone.run(cmd, client.RunDir, act.Reason)
+			}
+			if err := gone.checkUnused(cmd); err != nil {
+				return err
+			}
 			if err := client.Call(cmd.Context(), nodeagent.OpQuorumForce, act, &nodeagent.Nothing{}); err != nil {
 				return err
 			}
@@ -39,10 +48,9 @@ func quorumForceCommand() *cobra.Command {
 		},
 	}
 	addRunDir(cmd, client)
-	cmd.Flags().StringVar(&act.Reason, "reason", "", "how you know that no other node of the cluster is active (required)")
-	if err := cmd.MarkFlagRequired("reason"); err != nil {
-		panic(err) // the flag was added one line above
-	}
+	cmd.Flags().StringVar(&act.Reason, "reason", "", "how you know that no other node of the cluster is active (required without --gone)")
+	gone.addFlags(cmd)
+	cmd.MarkFlagsOneRequired("gone", "reason")
 	return cmd
 }
 
@@ -80,7 +88,9 @@ func quorumStatusCommand() *cobra.Command {
 			if err := client.Call(cmd.Context(), nodeagent.OpQuorumStatus, nodeagent.Nothing{}, status); err != nil {
 				return err
 			}
-			return show(cmd.OutOrStdout(), status, output, func(w io.Writer) error { return quorumTable(w, status) })
+			return show(cmd.OutOrStdout(), status, output, func(w io.Writer) error {
+				return errors.Join(quorumTable(w, status), printMissingHosts(cmd.Context(), w, client.RunDir))
+			})
 		},
 	}
 	addRunDir(cmd, client)

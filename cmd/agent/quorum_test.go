@@ -67,3 +67,41 @@ func TestQuorumStatus(t *testing.T) {
 	await(t, "the next agent", hosts[:1], func(s *nodeagent.LocalStatus) bool { return s.PID == pid && s.Acting })
 	hosts[0].answer("quorum", "status")
 }
+
+// TestStatusGivesTheCommandForALostHost stops the host with the deciding vote. Its loopback addresses still answer.
+func TestStatusGivesTheCommandForALostHost(t *testing.T) {
+	need.Test(t, need.Root)
+	hosts := newHosts(t, 2)
+	for _, h := range hosts {
+		h.start()
+	}
+	await(t, "a view of two", hosts, actingWith(2))
+	survivor := hosts[1]
+	if out := survivor.answer("quorum", "status"); strings.Contains(out, "--gone") {
+		t.Errorf("a healthy cluster gets advice:\n%s", out)
+	}
+
+	hosts[0].end(syscall.SIGKILL)
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+		out := survivor.answer("status")
+		if strings.HasSuffix(out, "quorate-agent quorum force --gone node-a\n") {
+			break
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("status does not give the command:\n%s", out)
+		}
+	}
+
+	for line, want := range map[string]string{
+		"quorum force":                        "[gone reason] is required",
+		"quorum force --reason off --dry-run": "--dry-run requires --gone",
+		"quorum force --gone node-a --yes":    "nothing was changed",
+	} {
+		if out, err := survivor.ask(strings.Fields(line)...); err == nil || !strings.Contains(out, want) {
+			t.Errorf("%s: want a failure with %q, got %v:\n%s", line, want, err, out)
+		}
+	}
+	if out := survivor.answer("quorum", "status"); strings.Contains(out, "Forced") {
+		t.Errorf("a refused command has forced quorum:\n%s", out)
+	}
+}

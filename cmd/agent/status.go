@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -28,7 +29,9 @@ func statusCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return show(cmd.OutOrStdout(), status, output, func(w io.Writer) error { return printTable(w, status) })
+			return show(cmd.OutOrStdout(), status, output, func(w io.Writer) error {
+				return errors.Join(printTable(w, status), printMissingHosts(cmd.Context(), w, runDir))
+			})
 		},
 	}
 	cmd.Flags().StringVar(&runDir, "run-dir", runDir, "the agent's run directory")

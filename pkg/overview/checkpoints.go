@@ -6,10 +6,11 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // checkpointFindings reports the resources of a group whose files would not follow it, or that wait for their files.
-func checkpointFindings(s subject, resources []*v1alpha1.Resource) []Finding {
+func checkpointFindings(o *snapshot.Objects, s subject, resources []*v1alpha1.Resource) []Finding {
 	var list []Finding
 	for _, r := range resources {
 		c := r.Status.Checkpoint
@@ -25,7 +26,11 @@ func checkpointFindings(s subject, resources []*v1alpha1.Resource) []Finding {
 		default:
 			code = "CheckpointNotSaved"
 		}
-		list = append(list, s.on(r.Name, "").has(problem.Group.Find(code), "checkpoint of "+r.Name+": "+c.Message))
+		about, d := s.on(r.Name, ""), problem.Group.Find(code)
+		if down := downNodes(o); c.State == v1alpha1.CheckpointWaiting && len(down) > 0 {
+			about, d = about.with(problem.NodeList(down)), problem.Group.Variant(code, problem.HostsMissing)
+		}
+		list = append(list, about.has(d, "checkpoint of "+r.Name+": "+c.Message))
 	}
 	return list
 }

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 func TestCheckpointStates(t *testing.T) {
@@ -16,7 +17,7 @@ func TestCheckpointStates(t *testing.T) {
 	} {
 		r := &v1alpha1.Resource{}
 		r.Status.Checkpoint = &v1alpha1.CheckpointStatus{State: state, SavedAt: new(metav1.NewTime(time.Unix(60, 0)))}
-		found := checkpointFindings(subject{}, []*v1alpha1.Resource{r})
+		found := checkpointFindings(&snapshot.Objects{}, subject{}, []*v1alpha1.Resource{r})
 		if len(found) != min(1, len(want)) || want != "" && found[0].Severity != want {
 			t.Errorf("%s: %+v, want severity %q", state, found, want)
 		}

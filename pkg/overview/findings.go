@@ -84,7 +84,7 @@ func findings(o *snapshot.Objects, now time.Time) []Finding {
 			}
 			list = append(list, adoptionFindings(o, g)...)
 			list = append(list, renameFindings(s, g, resources)...)
-			list = append(list, checkpointFindings(s, resources)...)
+			list = append(list, checkpointFindings(o, s, resources)...)
 			list = append(list, uncodedWarnings(o, s, resources)...)
 			list = append(list, replicaFindings(s, g, resources)...)
 		}
@@ -148,7 +148,7 @@ func notQuorate(o *snapshot.Objects, c *metav1.Condition) Finding {
 		return s.with(strings.Join(silent, ", ")).shows(problem.Cluster.Variant(v1alpha1.ClusterReasonForming, cause), c)
 	}
 	f := s.with(onlyVoter(o.Quorum)).shows(d, c)
-	if f.Step.Detail != "" {
+	if !f.nameMissingHosts(o) && f.Step.Detail != "" {
 		f.advise(f.Step.Template + "; {detail} had the only vote, so the others wait for it")
 	}
 	return f

@@ -106,6 +106,9 @@ func blockedFinding(s subject, g *v1alpha1.ResourceGroup, resources []*v1alpha1.
 	}
 	f := s.shows(problem.Group.Find(c.Reason), c)
 	if len(steps) > 0 {
+		if awaited := awaitedHosts(resources); len(awaited) > 0 {
+			steps = append(steps, "if "+strings.Join(awaited, ", ")+" is lost for good and stays off, restore all groups: "+problem.GoneCommand(awaited))
+		}
 		s = s.on(names[0], "").with(printable.Line(strings.Join(steps, "; or ")))
 		f = s.has(problem.Group.Variant(c.Reason, "Choices"),
 			"no primary runs, and no instance of "+strings.Join(names, ", ")+" is fit for promotion")

@@ -32,6 +32,8 @@ type Silence struct {
 	// Host names the node whose agent has supplied the objects in place of the API server. HostDoubt says why their
 	// statuses may be out of date; API is then set too.
 	Host, HostDoubt string
+	// HostMisses has the nodes that Host does not hear while it has no quorum, separated by commas.
+	HostMisses string
 }
 
 // Stale returns the reasons why the states in the objects cannot be trusted, or nil if they are current.
@@ -44,8 +46,7 @@ func Stale(o *snapshot.Objects, s Silence) []Finding {
 		}
 	}
 	if s.HostDoubt != "" {
-		return []Finding{aboutCluster(o).has(problem.Cluster.Find(ReasonAPIUnreachable),
-			"the API is down, and the state of nodes and groups is unknown: "+s.HostDoubt)}
+		return []Finding{hostInDoubt(o, s)}
 	}
 	add(s.API, aboutCluster(o).has(problem.Cluster.Find(ReasonAPIUnreachable),
 		"the API server is not responding: the state of nodes and groups is unknown"))
@@ -114,8 +115,7 @@ func (v *Overview) applySilence(o *snapshot.Objects, opts Options) {
 			"you lack permission to read the manager's Lease: if no manager is running, this status is out of date"))
 	}
 	if s.Host != "" && s.HostDoubt == "" {
-		v.Findings = slices.Insert(v.Findings, 0, aboutCluster(o).has(problem.Cluster.Find(problem.APIDown),
-			"the API is down, so this is the state that "+s.Host+" knows; groups still fail over"))
+		v.Findings = slices.Insert(v.Findings, 0, apiDown(o, s.Host))
 	}
 	causes := Stale(o, s)
 	if len(causes) == 0 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/hostview"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -29,6 +30,7 @@ func FromHost(state *hostview.State, namespace string) *snapshot.Objects {
 func HostFreshness(state *hostview.State) *Freshness {
 	silence := &overview.Silence{Host: state.Node, HostDoubt: state.Doubt, ReporterAlive: state.Doubt == ""}
 	if state.Doubt != "" {
+		silence.HostMisses = problem.NodeList(state.Silent)
 		silence.API = time.Now()
 	}
 	return &Freshness{ofHost: silence}

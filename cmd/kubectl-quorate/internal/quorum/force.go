@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/hostloss"
 	"github.com/quorate/quorate/pkg/forcing"
-	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -29,6 +29,7 @@ import (
 type forceOptions struct {
 	load.Source
 	reason, dryRun string
+	gone           []string
 	yes            bool
 	timeout        time.Duration
 }
@@ -36,33 +37,33 @@ type forceOptions struct {
 func forceCommand(env *cli.Env) *cobra.Command {
 	o := &forceOptions{Source: load.Source{Env: env}}
 	c := &cobra.Command{
-		Use:   "force NODE --reason TEXT",
-		Short: "Force quorum on a surviving node after the majority is lost",
-		Long: `Gives quorum to a node when the cluster has lost it and cannot regain it. The nodes that it can
-reach continue with it. All others are declared failed.
+		Use:   "force {--gone NODES | NODE --reason TEXT}",
+		Short: "Restore service without hosts that are lost, or only force quorum",
+		Long: hostloss.Help + `
+On a host of a standalone cluster, it also works while the API is down.
 
-Warning: forced quorum can cause split brain. Power off the other nodes first, and state in --reason
-how you know that they are down.
+With NODE instead, the command only gives quorum to that node and to those that it can reach. It lists
+the other nodes, which are declared failed, and asks. State in --reason how you know that they are down.
 
-The command lists the nodes to be declared failed, asks for confirmation, sends a one-time request
-to the node's agent, and waits for quorum. Normal quorum resumes automatically when a majority of
-the configured votes returns.
+Warning: if a host that you give up still runs, this causes split brain. Power it off first.
+Normal quorum resumes automatically when a majority of the configured votes returns.
 
-It needs a running manager, and the force-quorum verb on the QuorumConfig. Without an API server,
-run "quorate-agent quorum force" on the host.
+Through the API, the command needs a running manager and the role quorate-admin. Without an API
+server, run "quorate-agent quorum force" on a surviving host.
 
 Exit codes:
-  0  the cluster has quorum; with --dry-run, the request is valid
+  0  the cluster has quorum, and with --gone its groups run; with --dry-run, the request is valid
   1  invalid input, or the request was refused or not confirmed
-  2  the request failed, or did not take effect in time`,
-		Example: `  kubectl quorate quorum force node-a --reason "rack 2 is destroyed and its hosts are powered off"`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return cli.BadInput(errors.New("specify exactly one surviving node: quorum force NODE --reason TEXT"))
+  2  the request failed, or did not take effect in time; with --gone, also if a group stays down`,
+		Example: `  kubectl quorate quorum force --gone node-b,node-c
+  kubectl quorate quorum force node-a --reason "rack 2 is destroyed and its hosts are powered off"`,
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) > 1 || len(args) == 0 && !c.Flags().Changed("gone") {
+				return cli.BadInput(errors.New("name the lost nodes, or exactly one surviving node: quorum force --gone NODES, or quorum force NODE --reason TEXT"))
 			}
 			return nil
 		},
-		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args[0]) },
+		RunE: func(c *cobra.Command, args []string) error { return o.run(c, strings.Join(args, "")) },
 		ValidArgsFunction: func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp
@@ -72,17 +73,24 @@ Exit codes:
 	}
 	c.SetFlagErrorFunc(cli.BadFlag)
 	f := c.Flags()
-	f.StringVar(&o.reason, "reason", "", "how you know that the other nodes are down (required); recorded in the status and in an Event")
+	f.StringSliceVar(&o.gone, "gone", nil, "restore service without these nodes, which are lost for good (comma-separated)")
+	_ = c.RegisterFlagCompletionFunc("gone", func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
+		return o.Complete(c, load.NodeNames)
+	})
+	f.StringVar(&o.reason, "reason", "", "how you know that the other nodes are down (required without --gone); recorded in the status and in an Event")
 	f.BoolVarP(&o.yes, "yes", "y", false, "skip confirmation")
 	f.StringVar(&o.dryRun, "dry-run", "", "change nothing; \"client\" prints the plan, \"server\" also has the API server validate it")
 	f.Lookup("dry-run").NoOptDefVal = cli.DryRunServer
-	f.DurationVar(&o.timeout, "timeout", 2*time.Minute, "maximum time to wait")
+	f.DurationVar(&o.timeout, "timeout", 2*time.Minute, "maximum time to wait; with --gone, 5m unless it is given")
 	return c
 }
 
 func (f *forceOptions) run(c *cobra.Command, node string) error {
 	if err := cmp.Or(cli.CheckDryRun(f.dryRun), cli.CheckTimeout(f.timeout)); err != nil {
 		return cli.BadInput(err)
+	}
+	if c.Flags().Changed("gone") {
+		return f.runGone(c, node)
 	}
 	if strings.TrimSpace(f.reason) == "" {
 		return cli.BadInput(errors.New("flag --reason is required: state how you know that the other nodes are down"))
@@ -125,6 +133,10 @@ func (f *forceOptions) confirm(c *cobra.Command, p *forcePlan) error {
 	if len(p.sides.Without) > 0 {
 		question = fmt.Sprintf("Are you certain that nothing is running on %s?", strings.Join(p.sides.Without, ", "))
 	}
+	return f.ask(c, question)
+}
+
+func (f *forceOptions) ask(c *cobra.Command, question string) error {
 	switch {
 	case f.yes:
 		return nil
@@ -178,13 +190,7 @@ func planForce(o *snapshot.Objects, node, reason, token string, now time.Time) (
 			}
 		}
 	}
-	if view := o.LastView(); !view.Has(model.NodeID(n.Status.ID)) {
-		for _, m := range view.Members {
-			if other := o.NodeByID(int32(m.ID)); other != nil {
-				p.missed = append(p.missed, other.Name)
-			}
-		}
-	}
+	p.missed = forcing.RanLast(o, n)
 	return p, nil
 }
 

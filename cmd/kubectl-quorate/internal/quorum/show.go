@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
-	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/audit/report"
+	"github.com/quorate/quorate/pkg/forcing"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/status"
 	"github.com/quorate/quorate/pkg/whatif"
@@ -38,7 +39,7 @@ func quorumCommand(env *cli.Env) *cobra.Command {
 		GroupID: cli.GroupInspect,
 		Short:   "Show the votes and whether the cluster has quorum",
 		Long: `Shows the cluster's votes as the manager last saw them. If there is no quorum, it also shows how to
-recover. "quorum force" lets a surviving node continue when the others are permanently lost.
+recover. "quorum force --gone" restores service when hosts are permanently lost.
 
 Exit codes:
   0  the cluster has quorum
@@ -58,6 +59,9 @@ Exit codes:
 			}
 			if err := in.WarnIfStale(c, o); err != nil {
 				return err
+			}
+			if output.Format == report.Table && adviseOnHost(c.Context(), in, c.OutOrStdout()) {
+				return cli.ExitError(cli.ExitFailed) // the other hosts may have quorum
 			}
 			switch s := in.Fresh.Silence(o.Name); {
 			case !s.API.IsZero(), !s.Manager.IsZero() && s.Reporter.IsZero() && !s.ReporterAlive:
@@ -90,7 +94,7 @@ func showQuorum(out io.Writer, o *snapshot.Objects, output string) error {
 	}
 	var err error
 	if output == report.Table {
-		err = q.write(out)
+		err = q.write(out, o)
 	} else {
 		err = report.Value(out, q, output)
 	}
@@ -107,7 +111,7 @@ func quorumArgs(_ *cobra.Command, args []string) error {
 	return cli.BadInput(fmt.Errorf("unknown subcommand %q: use quorum, quorum show or quorum force NODE", args[0]))
 }
 
-func (q *summary) write(out io.Writer) error {
+func (q *summary) write(out io.Writer, o *snapshot.Objects) error {
 	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	// A table keeps what is written until Flush, which returns the error.
 	row := func(name, format string, args ...any) { _, _ = fmt.Fprintf(table, name+"\t"+format+"\n", args...) }
@@ -142,9 +146,18 @@ func (q *summary) write(out io.Writer) error {
 	if err := table.Flush(); err != nil || q.Quorate {
 		return err
 	}
-	_, err := fmt.Fprint(out, "\nBring more nodes back. If they are permanently lost, power them off to prevent split brain, then force quorum\n"+
-		manual.Commands("on a surviving node: kubectl quorate quorum force NODE --reason TEXT\n"))
+	_, err := fmt.Fprint(out, "\n"+cure(o)+"\n")
 	return err
+}
+
+// cure says how a cluster regains quorum. It names the missing nodes if the reports show which they are.
+func cure(o *snapshot.Objects) string {
+	survivor := forcing.Survivor(o)
+	if survivor == nil {
+		return "Bring more nodes back. If they are permanently lost, power them off to prevent split brain, then run:\n" +
+			problem.GoneCommand([]string{"NODES"})
+	}
+	return forcing.Situation(o, survivor) + "\nnext: " + problem.GiveUp(forcing.SidesOf(o, survivor).Without)
 }
 
 func (q *summary) witness(w *v1alpha1.WitnessStatus) string {

@@ -136,7 +136,7 @@ func quorateMembers(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	if status.KeepingFor == "" {
-		return nil, errors.New("this host has no quorum: start more hosts, or power the others off and run `quorate-agent quorum force`")
+		return nil, errors.New("this host has no quorum: start more hosts, or power the others off and run `quorate quorum force --gone NODES`")
 	}
 	for i, member := range status.Members {
 		status.Members[i], _, _ = strings.Cut(member, " ") // its id and generation follow
