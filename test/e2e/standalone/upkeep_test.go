@@ -124,6 +124,8 @@ func TestUpkeepHosts(t *testing.T) {
 	p.Install("quorate", "node-a")
 	p.a.Run("quorate reset --yes")
 	p.b.Refuses("quorate token --replace node-a", "quorate control-plane rebuild")
+	p.b.Refuses("quorate quorum force --gone node-a --yes", "a host answers at its address")
+	p.b.Run("quorate control-plane rebuild --yes")
 
 	typeSection(p.Test, "standalone.md", "Replace a dead host")
 	p.b.Eventually("quorate status")
