@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/internal/outside/outsidetest"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -76,11 +77,20 @@ func exploreMonitoring(t *testing.T, run *outsidetest.Run) {
 		}
 	}
 
+	wantPromptlyHealthy := func(name string, check func(*Type, context.Context, *resourcetype.Instance) error) {
+		began := time.Now()
+		err := w.a.callPlain(check)
+		if err == nil && time.Since(began) >= v1alpha1.DefaultPendingTimeout {
+			err = errors.New("it has not returned in time")
+		}
+		wantHealthy(name, err)
+	}
+
 	for _, step := range []string{"linked", "unlinked"} {
 		run.Step(step)
 		w.locked(func() { w.a.minor.linked = step == "linked" })
-		wantHealthy("LooksAlive", w.a.callPlain((*Type).LooksAlive))
-		wantHealthy("IsAlive", w.a.callPlain((*Type).IsAlive))
+		wantPromptlyHealthy("LooksAlive", (*Type).LooksAlive)
+		wantPromptlyHealthy("IsAlive", (*Type).IsAlive)
 		wantHealthy("Watch", w.a.callPlain((*Type).watchBriefly))
 		w.a.startAgent()
 		wantHealthy("Adopt", w.a.callPlain((*Type).Adopt))

@@ -9,14 +9,19 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/internal/blockio"
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
-// adoptRetry is the pause between two attempts to observe a disk that is being adopted.
-const adoptRetry = 250 * time.Millisecond
+const (
+	// adoptRetry is the pause between two attempts to observe a disk that is being adopted.
+	adoptRetry = 250 * time.Millisecond
+	// observeLimit is how long a health check waits for /proc.
+	observeLimit = 5 * time.Second
+)
 
 // LooksAlive checks that the device is primary and mounted.
 func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
@@ -26,10 +31,26 @@ func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) erro
 // looksAlive returns only failures that it has observed. A host that cannot read /proc for a moment, for example for
 // lack of memory, must not stop a working disk. The I/O of IsAlive finds a real failure without /proc.
 func (d *disk) looksAlive(ctx context.Context) error {
-	if err := d.observeHealth(ctx); !unobserved(err) {
-		return err
+	failure, _ := inTime(ctx, d, func() error { return d.observeHealth(ctx) }) // nil if it has not answered
+	return observedOnly(failure)
+}
+
+func observedOnly(err error) error {
+	if unobserved(err) {
+		return nil
 	}
-	return nil
+	return err
+}
+
+// inTime keeps a read that hangs from using up a check's time, because a check that does not return fails the resource.
+// The list of mounts, for example, cannot be read while the kernel changes any other mount.
+func inTime[T any](ctx context.Context, d *disk, observe func() T) (T, error) {
+	limit := observeLimit
+	if end, limited := ctx.Deadline(); limited && ctx.Err() == nil {
+		limit = min(limit, time.Until(end)/4)
+	}
+	// After a probe that has waited until ctx ended, the check must still see a freeze.
+	return bounded.Do(context.WithoutCancel(ctx), "state of "+d.device.Path(), limit, func() (T, error) { return observe(), nil })
 }
 
 func unobserved(err error) bool {
@@ -78,13 +99,13 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 	if err != nil {
 		return nil, err
 	}
-	return filesystem.Watch(ctx, func() error { return d.looksAlive(ctx) }), nil
+	return filesystem.Watch(ctx, func() error { return observedOnly(d.observeHealth(ctx)) }), nil
 }
 
 // IsAlive writes to the file system, or reads a raw device. A freeze is a failure only when it outlasts the pendingTimeout.
 func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
-		if err := d.looksAlive(ctx); err != nil || d.frozen() {
+		if err := d.looksAlive(ctx); err != nil || d.seenFrozen(ctx) {
 			return err
 		}
 		var err error
@@ -93,11 +114,17 @@ func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 		} else {
 			err = d.place().Alive(ctx)
 		}
-		if errors.Is(err, filesystem.ErrFull) || d.frozen() {
+		if errors.Is(err, filesystem.ErrFull) || err != nil && d.seenFrozen(ctx) {
 			return nil // Maintain reports a full file system
 		}
 		return d.faults().Classify(ctx, err)
 	})
+}
+
+// seenFrozen is frozen for a health check.
+func (d *disk) seenFrozen(ctx context.Context) bool {
+	frozen, _ := inTime(ctx, d, d.frozen)
+	return frozen
 }
 
 func (d *disk) frozen() bool {
