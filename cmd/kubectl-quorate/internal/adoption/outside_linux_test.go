@@ -317,3 +317,30 @@ func TestOutdatedRecordChangesNothing(t *testing.T) {
 		})
 	}
 }
+
+// unlistableHost cannot list the service's directory, which therefore looks empty, and its disk has files.
+type unlistableHost struct{ modelHost }
+
+func (unlistableHost) checkDisk(string, *directory) error { return errOtherData }
+
+func (unlistableHost) inspect(string) (*directory, error) {
+	return &directory{empty: true}, outsidetest.ErrInjected
+}
+
+func TestUnlistableDirectoryIsNotEmpty(t *testing.T) {
+	outsidetest.Once(t, func(t *testing.T, run *outsidetest.Run) {
+		w := newWorld(t, false)
+		a := &Adoption{
+			record:  record{Phase: checking, Node: "node-01", Directory: dataDirectory},
+			Session: Session{API: w, Read: w.read, Out: io.Discard, Timeout: time.Minute},
+			host:    unlistableHost{modelHost{w: w}}, group: snapshot.Key(w.objects.Groups[0]),
+		}
+
+		var err error
+		run.Start("command", w.answer).Do(func(ctx context.Context) { _, err = a.check(ctx) })
+
+		if !errors.Is(err, outsidetest.ErrInjected) || w.committed {
+			t.Errorf("got %v, and the directory is set aside: %t", err, w.committed)
+		}
+	})
+}
