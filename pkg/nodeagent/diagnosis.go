@@ -44,6 +44,7 @@ func (a *agent) initAPI() error {
 		Send: func(to model.NodeID, key string, data []byte) { channel.Send(to, key, data) },
 	})
 	channel = a.links.Channel(diagnosis.RelayChannel, peerlink.ChannelConfig{Needed: a.api.relay.Needed, OnMessage: a.api.relay.Receive})
+	a.state.Subscribe(a.api.identity.Inputs(), a.api.relay.Inputs())
 	return nil
 }
 

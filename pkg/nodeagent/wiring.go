@@ -240,6 +240,7 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 	})
 	clients := netwatch.NewClientWatcher(netwatch.ClientConfig{Log: a.log, Settings: a.enroller.Settings, SetServes: a.member.SetServes})
 	heartbeats := netwatch.NewHeartbeatWatcher(netwatch.HeartbeatConfig{Now: now, Snapshot: a.member.Snapshot, Problems: a.problems})
+	a.state.Subscribe(clients.Inputs(), heartbeats.Inputs())
 	guardian := process.NewSupervisor(process.SupervisorConfig{
 		Log: a.log, RunDir: a.opts.RunDir, CgroupRoot: a.opts.CgroupRoot, SysRqTrigger: a.opts.SysRqTrigger,
 		ContainerdSocket: a.opts.ContainerdSocket, Settings: a.enroller.Settings, Problems: a.problems, Guards: a.guards,

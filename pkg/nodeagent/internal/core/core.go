@@ -72,6 +72,7 @@ func (c *Core) Build(host Host) {
 	// component changes the host's status because of that report.
 	c.State.Subscribe(
 		c.Freezer.Inputs(), journalInputs, c.Publisher.Inputs(), stuck.Inputs(), c.Groups.Inputs(), c.Fencer.Inputs(),
+		c.Reporter.Inputs(),
 	)
 }
 

@@ -13,9 +13,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -54,7 +55,8 @@ type IdentityConfig struct {
 // of date if the reporter stops renewing its Lease, or publishes one without the node. Otherwise this agent is a duplicate, and remains
 // one while the real host is down, until this host gets one of the Node's addresses.
 type Identity struct {
-	cfg IdentityConfig
+	cfg   IdentityConfig
+	pacer *poll.Pacer
 	// duplicate is the verdict. staleView means that the reporter's Lease has stopped.
 	duplicate, staleView atomic.Bool
 
@@ -64,7 +66,14 @@ type Identity struct {
 }
 
 // NewIdentity returns an Identity that has no doubt until the API cache is filled.
-func NewIdentity(cfg IdentityConfig) *Identity { return &Identity{cfg: cfg} }
+func NewIdentity(cfg IdentityConfig) *Identity {
+	return &Identity{cfg: cfg, pacer: poll.NewPacer(time.Second)}
+}
+
+// Inputs returns the changes that the check depends on.
+func (i *Identity) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Membership: i.pacer.Request}
+}
 
 // IsDuplicate implements apicache.Identity.
 func (i *Identity) IsDuplicate() bool { return i.duplicate.Load() }
@@ -112,13 +121,15 @@ func (i *Identity) publishedAsMember(node *v1alpha1.Node) bool {
 	return view != nil && slices.ContainsFunc(view.Members, func(m v1alpha1.AgentViewMember) bool { return m.ID == node.Status.ID })
 }
 
-// Run resolves doubts, and reports a duplicate, until ctx ends.
+// Run resolves doubts, and reports a duplicate, until ctx ends. A host with quorum has no doubt, so it checks nothing.
 func (i *Identity) Run(ctx context.Context) {
-	for tick.Sleep(ctx, tick.Until(time.Second)) == nil {
+	i.pacer.Run(ctx, func() bool {
+		withoutQuorum := !i.cfg.Snapshot().Keeping
 		bounded, cancel := context.WithTimeout(ctx, leaseSilence/2)
+		defer cancel()
 		i.step(bounded, time.Now())
-		cancel()
-	}
+		return withoutQuorum
+	})
 }
 
 func (i *Identity) step(ctx context.Context, now time.Time) {

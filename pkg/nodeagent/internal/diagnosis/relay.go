@@ -7,8 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -29,7 +30,8 @@ type RelayConfig struct {
 
 // Relay sends this agent's API error to the view's reporter, and collects the errors of its peers for the view that it publishes.
 type Relay struct {
-	cfg RelayConfig
+	cfg   RelayConfig
+	pacer *poll.Pacer
 
 	mu     sync.Mutex
 	errors map[model.NodeID]state.APIError
@@ -37,7 +39,12 @@ type Relay struct {
 
 // NewRelay returns a relay.
 func NewRelay(cfg RelayConfig) *Relay {
-	return &Relay{cfg: cfg, errors: map[model.NodeID]state.APIError{}}
+	return &Relay{cfg: cfg, pacer: poll.NewPacer(time.Second), errors: map[model.NodeID]state.APIError{}}
+}
+
+// Inputs returns the changes that the relay depends on.
+func (r *Relay) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Membership: r.pacer.Request, API: func(bool) { r.pacer.Request() }}
 }
 
 // Needed reports whether some live members reach the API server and others do not. Only then is there anything to relay.
@@ -63,6 +70,7 @@ func (r *Relay) Receive(from model.NodeID, _ string, data []byte) {
 	r.errors[from] = e
 	r.mu.Unlock()
 	if changed {
+		r.pacer.Request() // the peer may reach the API server again already
 		r.cfg.OnChange()
 	}
 }
@@ -74,11 +82,12 @@ func (r *Relay) Errors() map[model.NodeID]state.APIError {
 	return maps.Clone(r.errors)
 }
 
-// Run repeats the message every second until ctx ends, because the channel may drop it and the reporter may change.
+// Run repeats the message every second during an outage, because the channel may drop it and the reporter may change.
 func (r *Relay) Run(ctx context.Context) {
-	for tick.Sleep(ctx, tick.Until(time.Second)) == nil {
+	r.pacer.Run(ctx, func() bool {
 		r.step()
-	}
+		return !r.cfg.Snapshot().ReachesAPI || r.cfg.LastError().Reason != ""
+	})
 }
 
 func (r *Relay) step() {

@@ -10,10 +10,12 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
-// servesInterval is how often the client networks are looked at even if the kernel tells of no change.
+// servesInterval is how soon the client networks are checked after a change of the addresses or the settings.
 const servesInterval = 5 * time.Second
 
 // ClientConfig configures a ClientWatcher.
@@ -26,35 +28,47 @@ type ClientConfig struct {
 
 // ClientWatcher tells the membership machine whether this host can serve clients. A holder of the witness that cannot gives it up
 // to a partition that can (R8i).
-type ClientWatcher struct{ cfg ClientConfig }
+type ClientWatcher struct {
+	cfg   ClientConfig
+	pacer *poll.Pacer
+}
 
 // NewClientWatcher returns a watcher.
-func NewClientWatcher(cfg ClientConfig) *ClientWatcher { return &ClientWatcher{cfg: cfg} }
+func NewClientWatcher(cfg ClientConfig) *ClientWatcher {
+	return &ClientWatcher{cfg: cfg, pacer: poll.NewPacer(servesInterval)}
+}
 
-// Run watches the interfaces until ctx ends.
+// Inputs returns the changes that the watcher depends on.
+func (c *ClientWatcher) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Membership: c.pacer.Request}
+}
+
+// Run watches the interfaces until ctx ends. It acts on a change of a link at once.
 func (c *ClientWatcher) Run(ctx context.Context) {
-	changes := make(chan netlink.LinkUpdate, 16)
-	done := make(chan struct{})
-	defer close(done)
-	if err := netlink.LinkSubscribe(changes, done); err != nil {
-		c.cfg.Log.Info("Failed to subscribe to interface changes; polling instead", "reason", err.Error())
-		changes = nil
-	}
-	ticker := tick.NewTicker(servesInterval)
+	links := make(chan struct{}, 1)
+	go hearKernel(ctx, c.cfg.Log, netlink.AddrSubscribe, c.pacer.Request)
+	go hearKernel(ctx, c.cfg.Log, netlink.LinkSubscribe, func() {
+		select {
+		case links <- struct{}{}:
+		default:
+		}
+	})
+
+	// The ticker repeats a listing that has failed.
+	ticker := tick.NewTicker(relistInterval)
 	defer ticker.Stop()
 	for {
 		if s := c.cfg.Settings(); s != nil {
 			if err := c.cfg.SetServes(ctx, serves(s, InterfacesByAddress)); err != nil && ctx.Err() == nil {
 				c.cfg.Log.V(1).Info("Failed to tell membership whether this host can serve clients", "reason", err.Error())
+				c.pacer.Request()
 			}
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case _, open := <-changes:
-			if !open {
-				changes = nil // the socket was lost; the ticker goes on
-			}
+		case <-links:
+		case <-c.pacer.Ticks():
 		case <-ticker.C:
 		}
 	}

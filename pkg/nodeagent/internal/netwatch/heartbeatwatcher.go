@@ -10,8 +10,13 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/heartbeat"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
+
+// figuresInterval is how often the counters of the heartbeats are read. They change without an event.
+const figuresInterval = 5 * time.Second
 
 // HeartbeatConfig configures a HeartbeatWatcher.
 type HeartbeatConfig struct {
@@ -22,19 +27,33 @@ type HeartbeatConfig struct {
 }
 
 // HeartbeatWatcher reports heartbeat and witness faults that do not change the membership, such as dropped datagrams.
-type HeartbeatWatcher struct{ cfg HeartbeatConfig }
+type HeartbeatWatcher struct {
+	cfg   HeartbeatConfig
+	pacer *poll.Pacer
+}
 
 // NewHeartbeatWatcher returns a watcher.
-func NewHeartbeatWatcher(cfg HeartbeatConfig) *HeartbeatWatcher { return &HeartbeatWatcher{cfg: cfg} }
+func NewHeartbeatWatcher(cfg HeartbeatConfig) *HeartbeatWatcher {
+	return &HeartbeatWatcher{cfg: cfg, pacer: poll.NewPacer(time.Second)}
+}
 
-// Run updates the problems every second until ctx ends.
+// Inputs returns the changes that the watcher depends on.
+func (w *HeartbeatWatcher) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Membership: w.pacer.Request}
+}
+
+// Run updates the problems until ctx ends: after a change of membership, and every second while there is a fault.
 func (w *HeartbeatWatcher) Run(ctx context.Context) {
-	ticker := tick.NewTicker(time.Second)
+	ticker := tick.NewTicker(figuresInterval)
 	defer ticker.Stop()
 	quality := &linkQuality{}
 	for {
 		s, now := w.cfg.Snapshot(), w.cfg.Now()
-		w.cfg.Problems.Set("heartbeats", heartbeatProblems(s, now))
+		problems := heartbeatProblems(s, now)
+		w.cfg.Problems.Set("heartbeats", problems)
+		if len(problems) > 0 || s.Witness.FailingSince != 0 {
+			w.pacer.Request()
+		}
 		if s.Settings != nil {
 			w.cfg.Problems.Set("links", quality.look(s.Links, s.Settings, now))
 		}
@@ -42,6 +61,7 @@ func (w *HeartbeatWatcher) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
+		case <-w.pacer.Ticks():
 		}
 	}
 }

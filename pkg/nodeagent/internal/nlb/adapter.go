@@ -10,7 +10,6 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/balance"
 	"github.com/quorate/quorate/pkg/balancing"
 	"github.com/quorate/quorate/pkg/kube"
@@ -18,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/monitor"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype/networkloadbalancer"
 	"github.com/quorate/quorate/pkg/runstate"
@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// pollInterval is how often balancers are looked at without a reason.
+	// pollInterval is how often the balancers are refreshed, if the cluster has any.
 	pollInterval = 2 * time.Second
 	// connectionsShown is how often a changed number of connections is written to the API at most.
 	connectionsShown = 10 * time.Second
@@ -122,16 +122,18 @@ func (a *Adapter) ObjectChanged(obj kube.Object) {
 
 // Run keeps the hub up to date until ctx ends.
 func (a *Adapter) Run(ctx context.Context) {
-	ticker := tick.NewTicker(pollInterval)
-	defer ticker.Stop()
+	pacer := poll.NewPacer(pollInterval)
 	for {
 		a.MembershipChanged()
 		a.refresh()
+		if a.any.Load() || a.relist.Load() {
+			pacer.Request()
+		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-a.wake:
-		case <-ticker.C:
+		case <-pacer.Ticks():
 		}
 	}
 }

@@ -4,8 +4,8 @@ import "github.com/quorate/quorate/pkg/model"
 
 // ChannelConfig configures a Channel.
 type ChannelConfig struct {
-	// Needed reports whether this node must keep its connections for the channel, as a sender or as a receiver. It is called a
-	// few times a second, and must not block.
+	// Needed reports whether this node must keep its connections for the channel, as a sender or as a receiver. It is called
+	// after each change in the store and every few seconds, and must not block.
 	Needed func() bool
 	// OnMessage receives a message and may keep data. It runs on the goroutine that reads the sender's connection, and must not block.
 	OnMessage func(from model.NodeID, key string, data []byte)
@@ -28,7 +28,9 @@ func (l *Links) Channel(name string, cfg ChannelConfig) *Channel {
 func (c *Channel) Send(to model.NodeID, key string, data []byte) {
 	if current := c.links.current.Load(); current != nil {
 		current.SendData(to, c.name, key, data)
+		return
 	}
+	c.links.pacer.Request() // the channel may have become needed
 }
 
 func (l *Links) channelNeeded() bool {

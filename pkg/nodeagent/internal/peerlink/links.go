@@ -14,16 +14,22 @@ import (
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/balance"
+	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/mesh"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
-// checkInterval is how often it is looked whether the connections are needed, and of which node they are.
-const checkInterval = 500 * time.Millisecond
+const (
+	// checkInterval is how soon after a change the links check whether they are needed, and how often a broken one is checked.
+	checkInterval = 500 * time.Millisecond
+	// idleInterval is for what changes without an event: the state of a connection, and the needs of some channels.
+	idleInterval = 2 * time.Second
+)
 
 // Config configures Links.
 type Config struct {
@@ -44,18 +50,23 @@ type Links struct {
 	current  atomic.Pointer[mesh.Mesh]
 	channels map[string]ChannelConfig
 	wake     chan struct{}
+	pacer    *poll.Pacer
 
 	listeners listeners
 }
 
 // New returns links that drop all messages until Run has connected them.
 func New(cfg Config) *Links {
-	return &Links{cfg: cfg, channels: map[string]ChannelConfig{}, wake: make(chan struct{}, 1)}
+	return &Links{
+		cfg: cfg, channels: map[string]ChannelConfig{}, wake: make(chan struct{}, 1), pacer: poll.NewPacer(checkInterval),
+	}
 }
 
 // Inputs returns the changes that the mesh depends on.
 func (l *Links) Inputs() clusterstate.Subscription {
-	return clusterstate.Subscription{Membership: l.WakeUp}
+	return clusterstate.Subscription{
+		Membership: l.WakeUp, Host: l.pacer.Request, Object: func(kube.Object) { l.pacer.Request() },
+	}
 }
 
 // WakeUp has Run check at once whether connections have become necessary. Call it also when the snapshot has changed. It never blocks.
@@ -114,16 +125,18 @@ func relaysReports(s *state.Snapshot) bool {
 
 // Run maintains the connections until ctx ends.
 func (l *Links) Run(ctx context.Context) {
-	ticker := tick.NewTicker(checkInterval)
+	ticker := tick.NewTicker(idleInterval)
 	defer ticker.Stop()
 	for {
 		if key := l.needed(); key != (meshKey{}) {
 			l.keep(ctx, key)
+			l.pacer.Request() // a mesh with another key may be needed
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
+		case <-l.pacer.Ticks():
 		case <-l.wake:
 		}
 	}
@@ -148,16 +161,20 @@ func (l *Links) keep(ctx context.Context, key meshKey) {
 	})
 	go func() {
 		defer cancel()
-		ticker := tick.NewTicker(checkInterval)
+		ticker := tick.NewTicker(idleInterval)
 		defer ticker.Stop()
 		defer l.cfg.Problems.Set(v1alpha1.ProblemMeshBlocked, nil)
 		down := downSince{}
 		for l.needed() == key {
 			l.cfg.Problems.Set(v1alpha1.ProblemMeshBlocked, down.problems(time.Now(), l.cfg.Snapshot(), m.Links()))
+			if len(down) > 0 {
+				l.pacer.Request()
+			}
 			select {
 			case <-ctx.Done():
 				return
 			case <-ticker.C:
+			case <-l.pacer.Ticks():
 			}
 		}
 	}()

@@ -1,2 +1,2 @@
-// Package poll waits for a condition that sends no notification.
+// Package poll paces the agent's loops: it repeats a check after a change, or until a condition holds.
 package poll

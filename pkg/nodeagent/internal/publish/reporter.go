@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/apiservers"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -38,7 +39,8 @@ type ReporterConfig struct {
 
 // Reporter renews the Lease that tells the controllers that the published view is still current.
 type Reporter struct {
-	cfg ReporterConfig
+	cfg  ReporterConfig
+	wake chan struct{}
 	// last is when the Lease was last renewed; zero while this node is not the reporter.
 	last time.Time
 	// failed says that the last renewal did not succeed. The next one allows for a slow API server.
@@ -46,16 +48,36 @@ type Reporter struct {
 }
 
 // NewReporter returns a reporter.
-func NewReporter(cfg ReporterConfig) *Reporter { return &Reporter{cfg: cfg} }
+func NewReporter(cfg ReporterConfig) *Reporter {
+	return &Reporter{cfg: cfg, wake: make(chan struct{}, 1)}
+}
+
+// Inputs returns the changes that the reporter depends on.
+func (r *Reporter) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Membership: func() {
+		select {
+		case r.wake <- struct{}{}:
+		default:
+		}
+	}}
+}
 
 // Run renews the Lease while this node is the reporter, until ctx ends.
 func (r *Reporter) Run(ctx context.Context) {
 	for tick.Sleep(ctx, r.untilStep()) == nil {
 		r.Step(ctx, time.Now())
+		if s := r.cfg.Snapshot(); s.Reporter == s.Self.ID || !r.last.IsZero() {
+			continue
+		}
+		// Only a change of membership can make this node the reporter.
+		select {
+		case <-ctx.Done():
+		case <-r.wake:
+		}
 	}
 }
 
-// untilStep returns how long Run sleeps: until the next renewal, or on other nodes until the agent wakes up anyway.
+// untilStep returns how long Run sleeps: until the next renewal, or otherwise until the agent wakes up anyway.
 func (r *Reporter) untilStep() time.Duration {
 	if r.last.IsZero() {
 		return tick.Until(2 * ReporterTick)
