@@ -37,7 +37,7 @@ func (a *agent) initAlerts() {
 	a.state.Subscribe(clusterstate.Subscription{Host: a.alerts.Changed, Object: func(kube.Object) { a.alerts.Changed() }})
 	channel = a.links.Channel(alerts.Channel, peerlink.ChannelConfig{Needed: a.alerts.InUse, OnMessage: a.alerts.Receive})
 	a.readiness = readiness.New(readiness.Config{
-		NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot, Objects: a.state.Objects,
+		NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot, State: a.state,
 		Units: systemd.New(), KeepPorts: new(natbypass.Rules).Set, Problems: a.problems, OnChange: a.nodeChanged,
 	})
 }

@@ -183,7 +183,7 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 	})
 	a.shutdown = shutdown.New(shutdown.Config{
 		Log: a.log, NodeName: node, Cluster: cluster, StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, Evacuation: a.evacuation,
-		Membership: a.member, Lease: a.lease, Groups: a.groups, API: a.state, Objects: a.state.Objects, OnChange: a.nodeChanged,
+		Membership: a.member, Lease: a.lease, Groups: a.groups, State: a.state, OnChange: a.nodeChanged,
 	})
 	a.member.BindWitnessStore(a.witness)
 	a.state.Subscribe(

@@ -5,7 +5,6 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/model"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -37,21 +36,4 @@ func Objects(w *Reader, cluster string) (*snapshot.Objects, error) {
 	o.Resources = slices.DeleteFunc(o.Resources, func(r *v1alpha1.Resource) bool { return !mine[snapshot.GroupKeyOf(r)] })
 	o.Sort()
 	return o, nil
-}
-
-// PeersShuttingDown are the other members that are still stopping their groups for a shutdown. A status that may be stale is ignored.
-func PeersShuttingDown(w *Reader, s *state.Snapshot) []*v1alpha1.Node {
-	if w == nil || w.FromJournal || !s.ReachesAPI || s.Settings == nil {
-		return nil
-	}
-	var nodes []*v1alpha1.Node
-	for _, p := range s.Peers {
-		if !state.IsLiveMember(s, p.ID) || p.Leaving || !p.ReachesAPI {
-			continue
-		}
-		if n, err := w.Node(state.NodeName(s.Settings, p.ID)); err == nil && n != nil && snapshot.ShuttingDown(n, p.Generation) {
-			nodes = append(nodes, n)
-		}
-	}
-	return nodes
 }

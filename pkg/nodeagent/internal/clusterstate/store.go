@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
@@ -44,6 +46,12 @@ type Store struct {
 	started time.Duration
 	stored  atomic.Pointer[storedCopy]
 
+	mu sync.Mutex
+	// reads is this host's access to the API server, and access that of the peers.
+	reads   streak
+	access  map[model.NodeID]peerAccess
+	relayed Received[*v1alpha1.AgentStatus]
+
 	// subscribing serialises Subscribe. Notifications read the list without a lock.
 	subscribing   sync.Mutex
 	subscriptions atomic.Pointer[[]Subscription]
@@ -51,7 +59,7 @@ type Store struct {
 
 // New returns a store without subscriptions. It calls only cfg.Now.
 func New(cfg Config) *Store {
-	s := &Store{cfg: cfg, started: cfg.Now()}
+	s := &Store{cfg: cfg, started: cfg.Now(), relayed: Received[*v1alpha1.AgentStatus]{}}
 	s.stored.Store(&storedCopy{})
 	s.subscriptions.Store(new([]Subscription))
 	return s

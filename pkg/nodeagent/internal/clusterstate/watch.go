@@ -37,6 +37,7 @@ func (s *Store) Subscribe(subscriptions ...Subscription) {
 
 // MembershipChanged is called by the membership loop.
 func (s *Store) MembershipChanged() {
+	s.notePeers()
 	for _, subscription := range *s.subscriptions.Load() {
 		if subscription.Membership != nil {
 			subscription.Membership()
@@ -56,6 +57,7 @@ func (s *Store) ObjectChanged(obj kube.Object) {
 
 // APIChanged is called when the API server has become reachable or unreachable.
 func (s *Store) APIChanged(reachable bool) {
+	s.noteAPI(reachable)
 	for _, subscription := range *s.subscriptions.Load() {
 		if subscription.API != nil {
 			subscription.API(reachable)

@@ -141,7 +141,7 @@ func (c *Core) buildGroups() {
 		Clock: cfg.Clock, Membership: cfg.Membership, Lease: cfg.Lease,
 		Problems: c.Problems, Evacuation: &c.Evacuation, Enroller: c.Enroller, Observer: groupsObserver{c},
 		Objects: c.State.Reader, Assignments: &c.State.Gate, JournalAnnounced: c.Journal.Announced,
-		Proofs: c.Fencer.Proofs, Unfenced: c.Fencer.Unfenced,
+		Proofs: c.Fencer.Proofs, Unfenced: c.Fencer.Unfenced, PeersShuttingDown: c.State.PeersShuttingDown,
 		Guardian: host.Guardian, ResetHost: host.ResetHost, FenceLock: host.Simulation.FenceLock,
 		Monitor: host.Monitor, Migrations: host.Migrations, Prepare: host.Prepare,
 		SendHandOver: host.SendHandOver, SendMigration: host.SendMigration, Linked: host.Network.Linked,

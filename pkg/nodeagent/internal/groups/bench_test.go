@@ -144,7 +144,8 @@ func fakeConfig(t *testing.T, clock Clock, node *fakeNode, m Monitor) Config {
 	return Config{
 		Log: testr.New(t), NodeName: "node-a", Cluster: "demo", Problems: state.NewProblems(func() {}), Evacuation: &state.Evacuation{},
 		Clock: clock, Membership: node, Guardian: node, Observer: node, Monitor: m, Assignments: &assignment.Gate{},
-		JournalAnnounced: func() bool { return true }, ResetHost: func([]monitor.Leftover) {},
+		PeersShuttingDown: func() []*v1alpha1.AgentStatus { return nil },
+		JournalAnnounced:  func() bool { return true }, ResetHost: func([]monitor.Leftover) {},
 		Proofs: func(context.Context) (fenced, confirmed map[model.Member]bool, err error) { return nil, nil, nil },
 	}
 }

@@ -41,6 +41,8 @@ type Config struct {
 
 	// Objects returns the API cache, or nil before it was first filled.
 	Objects func() *apicache.Reader
+	// PeersShuttingDown returns the statuses of the other members that are stopping their groups for a shutdown.
+	PeersShuttingDown func() []*v1alpha1.AgentStatus
 	// JournalAnnounced reports whether the heartbeats correctly announce whether this node uses a journal (J2).
 	JournalAnnounced func() bool
 	// Proofs returns the node generations whose hosts were powered off, or confirmed to be off.

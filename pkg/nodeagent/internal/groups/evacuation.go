@@ -81,8 +81,12 @@ func (rec *Reconciler) providers(w *apicache.Reader, running map[model.GroupKey]
 	for key := range running {
 		providers[key] = nil
 	}
-	for _, n := range apicache.PeersShuttingDown(w, rec.cfg.Membership.Snapshot()) {
-		for _, g := range n.Status.Agent.Groups {
+	var peers []*v1alpha1.AgentStatus
+	if w != nil && !w.FromJournal {
+		peers = rec.cfg.PeersShuttingDown()
+	}
+	for _, peer := range peers {
+		for _, g := range peer.Groups {
 			if g.Epoch != 0 {
 				providers[model.GroupKey{Namespace: g.Namespace, Name: g.Name}] = nil
 			}

@@ -22,7 +22,7 @@ type Config struct {
 	// Boot is the wall-clock time at which Clock.Now was 0.
 	Boot     time.Time
 	Problems *state.Problems
-	// State supplies the API server's objects, and receives the journal's copy.
+	// State supplies the API server's objects and the peers' reports, and receives the journal's copy.
 	State *clusterstate.Store
 	// Gate receives the journal's choice of the assignment source.
 	Gate *assignment.Gate

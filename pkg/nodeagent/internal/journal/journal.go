@@ -43,8 +43,7 @@ const (
 // The machine's messages wait until its state is on disk and the heartbeats announce whether the node uses the journal. No
 // assignment is applied while the state is being written.
 type Journal struct {
-	owners  lastOwners
-	relayed relayedReports
+	owners lastOwners
 	// informedView is the last view in which this node was up to date with the decisions of all members. It omits
 	// members whose own copy is outdated.
 	informedView atomic.Pointer[membership.View]
@@ -205,7 +204,7 @@ func (j *Journal) NodeChanged() {
 // Receive queues a message from another node. Only the newest from each node is kept, because it includes all earlier ones.
 func (j *Journal) Receive(from model.NodeID, m *autonomy.Message) {
 	if isRelayed(m) {
-		j.relayed.put(from, m.Follow.Report.Agent, j.cfg.Clock.Now())
+		j.cfg.State.Relayed(from, m.Follow.Report.Agent)
 		return
 	}
 	j.inbox.mu.Lock()

@@ -1,13 +1,11 @@
 package journal
 
 import (
-	"sync"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/autonomy"
 	"github.com/quorate/quorate/pkg/membership"
-	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -16,36 +14,6 @@ import (
 
 // relayExpiry is how long a relayed report counts as current.
 const relayExpiry = 3 * managerCheckInterval
-
-type relayedReport struct {
-	agent    *v1alpha1.AgentStatus
-	received time.Duration
-}
-
-// relayedReports holds the last report of each member. The zero value is ready for use.
-type relayedReports struct {
-	mu     sync.Mutex
-	byNode map[model.NodeID]relayedReport
-}
-
-func (r *relayedReports) put(id model.NodeID, agent *v1alpha1.AgentStatus, now time.Duration) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.byNode == nil {
-		r.byNode = map[model.NodeID]relayedReport{}
-	}
-	r.byNode[id] = relayedReport{agent: agent, received: now}
-}
-
-// get returns nil if there is no current report.
-func (r *relayedReports) get(id model.NodeID, now time.Duration) *v1alpha1.AgentStatus {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if now-r.byNode[id].received > relayExpiry {
-		delete(r.byNode, id)
-	}
-	return r.byNode[id].agent
-}
 
 func isRelayed(m *autonomy.Message) bool {
 	return m.Session.Serial == 0 && m.Follow != nil && m.Follow.Report != nil

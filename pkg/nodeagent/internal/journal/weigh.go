@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/replica"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -182,10 +183,10 @@ func (j *Journal) situation(s *state.Snapshot) (*situation, *autonomy.Report) {
 		return nil, nil
 	}
 	for _, m := range s.Proposal {
-		report := j.relayed.get(m.ID, j.cfg.Clock.Now())
-		peer, _ := s.Peer(m.ID)
-		if n := api.NodeByID(int32(m.ID)); n != nil && s.ReachesAPI && peer.ReachesAPI {
-			report = n.Status.Agent
+		peer := j.cfg.State.Peer(m.ID, relayExpiry)
+		report := peer.Agent
+		if peer.Doubt == clusterstate.CatchingUp {
+			report = peer.Published
 		}
 		if report != nil && report.Generation == int64(m.Generation) {
 			known.reports[m.ID] = report

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/systemd"
@@ -36,10 +37,9 @@ type Units interface {
 type Config struct {
 	NodeName, Cluster string
 	Snapshot          func() *state.Snapshot
-	// Objects returns the cluster's objects, or nil if none are known yet.
-	Objects  func() *apicache.Reader
-	Units    Units
-	Problems *state.Problems
+	State             *clusterstate.Store
+	Units             Units
+	Problems          *state.Problems
 	// KeepPorts gets the ports whose connections no pod may take. Port 0 stands for those bound to that very address.
 	KeepPorts func([]netip.AddrPort) error
 	// OnChange is called when Report has changed.
@@ -86,11 +86,12 @@ type round struct {
 	*snapshot.Objects
 	self    *v1alpha1.Node
 	members *state.Snapshot
+	store   *clusterstate.Store
 	byGroup map[model.GroupKey][]*v1alpha1.Resource
 }
 
 func (c *Checker) begin() *round {
-	w, s := c.cfg.Objects(), c.cfg.Snapshot()
+	w, s := c.cfg.State.Objects(), c.cfg.Snapshot()
 	if w == nil || s.Settings == nil || len(s.Settings.Keys) == 0 {
 		return nil
 	}
@@ -105,19 +106,20 @@ func (c *Checker) begin() *round {
 	o.Groups = slices.DeleteFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool {
 		return snapshot.Balanced(g) || snapshot.IsControlPlane(g) || g.Spec.DesiredState == v1alpha1.DesiredOffline
 	})
-	return &round{Objects: o, self: o.Node(c.cfg.NodeName), members: s, byGroup: o.ResourcesByGroup()}
+	return &round{Objects: o, self: o.Node(c.cfg.NodeName), members: s, store: c.cfg.State, byGroup: o.ResourcesByGroup()}
 }
 
 // ownerReports returns the fingerprints of a group's owner, or nil if they are missing or may be outdated.
 func (r *round) ownerReports(g *v1alpha1.ResourceGroup) *v1alpha1.AgentFingerprints {
 	owner := r.Node(g.Status.Owner)
-	if owner == nil || owner.Status.Agent == nil || !r.members.ReachesAPI {
+	if owner == nil {
 		return nil
 	}
-	if peer, _ := r.members.Peer(model.NodeID(owner.Status.ID)); !peer.ReachesAPI {
+	report := r.store.Peer(model.NodeID(owner.Status.ID), 0)
+	if report.Published == nil || report.Doubt != clusterstate.NoDoubt && report.Doubt != clusterstate.CatchingUp {
 		return nil
 	}
-	return owner.Status.Agent.Fingerprints
+	return report.Published.Fingerprints
 }
 
 // suspicion is a problem with the number of consecutive rounds that have found it.

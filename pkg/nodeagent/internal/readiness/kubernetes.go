@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/typespec"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -99,11 +100,12 @@ func answered(address netip.Addr, listening []netip.AddrPort, declared func(int3
 // portsOfOthers returns the ports that the other hosts report as served.
 func (r *round) portsOfOthers() (list []netip.AddrPort) {
 	for _, n := range r.Nodes {
-		reports := n.Status.State != v1alpha1.NodeDown && n.Status.Agent != nil && n.Status.Agent.Fingerprints != nil
-		if n == r.self || !reports {
+		// An old status counts, because it only keeps ports from the pods.
+		status := r.store.Peer(model.NodeID(n.Status.ID), 0).Published
+		if n == r.self || n.Status.State == v1alpha1.NodeDown || status == nil || status.Fingerprints == nil {
 			continue
 		}
-		for item := range parsePrints(n.Status.Agent.Fingerprints) {
+		for item := range parsePrints(status.Fingerprints) {
 			if port, err := netip.ParseAddrPort(strings.TrimPrefix(item, servesItem)); err == nil {
 				list = append(list, port)
 			}

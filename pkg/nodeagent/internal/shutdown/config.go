@@ -6,7 +6,6 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/quorate/quorate/pkg/model"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -21,9 +20,7 @@ type Config struct {
 	Membership Membership
 	Lease      Lease
 	Groups     Groups
-	API        clusterstate.API
-	// Objects returns the objects that assignments come from: the journal's copy or the API cache. It may return nil.
-	Objects func() *apicache.Reader
+	State      *clusterstate.Store
 	// OnChange is called when the shutdown is announced in Status.
 	OnChange func()
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/hostshutdown"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -80,12 +79,12 @@ func (c *Coordinator) evacuate(ctx context.Context) bool {
 // canBeDrained reports whether a manager or, with autonomy, the coordinator can withdraw this node's groups.
 func (c *Coordinator) canBeDrained() bool {
 	s := c.cfg.Membership.Snapshot()
-	return s.Keeping && (c.cfg.API.Reachable() || s.Settings.Autonomy && !s.AnyReachesAPI())
+	return s.Keeping && (c.cfg.State.Reachable() || s.Settings.Autonomy && !s.AnyReachesAPI())
 }
 
 // awaitsReassignment reports whether a group was withdrawn from this node and its release has not been recorded yet.
 func (c *Coordinator) awaitsReassignment() bool {
-	w := c.cfg.Objects()
+	w := c.cfg.State.Objects()
 	if w == nil {
 		return false
 	}
@@ -116,7 +115,7 @@ func (c *Coordinator) leave(ctx context.Context) {
 	deadline := leaveTimeout
 	poll.Until(ctx, shutdownPoll, func(waited time.Duration) bool {
 		s := c.cfg.Membership.Snapshot()
-		if len(apicache.PeersShuttingDown(c.cfg.API.Reader(), s)) > 0 || !c.cfg.API.Reachable() && waited < blindLeaveTimeout {
+		if len(c.cfg.State.PeersShuttingDown()) > 0 || !c.cfg.State.Reachable() && waited < blindLeaveTimeout {
 			deadline = waited + leaveTimeout
 		}
 		return s.Left || waited > deadline
