@@ -235,7 +235,7 @@ func (a *agent) initMonitor(now func() time.Duration) error {
 func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 	health := hosthealth.New(hosthealth.Config{
 		Log: a.log, StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, LogBlockedFor: a.opts.LogBlockedFor, Store: a.store.Store,
-		Problems: a.problems, API: a.state, Membership: a.member, Lease: a.lease, Monitor: a.monitor.Monitor,
+		Problems: a.problems, State: a.state, Membership: a.member, Lease: a.lease, Monitor: a.monitor.Monitor,
 		OnStateProbed: sync.OnceFunc(func() { close(a.stateProbed) }),
 	})
 	clients := netwatch.NewClientWatcher(netwatch.ClientConfig{Log: a.log, Settings: a.enroller.Settings, SetServes: a.member.SetServes})

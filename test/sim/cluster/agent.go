@@ -51,6 +51,9 @@ type agent struct {
 	facts  lifecycle.Facts
 }
 
+// formationTime is how long the hosts of a new cluster take to hear each other and to reach the API server.
+const formationTime = time.Second
+
 // errDenied marks a failed lease check (O8).
 var errDenied = errors.New("this node may not start resources now")
 
@@ -130,6 +133,9 @@ func (a *agent) serve() {
 
 // watchLinks stands for the membership loop, which reads the connections at every step.
 func (a *agent) watchLinks() {
+	if a.node.c.Now() < formationTime {
+		a.State.SkipCatchUp()
+	}
 	a.node.host.UpdateLinks(meshOf{a}.Linked)
 	a.after(250*time.Millisecond, a.watchLinks)
 }

@@ -103,6 +103,17 @@ func (s *Store) Watched(id model.NodeID) bool {
 	return s.reads.caughtUp(now) && s.access[id].heard.caughtUp(now)
 }
 
+// CatchingUp reports whether the status of any member may still be from before an outage that has ended.
+func (s *Store) CatchingUp() bool {
+	members := s.cfg.Snapshot()
+	for i := range members.Peers {
+		if id := members.Peers[i].ID; members.View.Has(id) && s.Peer(id, 0).Doubt == CatchingUp {
+			return true
+		}
+	}
+	return false
+}
+
 // PeersShuttingDown returns the statuses of the other members that are still stopping their groups for a shutdown.
 // A status from just before an outage counts, because a shutdown is not called off and the result only delays a stop.
 func (s *Store) PeersShuttingDown() []*v1alpha1.AgentStatus {

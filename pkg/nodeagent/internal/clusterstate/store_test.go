@@ -92,6 +92,9 @@ func TestStatusIsOldDuringAndJustAfterAnOutage(t *testing.T) {
 		h := newHost()
 		want := func(when string, doubt Doubt) {
 			t.Helper()
+			if h.store.CatchingUp() != (doubt == CatchingUp) {
+				t.Errorf("%s, %s: CatchingUp is %t", name, when, h.store.CatchingUp())
+			}
 			got := h.store.Peer(peerID, 0)
 			if got.Doubt != doubt || (got.Agent != nil) != (doubt == NoDoubt) || got.Published != h.published {
 				t.Errorf("%s, %s: got %+v, want the doubt %d", name, when, got, doubt)

@@ -20,7 +20,7 @@ type Config struct {
 	OnStateProbed func()
 	Store         *runstate.Store
 	Problems      *state.Problems
-	API           clusterstate.API
+	State         *clusterstate.Store
 	Membership    Membership
 	Lease         Lease
 	Monitor       Monitor

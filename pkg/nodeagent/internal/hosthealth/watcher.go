@@ -74,8 +74,8 @@ func (hw *Watcher) Run(ctx context.Context) {
 
 // resourceDeleted reports whether the API server is known to have no such Resource.
 func (hw *Watcher) resourceDeleted(namespace, name string) bool {
-	w := hw.cfg.API.Reader()
-	if w == nil || !hw.cfg.API.Reachable() {
+	w := hw.cfg.State.Confirmed()
+	if w == nil {
 		return false
 	}
 	r, err := w.Resource(kube.Key{Namespace: namespace, Name: name})

@@ -20,8 +20,11 @@ type situation struct {
 	objects *snapshot.Objects
 	// view has the members that hear each other, even if they cannot install it.
 	view *membership.View
-	// reports are the current reports of members. One that may be outdated is left out.
+	// reports are the reports of members. Those from the time of an outage are left out.
 	reports map[model.NodeID]*v1alpha1.AgentStatus
+	// catchingUp has the members whose report may be from before an outage that has just ended. Such a report can show
+	// that a member is worth keeping, but not that a group is down.
+	catchingUp map[model.NodeID]bool
 	// withoutAPI says that the statuses in objects are from before an outage.
 	withoutAPI bool
 }
@@ -82,12 +85,15 @@ func wantedOnline(g *v1alpha1.ResourceGroup) bool {
 	return g.Spec.DesiredState != v1alpha1.DesiredOffline && g.DeletionTimestamp == nil
 }
 
+// isCurrent reports whether a member's report shows all that the member runs.
+func (s *situation) isCurrent(id model.NodeID) bool { return s.reports[id] != nil && !s.catchingUp[id] }
+
 // down returns the groups that wait for a decision or a start. A silent owner is assumed to serve.
 func (s *situation) down() groupSet {
 	down := groupSet{}
 	for _, g := range s.objects.Groups {
 		holders := s.holders(g)
-		silent := slices.ContainsFunc(holders, func(id model.NodeID) bool { return s.reports[id] == nil })
+		silent := slices.ContainsFunc(holders, func(id model.NodeID) bool { return !s.isCurrent(id) })
 		givenUp := len(holders) > 0 && g.Status.FailedSince != nil
 		if wantedOnline(g) && !silent && !givenUp && !s.runs(g) {
 			down[g.Identity()] = true

@@ -78,8 +78,9 @@ func (j *Journal) whoShouldLeave(ctx context.Context, s *state.Snapshot, awaited
 		return nobodyLeaves
 	}
 	for id, report := range j.loop.machine.MemberReports() {
-		if known.reports[id] == nil && !slices.Contains(awaited, id) {
+		if !known.isCurrent(id) && !slices.Contains(awaited, id) {
 			known.reports[id] = report.Agent
+			delete(known.catchingUp, id)
 		}
 	}
 	down := j.confirmed(ctx, s, known, known.down())

@@ -177,6 +177,7 @@ func (j *Journal) situation(s *state.Snapshot) (*situation, *autonomy.Report) {
 		objects:    j.cfg.State.Newest(api),
 		view:       &membership.View{Members: s.Proposal},
 		reports:    map[model.NodeID]*v1alpha1.AgentStatus{},
+		catchingUp: map[model.NodeID]bool{},
 		withoutAPI: !s.ReachesAPI,
 	}
 	if known.objects.Cluster == nil || len(s.Proposal) == 0 || !j.cfg.Node.HasBegun(s.Self.Generation) {
@@ -185,8 +186,9 @@ func (j *Journal) situation(s *state.Snapshot) (*situation, *autonomy.Report) {
 	for _, m := range s.Proposal {
 		peer := j.cfg.State.Peer(m.ID, relayExpiry)
 		report := peer.Agent
-		if peer.Doubt == clusterstate.CatchingUp {
+		if report == nil && peer.Doubt == clusterstate.CatchingUp {
 			report = peer.Published
+			known.catchingUp[m.ID] = true
 		}
 		if report != nil && report.Generation == int64(m.Generation) {
 			known.reports[m.ID] = report

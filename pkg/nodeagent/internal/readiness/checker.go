@@ -115,11 +115,11 @@ func (r *round) ownerReports(g *v1alpha1.ResourceGroup) *v1alpha1.AgentFingerpri
 	if owner == nil {
 		return nil
 	}
-	report := r.store.Peer(model.NodeID(owner.Status.ID), 0)
-	if report.Published == nil || report.Doubt != clusterstate.NoDoubt && report.Doubt != clusterstate.CatchingUp {
+	status := r.store.Peer(model.NodeID(owner.Status.ID), 0).Agent
+	if status == nil {
 		return nil
 	}
-	return report.Published.Fingerprints
+	return status.Fingerprints
 }
 
 // suspicion is a problem with the number of consecutive rounds that have found it.

@@ -115,7 +115,9 @@ func (c *Coordinator) leave(ctx context.Context) {
 	deadline := leaveTimeout
 	poll.Until(ctx, shutdownPoll, func(waited time.Duration) bool {
 		s := c.cfg.Membership.Snapshot()
-		if len(c.cfg.State.PeersShuttingDown()) > 0 || !c.cfg.State.Reachable() && waited < blindLeaveTimeout {
+		// During an outage and just after it, the statuses cannot show that the peers are shutting down too.
+		blind := !c.cfg.State.Reachable() || c.cfg.State.CatchingUp()
+		if len(c.cfg.State.PeersShuttingDown()) > 0 || blind && waited < blindLeaveTimeout {
 			deadline = waited + leaveTimeout
 		}
 		return s.Left || waited > deadline
