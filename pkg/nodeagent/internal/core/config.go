@@ -117,4 +117,6 @@ type Simulation struct {
 	FenceLock      sync.Locker
 	Codec          journal.Codec
 	Many           int
+	// NoHints leaves out two hints from the reconciler that change only when the publisher writes.
+	NoHints bool
 }

@@ -146,7 +146,7 @@ func (c *Core) buildGroups() {
 		Monitor: host.Monitor, Migrations: host.Migrations, Prepare: host.Prepare,
 		SendHandOver: host.SendHandOver, SendMigration: host.SendMigration, Linked: host.Network.Linked,
 	}
-	if host.Simulation.NewPublisher == nil {
+	if !host.Simulation.NoHints {
 		reconciler.OnOutage = c.Publisher.Yield
 		reconciler.OnEditApplied = c.Publisher.ResourceChanged
 	}
