@@ -154,8 +154,8 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 		OnMessage: func(from model.NodeID, key string, data []byte) { a.reach.Receive(from, key, data) },
 	})
 	a.reach = netwatch.NewReachWatcher(netwatch.ReachConfig{
-		Log: a.log.WithName("reach"), Now: now, Boot: a.boot, Snapshot: a.member.Snapshot, Settings: a.enroller.Settings, API: a.state,
-		Objects: a.state.Objects, Problems: a.problems, Send: reaches.Send, OnChange: a.nodeChanged,
+		Log: a.log.WithName("reach"), Now: now, Boot: a.boot, Snapshot: a.member.Snapshot, Settings: a.enroller.Settings,
+		State: a.state, Problems: a.problems, Send: reaches.Send, OnChange: a.nodeChanged,
 	})
 	if err := a.initMonitor(now); err != nil {
 		return err

@@ -25,15 +25,9 @@ type reachMessage struct {
 	AnsweredBy []netip.Addr          `json:"answeredBy,omitempty"`
 }
 
-type peerReport struct {
-	reachMessage
-	received time.Duration
-}
-
 // reportOf returns a peer's reply, if it is recent.
 func (r *reach) reportOf(peer model.NodeID, now time.Duration) (reachMessage, bool) {
-	report, found := r.reports[peer]
-	return report.reachMessage, found && now-report.received < reportLifetime
+	return r.reports.Get(peer, now, reportLifetime)
 }
 
 // answersOthers returns one of the given neighbours that answers a peer, or the zero address.
@@ -64,7 +58,7 @@ func (w *ReachWatcher) Receive(from model.NodeID, network string, data []byte) {
 	if r == nil {
 		return
 	}
-	r.reports[from] = peerReport{reachMessage: m, received: now}
+	r.reports.Put(from, m, now)
 	// A host that is asking has sent its report anyway. One that has stalled knows nothing current.
 	if m.Question && !r.report.Question && now-r.looked < reportLifetime {
 		w.send(from, network, r.report)

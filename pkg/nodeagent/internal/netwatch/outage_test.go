@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -18,6 +19,13 @@ import (
 type switchedAPI struct {
 	objects snapshot.Objects
 	up      bool
+	store   *clusterstate.Store
+}
+
+// notify passes the state of the API server and of the peers to the store.
+func (a *switchedAPI) notify() {
+	a.store.APIChanged(a.up)
+	a.store.MembershipChanged()
 }
 
 func (a *switchedAPI) Reachable() bool { return a.up }
@@ -30,6 +38,7 @@ func (a *switchedAPI) Reader() *apicache.Reader {
 var ownGroup = resourcetype.Identity{Namespace: "demo", Name: "group-00000"}
 
 // withReachedPeer returns a watcher with one peer, whose status says Reached and which does not reply over the mesh.
+// Both hosts have reached the API server for a long time.
 func withReachedPeer(now *time.Duration) (*ReachWatcher, *switchedAPI) {
 	api := &switchedAPI{objects: *decisiontest.Large(2, 1)}
 	reached := v1alpha1.AgentInterface{Network: "lan", Reach: v1alpha1.NetworkReached}
@@ -38,17 +47,28 @@ func withReachedPeer(now *time.Duration) (*ReachWatcher, *switchedAPI) {
 	s := &state.Snapshot{Settings: &state.Settings{Cluster: api.objects.Name, NodeName: "node-01", Autonomy: true}}
 	s.Self = model.Member{ID: 1, Generation: 1}
 	s.View = &membership.View{ID: model.ViewID{Number: 9}, Members: []model.Member{s.Self, {ID: 2, Generation: 1}}}
-	s.Peers = []membership.PeerStatus{{ID: 2}}
-	w := NewReachWatcher(ReachConfig{
-		Now: func() time.Duration { return *now }, Boot: decisiontest.Now, API: api, Objects: api.Reader,
-		Snapshot: func() *state.Snapshot { return s },
+	s.Settings.Nodes = []state.NodeSettings{{ID: 2, Name: api.objects.Nodes[1].Name}}
+	s.Peers = []membership.PeerStatus{{ID: 2, ReachesAPI: true}}
+
+	clock := func() time.Duration { return *now }
+	members := func() *state.Snapshot { return s }
+	api.store = clusterstate.New(clusterstate.Config{
+		Now: clock, Snapshot: members, Settings: func() *state.Settings { return nil }, API: api,
 	})
+	*now -= time.Minute
+	api.up = true
+	api.notify()
+	*now += time.Minute
+	s.Peers[0].ReachesAPI = false
+
+	w := NewReachWatcher(ReachConfig{Now: clock, Boot: decisiontest.Now, Snapshot: members, State: api.store})
 	w.networks = map[string]*reach{"lan": {}}
 	return w, api
 }
 
 func TestStatusFromBeforeAnOutageStopsNothing(t *testing.T) {
-	const outage, caughtUp, agreed = 30 * time.Second, 40 * time.Second, 3 * time.Second
+	const outage, agreed = 30 * time.Second, 3 * time.Second
+	const caughtUp = outage + clusterstate.CatchUp
 	for name, tc := range map[string]struct {
 		ownAPI, peerAPI, silent, olderPeer bool
 		givesUpAt                          time.Duration
@@ -68,11 +88,11 @@ func TestStatusFromBeforeAnOutageStopsNothing(t *testing.T) {
 		}
 		for now < time.Minute && w.Isolated("lan", ownGroup) == nil {
 			now += time.Second
-			over := now > outage
+			over := now >= outage
 			api.up = tc.ownAPI || over
 			s.Peers[0].ReachesAPI = tc.peerAPI || over
 			s.Peers[0].Silent = tc.silent && !over
-			w.noteAPIAccess()
+			api.notify()
 			w.networks["lan"].look(now, probeResult{})
 		}
 		if now != tc.givesUpAt {
@@ -82,10 +102,13 @@ func TestStatusFromBeforeAnOutageStopsNothing(t *testing.T) {
 }
 
 func TestIsolationOutlastsTheAPI(t *testing.T) {
-	w, api := withReachedPeer(new(time.Hour))
+	now := time.Hour
+	w, api := withReachedPeer(&now)
 	lan := w.networks["lan"]
 	want := func(when string, apiUp, fails bool) {
 		api.up = apiUp
+		api.notify()
+		now += clusterstate.CatchUp
 		if err := w.Isolated("lan", ownGroup); (err != nil) != fails {
 			t.Errorf("%s: %v", when, err)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/heartbeat"
-	"github.com/quorate/quorate/pkg/model"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -66,7 +66,7 @@ type reach struct {
 	// report is for the peers, as of the time looked. reports are theirs.
 	report  reachMessage
 	looked  time.Duration
-	reports map[model.NodeID]peerReport
+	reports clusterstate.Received[reachMessage]
 	// ignoredBy is a missed neighbour that answers another node. The last ignoredChecks have all found one.
 	ignoredBy     netip.Addr
 	ignoredChecks int

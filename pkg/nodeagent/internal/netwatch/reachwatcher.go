@@ -20,9 +20,10 @@ import (
 	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/heartbeat"
 	"github.com/quorate/quorate/pkg/model"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 const (
@@ -32,11 +33,6 @@ const (
 	heardSlack = 2 * state.SnapshotInterval
 )
 
-// API is the agent's connection to the API server.
-type API interface {
-	Reachable() bool
-}
-
 // ReachConfig configures a ReachWatcher.
 type ReachConfig struct {
 	Log logr.Logger
@@ -45,9 +41,7 @@ type ReachConfig struct {
 	Boot     time.Time
 	Snapshot func() *state.Snapshot
 	Settings func() *state.Settings
-	API      API
-	// Objects returns the API cache or the host's copy, or nil.
-	Objects  func() *apicache.Reader
+	State    *clusterstate.Store
 	Problems *state.Problems
 	// Send queues a message on ReachChannel.
 	Send func(to model.NodeID, network string, data []byte)
@@ -63,8 +57,6 @@ type ReachWatcher struct {
 	mu       sync.Mutex
 	networks map[string]*reach
 	outages  map[string]*outage
-	// outdatedUntil is when each peer's status may be trusted again.
-	outdatedUntil map[model.NodeID]time.Duration
 	// probes belong to Run.
 	probes     map[string]*probe
 	hasGateway atomic.Bool
@@ -72,10 +64,7 @@ type ReachWatcher struct {
 
 // NewReachWatcher returns a watcher that knows no network yet.
 func NewReachWatcher(cfg ReachConfig) *ReachWatcher {
-	return &ReachWatcher{
-		cfg: cfg, probes: map[string]*probe{}, outages: map[string]*outage{},
-		outdatedUntil: map[model.NodeID]time.Duration{},
-	}
+	return &ReachWatcher{cfg: cfg, probes: map[string]*probe{}, outages: map[string]*outage{}}
 }
 
 // Run checks the networks every second, and at once when a link changes, until ctx ends.
@@ -95,7 +84,6 @@ func (w *ReachWatcher) lookAtAll(host *hostNetwork) {
 	if s == nil {
 		return
 	}
-	w.noteAPIAccess()
 	if err := host.look(time.Now()); err != nil {
 		w.cfg.Log.V(1).Info("Failed to list the host's interfaces", "reason", err.Error())
 		return
@@ -233,7 +221,7 @@ func (w *ReachWatcher) take(network string, l probeResult) reach {
 	}
 	r := w.networks[network]
 	if r == nil {
-		r = &reach{reports: map[model.NodeID]peerReport{}}
+		r = &reach{reports: clusterstate.Received[reachMessage]{}}
 		w.networks[network] = r
 	}
 	changed := r.look(w.cfg.Now(), l) || r.noAddress != l.noAddress
@@ -300,7 +288,7 @@ func (w *ReachWatcher) Isolated(network string, group resourcetype.Identity) err
 
 // others returns what is known about the other nodes on the network.
 func (w *ReachWatcher) others(network string, r *reach) ([]otherReach, error) {
-	s, objects := w.cfg.Snapshot(), w.cfg.Objects()
+	s, objects := w.cfg.Snapshot(), w.cfg.State.Objects()
 	if objects == nil || s.View == nil || s.Settings == nil {
 		return nil, nil
 	}
@@ -314,21 +302,29 @@ func (w *ReachWatcher) others(network string, r *reach) ([]otherReach, error) {
 			continue
 		}
 		o := otherReach{node: n.Name, mayTake: state.IsLiveMember(s, model.NodeID(n.Status.ID))}
-		o.state = w.reachOf(n, network, r)
+		o.state = w.reachOf(model.NodeID(n.Status.ID), network, r)
 		list = append(list, o)
 	}
 	return list, nil
 }
 
 // reachOf returns what a node has replied over the mesh, or else what its status shows if that can be trusted.
-func (w *ReachWatcher) reachOf(n *v1alpha1.Node, network string, own *reach) v1alpha1.NetworkReach {
-	if report, recent := own.reportOf(model.NodeID(n.Status.ID), w.cfg.Now()); recent {
-		return report.Reach
+func (w *ReachWatcher) reachOf(peer model.NodeID, network string, own *reach) v1alpha1.NetworkReach {
+	if reply, recent := own.reportOf(peer, w.cfg.Now()); recent {
+		return reply.Reach
 	}
-	if trusted := own.alone || w.statusIsCurrent(model.NodeID(n.Status.ID)); !trusted || n.Status.Agent == nil {
+
+	// If all hosts are isolated, statuses from before the fault would make each stop its groups in favour of the others.
+	report := w.cfg.State.Peer(peer, 0)
+	current := report.Doubt == clusterstate.NoDoubt
+	if s := w.cfg.Snapshot().Settings; s == nil || s.FunctionalLevel < version.Level4 {
+		// An older agent does not reply over the mesh. If the API server runs on this host, only its last status is known.
+		current = w.cfg.State.Watched(peer)
+	}
+	if trusted := own.alone || current; !trusted || report.Published == nil {
 		return ""
 	}
-	for _, i := range n.Status.Agent.Interfaces {
+	for _, i := range report.Published.Interfaces {
 		if i.Network == network {
 			return i.Reach
 		}

@@ -54,7 +54,7 @@ func (w *ReachWatcher) successor(
 		}
 	}
 	slices.Sort(reached)
-	s, objects := w.cfg.Snapshot(), w.cfg.Objects()
+	s, objects := w.cfg.Snapshot(), w.cfg.State.Objects()
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
