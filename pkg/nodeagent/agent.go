@@ -68,6 +68,7 @@ type agent struct {
 	groups     *groups.Reconciler
 	witness    *journal.WitnessStore
 	freezer    *blackout.Freezer
+	reach      *netwatch.ReachWatcher
 	blackouts  *blackout.Reporter
 	journal    *journal.Journal
 	links      *peerlink.Links
@@ -95,7 +96,6 @@ type agent struct {
 	monitor    lateMonitor
 	api        lateAPI
 	client     lateClient
-	reach      *netwatch.ReachWatcher
 	scanner    *inventory.Scanner
 	unused     *inventory.UnusedDisks
 	clearer    *override.Clearer

@@ -15,7 +15,6 @@ func (a *agent) describe(o *publish.Observation) {
 	o.PeerAPIErrors = a.api.relay.Errors()
 
 	o.Interfaces, o.Disks, o.Images = a.scanner.Inventory()
-	o.Interfaces = a.reach.Annotate(o.Interfaces)
 	o.Unused = a.unused.Without(o.Disks)
 	o.StorageTest = a.diskTest.Report()
 	o.Instances = a.promotions.Report()

@@ -93,6 +93,10 @@ func (a *agent) buildCore(guardian guardianLock, stored *state.Settings) {
 		Needed:    func() bool { return false }, // a migration is part of a hand-over
 		OnMessage: func(from model.NodeID, key string, data []byte) { a.groups.ReceiveMigration(from, key, data) },
 	})
+	reaches := a.links.Channel(netwatch.ReachChannel, peerlink.ChannelConfig{
+		Needed:    func() bool { return a.reach.NeedsMesh() },
+		OnMessage: func(from model.NodeID, key string, data []byte) { a.reach.Receive(from, key, data) },
+	})
 	a.stateProbed = make(chan struct{})
 	journalFile := state.DiskFile(a.files.StatePath(journal.FileName))
 	var gc process.GCTuner
@@ -102,7 +106,8 @@ func (a *agent) buildCore(guardian guardianLock, stored *state.Settings) {
 		JournalDisk: state.ProbedFile{DiskFile: journalFile, Probed: a.stateProbed},
 
 		OnWait: a.member.SetWait, Network: a.links,
-		SendHandOver: handOvers.Send, SendMigration: migrations.Send, OnHandOver: a.links.WakeUp,
+		SendHandOver: handOvers.Send, SendMigration: migrations.Send, SendReach: reaches.Send,
+		OnHandOver: a.links.WakeUp,
 
 		Monitor: &a.monitor, Migrations: &a.monitor, Freezing: &a.monitor, OnBlackoutEnd: a.blackouts.Record,
 		Prepare:     func(d monitor.GroupDesired) { go a.monitor.Prepare(d) },
@@ -127,6 +132,7 @@ func (a *agent) buildCore(guardian guardianLock, stored *state.Settings) {
 	a.enroller = a.core.Enroller
 	a.groups = a.core.Groups
 	a.freezer = a.core.Freezer
+	a.reach = a.core.Reach
 }
 
 // initSlowComponents builds the remaining components while the heartbeats already run.
@@ -149,14 +155,6 @@ func (a *agent) initSlowComponents(ctx context.Context, now func() time.Duration
 	if err := a.startNames(ctx); err != nil {
 		return err
 	}
-	reaches := a.links.Channel(netwatch.ReachChannel, peerlink.ChannelConfig{
-		Needed:    func() bool { return a.reach.NeedsMesh() },
-		OnMessage: func(from model.NodeID, key string, data []byte) { a.reach.Receive(from, key, data) },
-	})
-	a.reach = netwatch.NewReachWatcher(netwatch.ReachConfig{
-		Log: a.log.WithName("reach"), Now: now, Boot: a.boot, Snapshot: a.member.Snapshot, Settings: a.enroller.Settings,
-		State: a.state, Problems: a.problems, Send: reaches.Send, OnChange: a.nodeChanged,
-	})
 	if err := a.initMonitor(now); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/member"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/netwatch"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -32,6 +33,7 @@ type (
 	StuckConfig     = groups.StuckConfig
 	FileCodec       = journal.FileCodec
 	MemberStepper   = member.Stepper
+	Prober          = netwatch.Prober
 	Observation     = publish.Observation
 	Publisher       = publish.Publisher
 	PublisherConfig = publish.Config
@@ -43,9 +45,10 @@ type (
 
 // Intervals of the components' loops.
 const (
-	CopyInterval = journal.CopyInterval
-	WriteTimeout = state.JournalWriteTimeout
-	ReporterTick = publish.ReporterTick
+	CopyInterval  = journal.CopyInterval
+	WriteTimeout  = state.JournalWriteTimeout
+	ReachInterval = netwatch.ReachInterval
+	ReporterTick  = publish.ReporterTick
 )
 
 // Functions and tables of the components.

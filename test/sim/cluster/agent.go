@@ -101,6 +101,9 @@ func (h agentOf) Thaw() {
 // startAgent follows the order of nodeagent.Run: membership has a snapshot before any other loop runs.
 func (n *node) startAgent() {
 	a := &agent{node: n, boot: n.wall(0), threads: map[*thread]bool{}, groups: map[string]*group{}}
+	if l := n.c.opts.Layout; l != nil && int(n.id) < l.nodes {
+		a.boot = a.boot.Add(l.clockError)
+	}
 	a.api, a.disk = connection{agent: a}, journalDisk{agent: a}
 	a.floors = floorStore{agent: a, known: maps.Clone(n.floors), refused: map[string]bool{}}
 	a.member = agentsim.NewMemberStepper(leaseFile{n}, n.lease, n.now)
@@ -126,6 +129,7 @@ func (a *agent) serve() {
 	a.every(agentsim.CopyInterval, func() { a.note(a.Witness.Renew(ctx)) })
 	a.every(agentsim.ReporterTick, func() { a.Reporter.Step(ctx, a.node.c.wall()) })
 	a.startFreezer()
+	a.startGatewayCheck()
 	a.startFencer(ctx)
 	a.api.probe()
 	a.watchLinks()

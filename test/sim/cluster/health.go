@@ -76,6 +76,9 @@ func (g *group) unhealthy(w *watching, uid string, reason lifecycle.Reason, err 
 		return
 	}
 	in := lifecycle.Unhealthy{UID: uid, Serial: w.serial, Reason: reason, Message: err.Error(), Unmet: preconditionOf(err)}
+	if lost, isolated := errors.AsType[*resourcetype.NetworkLostError](err); isolated {
+		in.Network = lost.Network
+	}
 	var stale *reservation.StaleError
 	if errors.As(err, &stale) {
 		in.Stale, in.Floor = true, stale.Epoch

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/sim"
@@ -22,6 +23,10 @@ type Layout struct {
 	mixed bool
 	// balanced adds a LoadBalanced group.
 	balanced bool
+	// gateway runs the check of the client network; see gateway.go.
+	gateway bool
+	// clockError is added to the times that the agents report, on every host but the last.
+	clockError time.Duration
 }
 
 func (l *Layout) configure(c *Cluster, world *sim.Options) {

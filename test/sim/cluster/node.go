@@ -107,8 +107,9 @@ type node struct {
 	settings    *agentsim.Settings
 	stateDisk   sim.DiskFault
 
-	agent *agent
-	cache *cache
+	agent  *agent
+	cache  *cache
+	uplink uplink
 	// apiCut says that the host does not reach the API server.
 	apiCut bool
 	// meshBlocked says that it has no TCP connection to other agents.

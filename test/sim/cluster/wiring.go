@@ -28,7 +28,8 @@ func (a *agent) wire() {
 	})
 	a.Build(agentsim.Host{
 		Files: enrolment{a}, Stored: n.settings, JournalDisk: &a.disk, Epochs: &a.floors,
-		OnWait: n.setWait, Network: meshOf{a}, SendHandOver: a.sendHandOver, SendMigration: a.sendMigration,
+		OnWait: n.setWait, Network: meshOf{a},
+		SendHandOver: a.sendHandOver, SendMigration: a.sendMigration, SendReach: a.sendReach,
 
 		Monitor: monitorOf{a}, Migrations: monitorOf{a}, Freezing: freezerOf{a},
 		Prepare:       func(monitor.GroupDesired) {},
@@ -70,6 +71,9 @@ func (a *agent) describe(o *agentsim.Observation) {
 	o.Guards = v1alpha1.AgentGuards{Addresses: n.guards, Guardian: true, Watchdog: n.watchdog}
 	if n.watchdog {
 		o.Guards.WatchdogTimeout = &metav1.Duration{Duration: n.c.watchdogTimeout}
+	}
+	if n.c.hasGateway() {
+		o.Interfaces = []v1alpha1.AgentInterface{{Network: clientNetwork, Name: "eth0", MTU: 1500}}
 	}
 	for _, d := range n.c.diskList {
 		visible := !a.survey.hidden[d.device]

@@ -37,6 +37,7 @@ func (c *Core) Observe() *publish.Observation {
 	}
 	o.CanFence, o.Fencings, o.Confirmations = c.Fencer.Report()
 	c.host.Describe(o)
+	o.Interfaces = c.Reach.Annotate(o.Interfaces)
 	return o
 }
 

@@ -73,9 +73,9 @@ type Host struct {
 	Epochs      Epochs
 
 	// The other agents.
-	OnWait                      state.WaitFunc
-	Network                     journal.Network
-	SendHandOver, SendMigration Send
+	OnWait                                 state.WaitFunc
+	Network                                journal.Network
+	SendHandOver, SendMigration, SendReach Send
 	// OnHandOver is called after each pass of the reconciler during a hand-over. It may be nil.
 	OnHandOver func()
 

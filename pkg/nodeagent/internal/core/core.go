@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/netwatch"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -31,6 +32,7 @@ type Core struct {
 	Enroller  *enrol.Enroller
 	Groups    *groups.Reconciler
 	Freezer   *blackout.Freezer
+	Reach     *netwatch.ReachWatcher
 
 	cfg  Config
 	host Host
@@ -59,6 +61,10 @@ func (c *Core) Build(host Host) {
 	c.Freezer = blackout.NewFreezer(blackout.Config{
 		Log: cfg.Log.WithName("blackout"), Now: cfg.Clock.Now, Membership: cfg.Membership, Lease: cfg.Lease,
 		Monitor: host.Freezing, HasBegun: c.Groups.HasBegun, OnEnd: host.OnBlackoutEnd, OnWait: host.OnWait,
+	})
+	c.Reach = netwatch.NewReachWatcher(netwatch.ReachConfig{
+		Log: cfg.Log.WithName("reach"), Now: cfg.Clock.Now, Boot: cfg.Boot, Snapshot: cfg.Membership.Snapshot,
+		Settings: c.Enroller.Settings, State: c.State, Problems: c.Problems, Send: host.SendReach, OnChange: c.State.HostChanged,
 	})
 	stuck := groups.NewStuckWatcher(groups.StuckConfig{
 		Problems: c.Problems, ResetHost: host.ResetHost, CanReset: host.CanReset, Boot: cfg.Boot, Go: host.Simulation.Go,

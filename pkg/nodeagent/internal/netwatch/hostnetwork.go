@@ -32,7 +32,7 @@ type hostNetwork struct {
 	interfaces map[netip.Addr]net.Interface
 	gateways   map[int][]netip.Addr
 	subnets    map[int][]netlink.Addr
-	// noRoute caches the answers of unrouted, by the host's own address.
+	// noRoute caches the answers of Unrouted, by the host's own address.
 	noRoute map[netip.Addr]bool
 }
 
@@ -97,8 +97,8 @@ func (h *hostNetwork) look(now time.Time) error {
 	return nil
 }
 
-// gatewaysOf are the routers of the host's routes over an interface.
-func (h *hostNetwork) gatewaysOf(index int) []netip.Addr {
+// Gateways are the routers of the host's routes over an interface.
+func (h *hostNetwork) Gateways(index int) []netip.Addr {
 	found, known := h.gateways[index]
 	if !known {
 		found = ipaddress.Gateways(index)
@@ -107,8 +107,8 @@ func (h *hostNetwork) gatewaysOf(index int) []netip.Addr {
 	return found
 }
 
-// unrouted reports whether the kernel has no route from the host's own address to any of the targets. A detour does not count.
-func (h *hostNetwork) unrouted(own netip.Addr, index int, targets []netip.Addr) bool {
+// Unrouted reports whether the kernel has no route from the host's own address to any of the targets. A detour does not count.
+func (h *hostNetwork) Unrouted(own netip.Addr, index int, targets []netip.Addr) bool {
 	answer, known := h.noRoute[own]
 	if !known {
 		routed := func(target netip.Addr) bool {
@@ -125,8 +125,8 @@ func (h *hostNetwork) unrouted(own netip.Addr, index int, targets []netip.Addr) 
 	return answer
 }
 
-// onLink reports whether the target is in a subnet of the interface.
-func (h *hostNetwork) onLink(index int, target netip.Addr) bool {
+// OnLink reports whether the target is in a subnet of the interface.
+func (h *hostNetwork) OnLink(index int, target netip.Addr) bool {
 	own, known := h.subnets[index]
 	if !known {
 		own, _ = netlink.AddrList(&netlink.Dummy{LinkAttrs: netlink.LinkAttrs{Index: index}}, netlink.FAMILY_ALL)

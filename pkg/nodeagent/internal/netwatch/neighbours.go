@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/quorate/quorate/pkg/resourcetype/ipaddress"
 )
 
 // neighbours are the machines that a host probes on one network.
@@ -52,25 +50,20 @@ func overlap(a, b []netip.Addr) bool {
 // probe sends requests at each check, and reads the answers at the next one.
 type probe struct {
 	neighbours
-	prober  *ipaddress.Prober
+	prober  Prober
 	asked   time.Duration
 	answers []netip.Addr
 }
 
-// firstAnswerWait spares a new probe a first check without answers.
-const firstAnswerWait = 20 * time.Millisecond
-
 // check returns the neighbours that answered the previous requests.
-func (p *probe) check(n *neighbours, now time.Duration) ([]netip.Addr, error) {
+func (p *probe) check(host Network, n *neighbours, now time.Duration) ([]netip.Addr, error) {
 	if p.prober == nil || !p.equal(n) {
 		p.close()
-		prober, err := ipaddress.NewProber(n.ifi, n.own, n.next(nil))
+		prober, err := host.NewProber(n.ifi, n.own, n.next(nil))
 		if err != nil {
 			return nil, err
 		}
 		*p = probe{neighbours: *n, prober: prober}
-		_ = prober.Ask(n.next(nil)) // repeated below
-		time.Sleep(firstAnswerWait)
 	} else if now-p.asked < reachInterval/2 {
 		return p.answers, nil // a link has changed, and the answers are not due yet
 	}

@@ -80,12 +80,17 @@ func (w *ReachWatcher) Run(ctx context.Context) {
 }
 
 func (w *ReachWatcher) lookAtAll(host *hostNetwork) {
-	s := w.cfg.Settings()
-	if s == nil {
-		return
-	}
 	if err := host.look(time.Now()); err != nil {
 		w.cfg.Log.V(1).Info("Failed to list the host's interfaces", "reason", err.Error())
+		return
+	}
+	w.Check(host)
+}
+
+// Check probes each client network once. Run calls it; a simulation calls it instead of Run.
+func (w *ReachWatcher) Check(host Network) {
+	s := w.cfg.Settings()
+	if s == nil {
 		return
 	}
 	present := map[string]bool{}
@@ -143,15 +148,18 @@ func addressesOn(s *state.Settings, network string) (own netip.Addr, peers []net
 	return own, peers
 }
 
-func (w *ReachWatcher) look(n *state.NetworkSettings, own netip.Addr, peers []netip.Addr, host *hostNetwork) probeResult {
-	i, found := host.interfaces[own]
+func (w *ReachWatcher) look(n *state.NetworkSettings, own netip.Addr, peers []netip.Addr, host Network) probeResult {
+	i, found := host.Interface(own)
 	l := probeResult{noAddress: !found, carrier: found && i.Flags&net.FlagUp != 0 && i.Flags&net.FlagRunning != 0}
 	if !l.carrier {
 		return l
 	}
-	gateways := gatewaysOn(n, own, func() []netip.Addr { return host.gatewaysOf(i.Index) })
+	gateways := gatewaysOn(n, own, func() []netip.Addr { return host.Gateways(i.Index) })
 	// A gateway may be this host, or one of its virtual IPs. It gets no answer from itself, and is no worse off for that.
-	local := func(g netip.Addr) bool { return host.interfaces[g].Index != 0 }
+	local := func(g netip.Addr) bool {
+		_, isLocal := host.Interface(g)
+		return isLocal
+	}
 	if slices.ContainsFunc(gateways, local) {
 		gateways = nil
 	}
@@ -160,20 +168,20 @@ func (w *ReachWatcher) look(n *state.NetworkSettings, own netip.Addr, peers []ne
 	for _, t := range targets {
 		l.asked = append(l.asked, t.String())
 	}
-	if l.unrouted = len(targets) > 0 && host.unrouted(own, i.Index, targets); l.unrouted {
+	if l.unrouted = len(targets) > 0 && host.Unrouted(own, i.Index, targets); l.unrouted {
 		return l // packets still arrive, but the host cannot answer them
 	}
 	if w.probes[n.Name] == nil {
 		w.probes[n.Name] = &probe{}
 	}
 	p := w.probes[n.Name]
-	answers, err := p.check(around, w.cfg.Now())
+	answers, err := p.check(host, around, w.cfg.Now())
 	if err != nil {
 		w.cfg.Log.V(1).Info("Failed to probe the neighbours on a network", "network", n.Name, "reason", err.Error())
 	}
 	l.answers, l.heard = answers, len(answers) > 0 || w.heartbeats(n)
 	if p.prober != nil {
-		l.missed = around.missed(answers, func(ip netip.Addr) bool { return host.onLink(i.Index, ip) })
+		l.missed = around.missed(answers, func(ip netip.Addr) bool { return host.OnLink(i.Index, ip) })
 		l.noGateway = overlap(gateways, l.missed)
 	}
 	return l
