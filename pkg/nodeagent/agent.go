@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/history"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/inventory"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/livestatus"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/member"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/netwatch"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/nlb"
@@ -78,6 +79,7 @@ type agent struct {
 	metrics    *publish.Metrics
 	publisher  *publish.Publisher
 	fencer     *fencing.Fencer
+	live       *livestatus.Deriver
 	alerts     *alerts.Notifier
 	readiness  *readiness.Checker
 

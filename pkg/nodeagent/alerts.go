@@ -2,6 +2,7 @@ package nodeagent
 
 import (
 	"context"
+	"encoding/json"
 	"path/filepath"
 	"slices"
 	"time"
@@ -10,11 +11,11 @@ import (
 	"github.com/quorate/quorate/internal/logging"
 	"github.com/quorate/quorate/internal/receiver"
 	"github.com/quorate/quorate/pkg/autonomy"
-	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/alerts"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/livestatus"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/natbypass"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/peerlink"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/readiness"
@@ -22,20 +23,34 @@ import (
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
-// initAlerts builds the notifier and the failover checks. It does no I/O.
-func (a *agent) initAlerts() {
+// initExchange builds the exchange of reports between the agents, and the statuses that derive from them.
+func (a *agent) initExchange() {
 	var channel *peerlink.Channel
 	said := map[string]v1alpha1.ResourceStatus{}
+	exchange := a.state.NewExchange(clusterstate.ExchangeConfig{
+		Log:    a.log.WithName("reports"),
+		Report: func() *autonomy.Report { return a.publisher.JournalReport(a.core.Observe(), said) },
+		Send:   func(to model.NodeID, key string, data []byte) { channel.Send(to, key, data) },
+		OnNote: func(from model.NodeID, note *clusterstate.Note[json.RawMessage]) { a.alerts.Receive(from, note) },
+	})
+	channel = a.links.Channel(clusterstate.ExchangeChannel, peerlink.ChannelConfig{
+		Needed:    func() bool { return a.alerts.InUse() }, // a standalone cluster has autonomy, and so the mesh anyway
+		OnMessage: exchange.Receive,
+	})
+	a.live = &livestatus.Deriver{
+		NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot, Store: a.state, Exchange: exchange,
+	}
+}
+
+// initAlerts builds the notifier and the failover checks. It does no I/O.
+func (a *agent) initAlerts() {
 	a.alerts = alerts.New(alerts.Config{
 		Log: a.log.WithName("alerts"), NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot,
-		Path: a.files.StatePath(alerts.FileName), Objects: a.state.ObjectsOrStored, Secrets: alertSecrets{a},
-		Report:   func() *autonomy.Report { return a.publisher.JournalReport(a.core.Observe(), said) },
-		Send:     func(to model.NodeID, key string, data []byte) { channel.Send(to, key, data) },
-		Deliver:  func(ctx context.Context, t *receiver.Target, m *receiver.Message) error { return t.Send(ctx, m) },
-		Problems: a.problems, OnChange: a.nodeChanged,
+		Path: a.files.StatePath(alerts.FileName), State: a.state, Live: a.live, Attach: a.live.Exchange.Attach,
+		Deliver: func(ctx context.Context, t *receiver.Target, m *receiver.Message) error { return t.Send(ctx, m) },
+		Secrets: alertSecrets{a}, Problems: a.problems, OnChange: a.nodeChanged,
 	})
-	a.state.Subscribe(clusterstate.Subscription{Host: a.alerts.Changed, Object: func(kube.Object) { a.alerts.Changed() }})
-	channel = a.links.Channel(alerts.Channel, peerlink.ChannelConfig{Needed: a.alerts.InUse, OnMessage: a.alerts.Receive})
+	a.state.Subscribe(a.alerts.Inputs())
 	a.readiness = readiness.New(readiness.Config{
 		NodeName: a.opts.Node, Cluster: a.opts.Cluster, Snapshot: a.member.Snapshot, State: a.state,
 		Units: systemd.New(), KeepPorts: new(natbypass.Rules).Set, Problems: a.problems, OnChange: a.nodeChanged,
@@ -44,6 +59,7 @@ func (a *agent) initAlerts() {
 
 // startAlerts starts loops that the agent does not wait for when it exits.
 func (a *agent) startAlerts(ctx context.Context, now func() time.Duration) {
+	go a.live.Exchange.Run(ctx)
 	go a.alerts.Run(ctx)
 	go a.readiness.Run(ctx)
 	if a.opts.ShutdownUnit {

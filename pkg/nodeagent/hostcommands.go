@@ -73,8 +73,8 @@ func (a *agent) serveHostCommands(server *localapi.Server) {
 	localapi.Act(server, OpAsk, a.askCluster)
 	localapi.Query(server, OpProgress, a.askProgress)
 	localapi.Query(server, OpExplain, a.explainGroup)
-	localapi.Query(server, hostview.OpState, func(ctx context.Context, _ *Nothing) (*hostview.State, error) {
-		return a.alerts.State(ctx)
+	localapi.Query(server, hostview.OpState, func(context.Context, *Nothing) (*hostview.State, error) {
+		return a.live.State(time.Now())
 	})
 	localapi.Query(server, hostview.OpOutput, a.logServer(nil, a.state.Objects).Output)
 	localapi.Query(server, hostview.OpUnconnected, func(context.Context, *Nothing) ([]string, error) {

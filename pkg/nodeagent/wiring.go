@@ -78,6 +78,7 @@ func (a *agent) initFastComponents(now func() time.Duration, stored *state.Setti
 	a.state.Subscribe(a.links.Inputs(), a.balancers.Inputs(), clusterstate.Subscription{Group: a.metrics.GroupReported})
 	a.initCheckpoints(now)
 	a.initPromotions(now)
+	a.initExchange()
 	a.initAlerts()
 	a.state.Subscribe(clusterstate.Subscription{Host: a.queueLocalStatus})
 }

@@ -3,6 +3,7 @@ package alerts
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -19,7 +20,7 @@ func TestBusyNodeIsNotDrained(t *testing.T) {
 		w.objects.Nodes[0].Spec.Availability = v1alpha1.AvailabilityDrained
 		w.start(1, 2, 3)
 
-		got, err := w.notifiers[2].State(w.Context())
+		got, err := w.notifiers[2].cfg.Live.State(time.Now())
 		if err != nil {
 			w.Fatal(err)
 		}

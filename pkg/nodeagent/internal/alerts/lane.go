@@ -99,7 +99,7 @@ func (n *Notifier) advance(ctx context.Context, l *lane, sends bool, now time.Ti
 // maintain finds out whether a failure is over, which only a delivery can show, and whether the settings are usable.
 func (n *Notifier) maintain(ctx context.Context, l *lane, mayTry bool, now time.Time) {
 	switch {
-	case mayTry && l.pause > 0 && quorate(n.cfg.Snapshot()):
+	case mayTry && l.pause > 0 && n.cfg.Snapshot().Quorate():
 		notice := n.notice("ReceiverReachable", "this host can deliver notifications again", now)
 		n.send(ctx, l, notice, func(bool, error) {})
 	case !now.Before(l.checkAt):

@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/receiver"
-	"github.com/quorate/quorate/internal/tick"
-	"github.com/quorate/quorate/pkg/autonomy"
-	"github.com/quorate/quorate/pkg/model"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/kube"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/livestatus"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/poll"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
 
@@ -40,13 +40,12 @@ type Config struct {
 	NodeName, Cluster string
 	Path              string
 	Snapshot          func() *state.Snapshot
-	// Objects returns the cluster's objects, or nil if none are known.
-	Objects func() *apicache.Reader
-	// Report returns what this agent would write to the API server.
-	Report  func() *autonomy.Report
+	State             *clusterstate.Store
+	// Live derives the statuses when the stored ones are outdated.
+	Live    *livestatus.Deriver
 	Secrets Secrets
-	// Send passes a note to another agent, and Deliver a message to a receiver.
-	Send     func(to model.NodeID, key string, data []byte)
+	// Attach passes this notifier's state to the other agents, and Deliver a message to a receiver.
+	Attach   func(clusterstate.Attachment)
 	Deliver  func(context.Context, *receiver.Target, *receiver.Message) error
 	Problems *state.Problems
 	// OnChange is called when TestResults has changed.
@@ -57,6 +56,7 @@ type Config struct {
 type Notifier struct {
 	cfg     Config
 	work    chan func()
+	pacer   *poll.Pacer
 	changes atomic.Uint64
 	tests   atomic.Pointer[[]v1alpha1.AgentAlertTest]
 
@@ -68,20 +68,26 @@ type Notifier struct {
 	peers    peers
 	observer observer
 	store    store
-	// report is this host's, as of the change that reported counts.
-	report   *autonomy.Report
-	reported uint64
 }
 
 // New returns a notifier.
 func New(cfg Config) *Notifier {
-	n := &Notifier{cfg: cfg, work: make(chan func(), 128), peers: peers{}}
+	n := &Notifier{cfg: cfg, work: make(chan func(), 128), pacer: poll.NewPacer(time.Second)}
+	n.peers = peers{statuses: clusterstate.Received[clusterstate.SenderStatus]{}, started: time.Now()}
 	n.tests.Store(new([]v1alpha1.AgentAlertTest))
 	return n
 }
 
+// Inputs returns the changes that the notifier depends on.
+func (n *Notifier) Inputs() clusterstate.Subscription {
+	return clusterstate.Subscription{Host: n.Changed, Object: func(kube.Object) { n.Changed() }}
+}
+
 // Changed says that an object, the membership or this host's status has changed. It never blocks.
-func (n *Notifier) Changed() { n.changes.Add(1) }
+func (n *Notifier) Changed() {
+	n.changes.Add(1)
+	n.pacer.Request()
+}
 
 // InUse reports whether the cluster has receivers.
 func (n *Notifier) InUse() bool { return n.inUse.Load() }
@@ -93,23 +99,23 @@ func (n *Notifier) TestResults() []v1alpha1.AgentAlertTest { return *n.tests.Loa
 func (n *Notifier) Run(ctx context.Context) {
 	n.store.open(ctx, n.cfg.Log, n.cfg.Path)
 	go n.watchManager(ctx)
-	ticker := tick.NewTicker(time.Second)
-	defer ticker.Stop()
+	n.pacer.Request()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case do := <-n.work:
 			do()
-		case <-ticker.C:
+		case <-n.pacer.Ticks():
 			n.step(ctx, time.Now())
 		}
 	}
 }
 
 func (n *Notifier) step(ctx context.Context, now time.Time) {
-	w, s := n.cfg.Objects(), n.cfg.Snapshot()
+	w, s := n.cfg.State.ObjectsOrStored(), n.cfg.Snapshot()
 	if w == nil || s.Settings == nil {
+		n.pacer.Request() // the stored copy becomes usable without an event
 		return
 	}
 	n.observer.noteAgents(s, now)
@@ -128,7 +134,6 @@ func (n *Notifier) step(ctx context.Context, now time.Time) {
 		observing = observing || places[key] <= 1
 	}
 	n.observing.Store(observing)
-	own.WantsReport = quorate(s) && needsReports(w, s) && (observing || standalone(w))
 	if observing {
 		n.observe(w, s, now)
 	} else {
@@ -138,16 +143,21 @@ func (n *Notifier) step(ctx context.Context, now time.Time) {
 	for key, l := range n.lanes {
 		n.advance(ctx, l, places[key] == 0, now)
 	}
-	if len(n.lanes) > 0 || own.WantsReport || n.peers.exchangeReports(now) {
-		n.gossip(s, own, now)
-	}
+	n.cfg.Attach(n.attachment(s, own, now))
 	n.publish()
 	n.store.save(n.lanes)
+
+	// Without receivers, the notifier sleeps until something changes.
+	if len(n.lanes) > 0 || len(n.store.last.Lanes) > 0 {
+		n.pacer.Request()
+	}
 }
 
-func (n *Notifier) standing(s *state.Snapshot, now time.Time) standing {
+func (n *Notifier) standing(s *state.Snapshot, now time.Time) clusterstate.SenderStatus {
 	start, member := n.observer.agents[s.Self.ID]
-	own := standing{Warm: member && now.Sub(start.at) >= warmUp, Digests: map[string]uint64{}, Failing: map[string]bool{}}
+	own := clusterstate.SenderStatus{
+		Warm: member && now.Sub(start.at) >= warmUp, Digests: map[string]uint64{}, Failing: map[string]bool{},
+	}
 	for key, l := range n.lanes {
 		l.told.prune(now)
 		own.Digests[key] = l.told.digest()
@@ -190,7 +200,7 @@ func (n *Notifier) publish() {
 			tests = append(tests, l.test)
 		}
 	}
-	n.cfg.Problems.Set(Channel, problems)
+	n.cfg.Problems.Set(problemSource, problems)
 	if !slices.Equal(*n.tests.Swap(&tests), tests) {
 		n.cfg.OnChange()
 	}

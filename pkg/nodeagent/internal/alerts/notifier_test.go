@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -20,6 +21,9 @@ import (
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/livestatus"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -72,6 +76,7 @@ func (w *world) change(do func()) {
 	do()
 	for _, n := range w.notifiers {
 		n.Changed()
+		n.cfg.State.HostChanged()
 	}
 }
 
@@ -79,18 +84,12 @@ func (w *world) start(ids ...model.NodeID) {
 	reader := apicache.NewCopyReader(w.objects, w)
 	for _, id := range ids {
 		node := w.objects.Nodes[id-1]
-		n := New(Config{
+		var n *Notifier
+		live := w.liveStatus(id, reader, func(from model.NodeID, note *clusterstate.Note[json.RawMessage]) { n.Receive(from, note) })
+		n = New(Config{
 			NodeName: node.Name, Cluster: w.objects.Name, Path: filepath.Join(w.dir, node.Name), Secrets: w,
 			Problems: state.NewProblems(func() {}), OnChange: func() {},
-			Snapshot: func() *state.Snapshot { return w.snapshot(id) }, Objects: func() *apicache.Reader { return reader },
-			Report: func() *autonomy.Report { return &autonomy.Report{Agent: node.Status.Agent} },
-			Send: func(to model.NodeID, key string, data []byte) {
-				w.mu.Lock()
-				defer w.mu.Unlock()
-				if other := w.notifiers[to]; other != nil {
-					other.Receive(id, key, data)
-				}
-			},
+			Snapshot: live.Snapshot, State: live.Store, Live: live, Attach: live.Exchange.Attach,
 			Deliver: func(_ context.Context, to *receiver.Target, m *receiver.Message) error {
 				w.mu.Lock()
 				defer w.mu.Unlock()
@@ -106,7 +105,32 @@ func (w *world) start(ids ...model.NodeID) {
 		ctx, stop := context.WithCancel(w.Context())
 		w.change(func() { w.notifiers[id], w.stops[id] = n, stop })
 		go n.Run(ctx)
+		go live.Exchange.Run(ctx)
 	}
+}
+
+// liveStatus builds a host's store and its exchange of reports.
+func (w *world) liveStatus(
+	id model.NodeID, reader *apicache.Reader, onNote func(model.NodeID, *clusterstate.Note[json.RawMessage]),
+) *livestatus.Deriver {
+	node, started := w.objects.Nodes[id-1], time.Now()
+	members := func() *state.Snapshot { return w.snapshot(id) }
+	store := clusterstate.New(clusterstate.Config{
+		Snapshot: members, Now: func() time.Duration { return time.Since(started) },
+	})
+	store.Gate.Set(&assignment.Source{Pending: true, Journal: reader})
+	exchange := store.NewExchange(clusterstate.ExchangeConfig{
+		OnNote: onNote,
+		Report: func() *autonomy.Report { return &autonomy.Report{Agent: node.Status.Agent} },
+		Send: func(to model.NodeID, key string, data []byte) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			if other := w.notifiers[to]; other != nil {
+				other.cfg.Live.Exchange.Receive(id, key, data)
+			}
+		},
+	})
+	return &livestatus.Deriver{NodeName: node.Name, Cluster: w.objects.Name, Snapshot: members, Store: store, Exchange: exchange}
 }
 
 func (w *world) kill(ids ...model.NodeID) {
@@ -211,7 +235,7 @@ func TestStandaloneHostsKnowTheStateWithoutReceivers(t *testing.T) {
 		w.objects.Groups, w.objects.Cluster.Spec.Alerts = append(w.objects.Groups, api), nil
 		w.start(2, 3)
 		doubts := func(want string) *snapshot.Objects {
-			got, err := w.notifiers[3].State(w.Context())
+			got, err := w.notifiers[3].cfg.Live.State(time.Now())
 			if err != nil || (got.Doubt == "") != (want == "") || !strings.Contains(got.Doubt, want) {
 				w.Fatalf("got %+v, %v; want the doubt %q", got, err, want)
 			}

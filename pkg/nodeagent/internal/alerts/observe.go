@@ -3,7 +3,6 @@ package alerts
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -45,12 +44,10 @@ type agentStart struct {
 	at          time.Time
 }
 
-func quorate(s *state.Snapshot) bool { return s.Keeping && s.View != nil }
-
 // noteAgents records which agents have just started or joined.
 func (ob *observer) noteAgents(s *state.Snapshot, now time.Time) {
 	agents := map[model.NodeID]agentStart{}
-	if quorate(s) {
+	if s.Quorate() {
 		ob.hadQuorum = true
 		for _, m := range s.View.Members {
 			peer, _ := s.Peer(m.ID)
@@ -69,10 +66,10 @@ func (ob *observer) noteAgents(s *state.Snapshot, now time.Time) {
 func (n *Notifier) observe(w *apicache.Reader, s *state.Snapshot, now time.Time) {
 	ob := &n.observer
 	changes := n.changes.Load()
-	outdated := changes != ob.changes || now.Sub(ob.at) >= refreshInterval || ob.picture.complete != quorate(s)
+	outdated := changes != ob.changes || now.Sub(ob.at) >= refreshInterval || ob.picture.complete != s.Quorate()
 	if outdated && !now.Before(ob.rest) && now.Sub(s.Installed).Abs() >= time.Second {
 		if o, err := apicache.Objects(w, n.cfg.Cluster); err == nil && o.Cluster != nil {
-			next := picture{complete: quorate(s), unprobed: changedRecently(o.Groups, now)}
+			next := picture{complete: s.Quorate(), unprobed: changedRecently(o.Groups, now)}
 			next.setAlerts(n.findings(o, w, s, now), &ob.picture, now)
 			if next.complete {
 				next.setEvents(o, now)
@@ -97,7 +94,7 @@ func (n *Notifier) observe(w *apicache.Reader, s *state.Snapshot, now time.Time)
 func (n *Notifier) findings(
 	o *snapshot.Objects, w *apicache.Reader, s *state.Snapshot, now time.Time,
 ) []overview.Finding {
-	if !quorate(s) {
+	if !s.Quorate() {
 		return n.withoutQuorum(o, s)
 	}
 	var silence overview.Silence
@@ -108,8 +105,9 @@ func (n *Notifier) findings(
 	}
 	known := o.Cluster.Status.Membership
 	current := o.Cluster.Status.Quorate && known != nil && known.ViewID.Number == int64(s.View.ID.Number)
-	if !current || needsReports(w, s) || n.managerSilent.Load() {
-		*o = *derive.All(derive.Overlay(o, n.live(s)), derive.Options{Now: now, AcceptedSpecs: true})
+	if !current || n.cfg.State.StatusesOutdated(w) || n.managerSilent.Load() {
+		derived, _ := n.cfg.Live.Derive(o, s, derive.Options{Now: now})
+		*o = *derived
 	}
 	look := overview.Of(o, overview.Options{Now: now})
 	look.AddTakeovers(o, now)
@@ -126,24 +124,12 @@ func (n *Notifier) findings(
 	})
 }
 
-func needsReports(w *apicache.Reader, s *state.Snapshot) bool { return w.FromJournal || !s.ReachesAPI }
-
 // withoutQuorum returns the only finding of a host that cannot know more.
 func (n *Notifier) withoutQuorum(o *snapshot.Objects, s *state.Snapshot) []overview.Finding {
 	if s.Leaving || s.Left {
 		return nil
 	}
-	var silent []string
-	for _, node := range s.Settings.Nodes {
-		if peer, _ := s.Peer(node.ID); node.ID != s.Self.ID && (peer.Silent || !peer.Heard) {
-			silent = append(silent, node.Name)
-		}
-	}
-	message := n.cfg.NodeName + " has no quorum"
-	if len(silent) > 0 {
-		message += ", and gets no heartbeats from " + strings.Join(silent, ", ")
-	}
-	f := aboutNode(o, n.cfg.NodeName, problem.Cluster.Find(v1alpha1.ClusterReasonNoQuorum), message)
+	f := aboutNode(o, n.cfg.NodeName, problem.Cluster.Find(v1alpha1.ClusterReasonNoQuorum), n.cfg.Live.NoQuorum(s))
 	if !n.observer.hadQuorum {
 		f.Urgency = string(problem.Transient) // the other hosts may still be booting
 	}
@@ -154,7 +140,7 @@ func (n *Notifier) withoutQuorum(o *snapshot.Objects, s *state.Snapshot) []overv
 func (n *Notifier) watchManager(ctx context.Context) {
 	last := ""
 	for tick.Sleep(ctx, managerInterval) == nil {
-		w := n.cfg.Objects()
+		w := n.cfg.State.ObjectsOrStored()
 		if w == nil || !n.observing.Load() {
 			last = ""
 			n.managerSilent.Store(false)

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/receiver"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -155,6 +156,6 @@ func TestTwoFailoversInARow(t *testing.T) {
 }
 
 func TestFrozenFormats(t *testing.T) {
-	frozen.JSON[note](t, "wire/"+Channel+".json")
+	frozen.JSON[clusterstate.Note[map[string]ledger]](t, "wire/"+clusterstate.ExchangeChannel+".json")
 	frozen.JSON[saved](t, "state/"+FileName)
 }

@@ -88,6 +88,15 @@ func (s *Snapshot) MembersPending() bool {
 	return false
 }
 
+// Quorate reports whether this node is in a view and may keep its resources running.
+func (s *Snapshot) Quorate() bool { return s.Keeping && s.View != nil }
+
+// NodeReachesAPI reports whether the heartbeats of a node, which may be this one, say that it reaches the API server.
+func (s *Snapshot) NodeReachesAPI(id model.NodeID) bool {
+	peer, _ := s.Peer(id)
+	return peer.ReachesAPI || id == s.Self.ID && s.ReachesAPI
+}
+
 // AnyReachesAPI reports whether any member of the view reaches the API server.
 func (s *Snapshot) AnyReachesAPI() bool {
 	return s.ReachesAPI || s.View != nil && slices.ContainsFunc(s.View.Members, func(m model.Member) bool {
