@@ -25,7 +25,9 @@ var layers = map[string][]string{
 // impure matches what the pure layer must not import: I/O, logs, chance and Kubernetes.
 var impure = regexp.MustCompile(`^(os|net|log|syscall|math/rand|github.com/go-logr|golang.org/x/sys|(sigs\.)?k8s.io)(/|$)`)
 
-type packageRow struct{ path, layer, job string }
+type packageRow struct{ path, layer, job, subject string }
+
+var packageLine = regexp.MustCompile(`^(\S+) *\| (\w+) *\| (.+)$`)
 
 type packageTable []packageRow
 
@@ -35,13 +37,21 @@ func readPackageTable(t *testing.T) (table packageTable) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range regexp.MustCompile(`(?m)^(\S+) *\| (\w+) *\| (.+)$`).FindAllStringSubmatch(string(text), -1) {
+	subject := ""
+	for line := range strings.SplitSeq(string(text), "\n") {
+		if heading, found := strings.CutPrefix(line, "## "); found {
+			subject = heading
+		}
+		m := packageLine.FindStringSubmatch(line)
+		if m == nil {
+			continue
+		}
 		_, err := os.Stat(filepath.Join(root, m[1]))
 		twice := slices.ContainsFunc(table, func(r packageRow) bool { return r.path == m[1] })
 		if _, known := layers[m[2]]; !known || twice || err != nil {
 			t.Errorf("packages.txt: %s is listed twice, does not exist, or has an unknown layer", m[1])
 		}
-		table = append(table, packageRow{m[1], m[2], m[3]})
+		table = append(table, packageRow{m[1], m[2], m[3], subject})
 	}
 	return table
 }
@@ -91,13 +101,20 @@ func TestLayers(t *testing.T) {
 
 func TestPackageIndex(t *testing.T) {
 	for _, dir := range []string{"pkg/", "internal/"} {
-		index := "| Package | Layer | Job |\n| --- | --- | --- |\n"
+		var index strings.Builder
+		subject := ""
 		for _, row := range readPackageTable(t) {
-			if name, below := strings.CutPrefix(row.path, dir); below {
-				index += fmt.Sprintf("| [%s](%[1]s) | %s | %s |\n", name, row.layer, row.job)
+			name, below := strings.CutPrefix(row.path, dir)
+			if !below {
+				continue
 			}
+			if row.subject != subject {
+				subject = row.subject
+				fmt.Fprintf(&index, "\n## %s\n\n| Package | Layer | Job |\n| --- | --- | --- |\n", subject)
+			}
+			fmt.Fprintf(&index, "| [%s](%[1]s) | %s | %s |\n", name, row.layer, row.job)
 		}
-		wantGenerated(t, dir+"README.md", index)
+		wantGenerated(t, dir+"README.md", strings.TrimPrefix(index.String(), "\n"))
 	}
 }
 
