@@ -137,7 +137,7 @@ func (a *agent) serve() {
 
 // watchLinks stands for the membership loop, which reads the connections at every step.
 func (a *agent) watchLinks() {
-	if a.node.c.Now() < formationTime {
+	if c := a.node.c; c.Now() < formationTime || c.opts.Layout != nil && c.opts.Layout.noCatchUp {
 		a.State.SkipCatchUp()
 	}
 	a.node.host.UpdateLinks(meshOf{a}.Linked)

@@ -23,6 +23,8 @@ type Layout struct {
 	mixed bool
 	// balanced adds a LoadBalanced group.
 	balanced bool
+	// noCatchUp lets the agents trust a status as soon as an outage has ended, as they do later if a fault lasts.
+	noCatchUp bool
 	// gateway runs the check of the client network; see gateway.go.
 	gateway bool
 	// clockError is added to the times that the agents report, on every host but the last.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -320,7 +321,10 @@ func TestNoExclusionOnOutdatedObjects(t *testing.T) {
 		"return without API access": "partition2:2,18,45,8",
 		"the same, agent restarted": "partition2:2,18,45,3,4,8",
 	} {
-		if err := parseSchedule(schedule).run(); err != nil {
+		// A watch can stall for longer than the agents distrust the statuses after an outage.
+		sc := parseSchedule(schedule)
+		sc.layout.noCatchUp = strings.HasPrefix(name, "stalled watch")
+		if err := sc.run(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
