@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// The hosts fail a group over during an API outage, so the new owner's published status does not show the group. When the
-// API server returns, the owner needs a few seconds to publish. It holds up the journal meanwhile, but nothing is down.
+// The hosts fail a group over during an API outage, so the new owner's published status does not show the group.
+// When the API server returns, the owner needs a few seconds to publish. It holds up the journal meanwhile, but nothing
+// is down.
 func TestStatusFromBeforeAnOutageExcludesNobody(t *testing.T) {
 	for _, kind := range []string{"fulldisk", "hungdisk", "tcp"} {
 		playOnce(t, kind, autonomous(4), func(s *stage) {

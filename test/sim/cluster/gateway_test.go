@@ -34,8 +34,8 @@ func TestOwnerWithoutGatewayHandsOver(t *testing.T) {
 	}
 }
 
-// The switch fails for all hosts, and takes the API server along. When the server returns, every status still says Reached,
-// because the peers need a few seconds to publish.
+// The switch fails for all hosts, and takes the API server along. When the server returns, every status still says
+// Reached, because the peers need a few seconds to publish.
 func switchFailsForAll(s *stage) {
 	s.setUplinks(uplink{dead: true})
 	s.api.setDown(true)

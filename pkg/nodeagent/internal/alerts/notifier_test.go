@@ -85,7 +85,9 @@ func (w *world) start(ids ...model.NodeID) {
 	for _, id := range ids {
 		node := w.objects.Nodes[id-1]
 		var n *Notifier
-		live := w.liveStatus(id, reader, func(from model.NodeID, note *clusterstate.Note[json.RawMessage]) { n.Receive(from, note) })
+		live := w.liveStatus(id, reader, func(from model.NodeID, note *clusterstate.Note[json.RawMessage]) {
+			n.Receive(from, note)
+		})
 		n = New(Config{
 			NodeName: node.Name, Cluster: w.objects.Name, Path: filepath.Join(w.dir, node.Name), Secrets: w,
 			Problems: state.NewProblems(func() {}), OnChange: func() {},
@@ -130,7 +132,9 @@ func (w *world) liveStatus(
 			}
 		},
 	})
-	return &livestatus.Deriver{NodeName: node.Name, Cluster: w.objects.Name, Snapshot: members, Store: store, Exchange: exchange}
+	return &livestatus.Deriver{
+		NodeName: node.Name, Cluster: w.objects.Name, Snapshot: members, Store: store, Exchange: exchange,
+	}
 }
 
 func (w *world) kill(ids ...model.NodeID) {

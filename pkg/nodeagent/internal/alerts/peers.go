@@ -18,8 +18,8 @@ const (
 	warmUp = 20 * time.Second
 )
 
-// peers holds the last status of each other host's notifier. Digests are those of its ledgers, and Failing the receivers
-// that it cannot reach. Both are by the key of a lane.
+// peers holds the last status of each other host's notifier. Digests are those of its ledgers, and Failing the
+// receivers that it cannot reach. Both are by the key of a lane.
 type peers struct {
 	statuses clusterstate.Received[clusterstate.SenderStatus]
 	started  time.Time

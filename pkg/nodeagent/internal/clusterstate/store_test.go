@@ -200,7 +200,9 @@ func TestSubscriptionsRunInOrder(t *testing.T) {
 	var calls []string
 	record := func(call string) func() { return func() { calls = append(calls, call) } }
 	h.store.Subscribe(Subscription{Host: record("first host"), Membership: record("first membership")})
-	h.store.Subscribe(Subscription{Membership: record("second membership"), Object: func(kube.Object) { record("object")() }})
+	h.store.Subscribe(Subscription{
+		Membership: record("second membership"), Object: func(kube.Object) { record("object")() },
+	})
 
 	h.store.MembershipChanged()
 	h.store.ObjectChanged(nil)

@@ -4,8 +4,8 @@ import "github.com/quorate/quorate/pkg/model"
 
 // ChannelConfig configures a Channel.
 type ChannelConfig struct {
-	// Needed reports whether this node must keep its connections for the channel, as a sender or as a receiver. It is called
-	// after each change in the store and every few seconds, and must not block.
+	// Needed reports whether this node must keep its connections for the channel, as a sender or as a receiver.
+	// It is called after each change in the store and every few seconds, and must not block.
 	Needed func() bool
 	// OnMessage receives a message and may keep data. It runs on the goroutine that reads the sender's connection, and must not block.
 	OnMessage func(from model.NodeID, key string, data []byte)

@@ -25,7 +25,8 @@ import (
 )
 
 const (
-	// checkInterval is how soon after a change the links check whether they are needed, and how often a broken one is checked.
+	// checkInterval is how soon after a change the links check whether they are needed.
+	// A broken link is checked as often.
 	checkInterval = 500 * time.Millisecond
 	// idleInterval is for what changes without an event: the state of a connection, and the needs of some channels.
 	idleInterval = 2 * time.Second
