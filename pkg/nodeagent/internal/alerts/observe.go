@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/override"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -129,7 +130,10 @@ func (n *Notifier) withoutQuorum(o *snapshot.Objects, s *state.Snapshot) []overv
 	if s.Leaving || s.Left {
 		return nil
 	}
-	f := aboutNode(o, n.cfg.NodeName, problem.Cluster.Find(v1alpha1.ClusterReasonNoQuorum), n.cfg.Live.NoQuorum(s))
+	silent, situation := override.Absence(s)
+	f := aboutNode(o, n.cfg.NodeName, problem.NoQuorum(silent), situation)
+	// The hosts stay out of f.Step, which identifies the alert: one more silent host is no new outage.
+	f.Next = problem.WithoutQuorum(n.cfg.NodeName, silent, o.Standalone()).Text()
 	if !n.observer.hadQuorum {
 		f.Urgency = string(problem.Transient) // the other hosts may still be booting
 	}

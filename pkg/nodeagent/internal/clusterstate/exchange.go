@@ -79,6 +79,8 @@ type Exchange struct {
 	pacer   *poll.Pacer
 	work    chan func()
 	changes atomic.Uint64
+	// requestedUntil is the time until which RequestReports applies.
+	requestedUntil atomic.Int64
 	// reporting serialises the calls of cfg.Report.
 	reporting sync.Mutex
 
@@ -124,6 +126,12 @@ func (e *Exchange) changed() {
 // StatusesOutdated reports whether the statuses in the objects may be behind the members' own reports.
 func (s *Store) StatusesOutdated(objects *apicache.Reader) bool {
 	return objects.FromJournal || !s.cfg.Snapshot().ReachesAPI || s.CatchingUp()
+}
+
+// RequestReports makes the exchange collect reports for the next NoteLifetime, for a command on this host that needs them.
+func (e *Exchange) RequestReports() {
+	e.requestedUntil.Store(int64(e.store.cfg.Now() + NoteLifetime))
+	e.pacer.Request()
 }
 
 // Reports returns the last report of each member of the view, and this host's own. unheard is a member whose report is
@@ -227,7 +235,7 @@ func (e *Exchange) step() {
 
 	// Each host of a standalone cluster answers the command line during an outage.
 	own := e.attachment.Status
-	hasReader := e.attachment.NeedsReports || standalone(objects)
+	hasReader := e.attachment.NeedsReports || standalone(objects) || now < time.Duration(e.requestedUntil.Load())
 	own.WantsReport = members.Quorate() && hasReader && e.store.StatusesOutdated(objects)
 	if len(own.Digests) == 0 && !own.WantsReport && !e.inProgress(now) {
 		return

@@ -3,7 +3,6 @@
 package livestatus
 
 import (
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/derive"
@@ -11,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/override"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -40,16 +40,18 @@ func (d *Deriver) State(now time.Time) (*hostview.State, error) {
 	known := &hostview.State{Node: d.NodeName, Objects: objects}
 	switch {
 	case members.Quorate():
+		d.Exchange.RequestReports()
+
 		// Nothing stores these statuses, so the changes in them date from the view.
 		var unheard model.NodeID
 		known.Objects, unheard = d.Derive(objects, members, derive.Options{Now: now, ChangedAt: members.Installed})
-		if unheard != 0 {
+		if unheard != 0 && d.Store.StatusesOutdated(reader) {
 			known.Doubt = "the agent of " + state.NodeName(members.Settings, unheard) + " has not reported to this host"
 		}
 	case members.Leaving || members.Left:
 		known.Doubt = d.NodeName + " is leaving the cluster"
 	default:
-		known.Doubt = d.NoQuorum(members)
+		known.Silent, known.Doubt = override.Absence(members)
 	}
 	return known, nil
 }
@@ -66,19 +68,4 @@ func (d *Deriver) Derive(
 	opts.AcceptedSpecs = true
 	live := derive.Live{Node: members.Settings.NodeName, View: view, Reports: reports}
 	return derive.All(derive.Overlay(objects, live), opts), unheard
-}
-
-// NoQuorum describes a host without quorum.
-func (d *Deriver) NoQuorum(members *state.Snapshot) string {
-	var silent []string
-	for _, node := range members.Settings.Nodes {
-		if peer, _ := members.Peer(node.ID); node.ID != members.Self.ID && (peer.Silent || !peer.Heard) {
-			silent = append(silent, node.Name)
-		}
-	}
-	message := d.NodeName + " has no quorum"
-	if len(silent) > 0 {
-		message += ", and gets no heartbeats from " + strings.Join(silent, ", ")
-	}
-	return message
 }
