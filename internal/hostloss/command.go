@@ -33,7 +33,7 @@ const (
 	retryAfter  = 2 * time.Second
 	maxFailures = 3
 	// stuckAfter is how long obstacles at which nobody works must last before the command gives up.
-	stuckAfter      = 20 * time.Second
+	stuckAfter      = 40 * time.Second
 	withdrawTimeout = 10 * time.Second
 )
 
