@@ -27,6 +27,8 @@ const repository = "../.."
 // evaluated, and the stopped group is still there.
 func TestMetrics(t *testing.T) {
 	c := bed.Begin(t)
+	leadFromNodeB(c)
+	managerLog := followLog(c, "node-b", "manager")
 	rules, err := monitoring.ReadRules(repository)
 	c.Must(err)
 	panels, err := monitoring.ReadDashboard(repository)
@@ -49,8 +51,9 @@ func TestMetrics(t *testing.T) {
 			awaitSample(c, prometheus, target.Expr)
 		}
 	}
-	logged(c, `"msg":"Group decided"`, `"group":"demo/shop"`, `"from":"node-a"`, `"to":"node-b"`)
-	logged(c, `"msg":"Failover completed"`, `"group":"demo/shop"`, `"proofs":["`, `"total":"`)
+	// The hosts decide if the manager needs more than half a second (J12). Its message about that begins the same way.
+	logged(c, managerLog(), `"msg":"Group decided`, `"group":"demo/shop"`, `"from":"node-a"`, `"to":"node-b"`)
+	logged(c, managerLog(), `"msg":"Failover completed"`, `"group":"demo/shop"`, `"proofs":["`, `"total":"`)
 	health, err := prometheus.RuleHealth(c.Ctx)
 	c.Must(err)
 	for _, a := range rules.Alerts() {
@@ -63,18 +66,16 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// logged checks that a manager has logged a line with all of the parts.
-func logged(c *e2etest.Test, parts ...string) {
+// logged checks that a manager's log has a line with all of the parts.
+func logged(c *e2etest.Test, log string, parts ...string) {
 	c.Helper()
-	for _, host := range hosts[:2] {
-		for line := range strings.SplitSeq(c.ReadFile(c.LogFile(host, "manager")), "\n") {
-			if !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) }) {
-				c.Log(line)
-				return
-			}
+	for line := range strings.Lines(log) {
+		if !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) }) {
+			c.Log(line)
+			return
 		}
 	}
-	c.Errorf("no manager has logged a line with %v", parts)
+	c.Errorf("the manager has logged no line with %v", parts)
 }
 
 // metricsTargets are all agents and the two managers.
