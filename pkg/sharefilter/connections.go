@@ -23,16 +23,18 @@ func (k *Kernel) Connections(ctx context.Context) (int, error) {
 	flows, err := k.flows()
 	n := 0
 	for _, f := range flows {
-		if isEstablished(f) {
+		if isOpen(f) {
 			n++
 		}
 	}
 	return n, err
 }
 
-func isEstablished(f *netlink.ConntrackFlow) bool {
+// isOpen reports whether a TCP connection can still carry data. A client that has sent its request may close its own
+// direction, and then wait for the reply.
+func isOpen(f *netlink.ConntrackFlow) bool {
 	tcp, ok := f.ProtoInfo.(*netlink.ProtoInfoTCP)
-	return ok && tcp.State == nl.TCP_CONNTRACK_ESTABLISHED
+	return ok && tcp.State >= nl.TCP_CONNTRACK_ESTABLISHED && tcp.State <= nl.TCP_CONNTRACK_LAST_ACK
 }
 
 // flows are what connection tracking knows of packets to the address.
@@ -140,7 +142,7 @@ func (k *Kernel) CutConnections(ctx context.Context) error {
 		return err
 	}
 	foreign := func(f *netlink.ConntrackFlow) bool {
-		return isEstablished(f) && k.answers(balance.TCP, f) == balance.Nobody
+		return isOpen(f) && k.answers(balance.TCP, f) == balance.Nobody
 	}
 	for _, f := range flows {
 		// What a container answers is no socket of this host.

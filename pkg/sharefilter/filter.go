@@ -52,7 +52,7 @@ type Filter interface {
 	Check(ctx context.Context) error
 	// Busy has a bit for each bucket of a sticky rule, set if there was a client in the last Sticky time; nil for any other rule.
 	Busy(rule string) ([]byte, error)
-	// Connections counts the TCP connections to the address that are established on this host.
+	// Connections counts the TCP connections to the address that are open on this host, in at least one direction.
 	Connections(ctx context.Context) (int, error)
 	// CutConnections ends those whose clients are not, or no longer, this host's. Where the host itself answers them the clients hear of it at
 	// once. Those of containers it forgets: whoever has the client now refuses its next packet, as soon as he is told that they are nowhere else.

@@ -67,3 +67,21 @@ func TestDrainOutlastsAShortPendingTimeout(t *testing.T) {
 		}
 	})
 }
+
+// uncountable is a filter whose connections cannot be listed.
+type uncountable struct{ sharefilter.Filter }
+
+func (uncountable) Connections(context.Context) (int, error) { return 0, errors.ErrUnsupported }
+
+func TestFailedCountDoesNotEndTheDrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		typ, inst, member := draining(t)
+		typ.filters["id"] = uncountable{member}
+
+		began := time.Now()
+		err := typ.Offline(t.Context(), inst)
+		if took := time.Since(began); err != nil || took < 10*time.Minute || !member.withdrawn {
+			t.Errorf("Offline() = %v after %s, withdrawn: %t", err, took, member.withdrawn)
+		}
+	})
+}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -246,20 +247,30 @@ func (t *Type) drain(ctx context.Context, inst *resourcetype.Instance, r *record
 	}
 	begun, shown := time.Now(), time.Time{}
 	for {
+		// A failed count does not show that the clients have left, so the drain continues.
 		left, err := filter.Connections(ctx)
-		if err != nil || left == 0 {
-			return nil //nolint:nilerr // whoever cannot be counted is not waited for
-		}
-		if time.Since(begun) >= b.DrainTimeout.Duration {
+		expired := time.Since(begun) >= b.DrainTimeout.Duration
+		switch {
+		case err == nil && left == 0:
+			return nil
+		case err == nil && expired:
 			inst.Log.Info("Drain timeout expired; closing the remaining connections", "connections", left, "after", b.DrainTimeout.Duration.String())
 			return filter.CutConnections(ctx)
+		case expired:
+			inst.Log.Info("Drain timeout expired; the remaining connections cannot be listed", "reason", err.Error())
+			return nil
 		}
+
 		if time.Since(shown) > min(drainShown, cmp.Or(inst.PendingTimeout/3, drainShown)) {
-			inst.Report("draining %d connections, for at most %s", left, b.DrainTimeout.Duration)
+			count := strconv.Itoa(left)
+			if err != nil {
+				count = "an unknown number of"
+			}
+			inst.Report("draining %s connections, for at most %s", count, b.DrainTimeout.Duration)
 			shown = time.Now()
 		}
-		if err := tick.Sleep(ctx, drainLook); err != nil {
-			return err
+		if tick.Sleep(ctx, drainLook) != nil {
+			return context.Cause(ctx)
 		}
 	}
 }
