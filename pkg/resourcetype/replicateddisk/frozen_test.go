@@ -27,7 +27,7 @@ func TestFrozenMarkers(t *testing.T) {
 	frozenMarker[verification](t, "state/drbd-verification.json")
 	names := []string{failed, formatting, discarded, stamped, superseded, verified}
 	frozen.Unchanged(t, "state/drbd-markers.json", names)
-	history := []string{verifyAfter, interrupted, serial, rolledBack, restored, snapshotRecords}
+	history := []string{verifyAfter, interrupted, serial, rolledBack, restored, snapshotRecords, wiping}
 	frozen.Unchanged(t, "state/drbd-history-markers.json", history)
 }
 

@@ -52,13 +52,23 @@ var sampleRecord = record{
 }
 
 func TestFrozenRecord(t *testing.T) {
-	write := func() ([]byte, error) { return []byte(sampleRecord.encode()), nil }
+	write := func() ([]byte, error) {
+		full, current := sampleRecord, *sampleRecord.Current
+		current.NodeID = 1
+		full.Current = &current
+		return []byte(full.encode()), nil
+	}
 	frozen.Each(t, "cli/roll-record.json", write, func(t *testing.T, s frozen.Sample) {
 		got, err := decodeRecord(string(s.Bytes))
-		if err != nil || !reflect.DeepEqual(got, sampleRecord) {
-			t.Errorf("got %+v, %v", got, err)
+		if err != nil || got.Current == nil {
+			t.Fatalf("got %+v, %v", got, err)
 		}
 		frozen.WantValues(t, s, got)
+
+		got.Current.NodeID = 0 // older samples lack it
+		if !reflect.DeepEqual(got, sampleRecord) {
+			t.Errorf("got %+v", got)
+		}
 	})
 }
 

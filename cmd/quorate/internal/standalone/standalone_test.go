@@ -110,7 +110,9 @@ func checkFrozen[T any](t *testing.T, name string, file durable.JSON[T], value T
 }
 
 func TestFrozenFiles(t *testing.T) {
-	checkFrozen(t, "standalone.json", memberFile, member{Node: "a", Cluster: "prod", Address: host[1].prefix, Unfinished: "init"})
+	checkFrozen(t, "standalone.json", memberFile, member{
+		Node: "a", Cluster: "prod", Address: host[1].prefix, Unfinished: "init", Source: "backup", Restored: true,
+	})
 	namespace := unstructured.Unstructured{}
 	namespace.SetGroupVersionKind(savedKinds[0])
 	namespace.SetName("shop")
