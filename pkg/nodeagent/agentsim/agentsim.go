@@ -4,14 +4,13 @@ package agentsim
 
 import (
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/assignment"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/blackout"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/core"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/enrol"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/fencing"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/groups"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/journal"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/member"
-	"github.com/quorate/quorate/pkg/nodeagent/internal/netwatch"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/publish"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -21,23 +20,31 @@ import (
 //nolint:revive // each is documented where it is defined
 type (
 	Reader          = apicache.Reader
-	Subscription    = clusterstate.Subscription
-	Core            = core.Core
-	CoreConfig      = core.Config
-	Host            = core.Host
-	Simulation      = core.Simulation
+	Gate            = assignment.Gate
 	BlackoutOutcome = blackout.Outcome
-	Fencer          = fencing.Fencer
-	SteppedFencer   = fencing.Stepped
+	FreezerConfig   = blackout.Config
+	EnrollerConfig  = enrol.Config
+	Fencer          = fencing.Stepped
 	FencerConfig    = fencing.Config
+	Reconciler      = groups.Reconciler
+	GroupsConfig    = groups.Config
 	StuckConfig     = groups.StuckConfig
+	StuckWatcher    = groups.StuckWatcher
 	FileCodec       = journal.FileCodec
+	Journal         = journal.Journal
+	JournalConfig   = journal.Config
+	WitnessConfig   = journal.WitnessConfig
+	WitnessStore    = journal.WitnessStore
 	MemberStepper   = member.Stepper
-	Prober          = netwatch.Prober
 	Observation     = publish.Observation
 	Publisher       = publish.Publisher
 	PublisherConfig = publish.Config
+	Reporter        = publish.Reporter
+	ReporterConfig  = publish.ReporterConfig
+	Applied         = state.Applied
 	Credentials     = state.Credentials
+	Evacuation      = state.Evacuation
+	Problems        = state.Problems
 	Settings        = state.Settings
 	Snapshot        = state.Snapshot
 	WitnessSettings = state.WitnessSettings
@@ -45,21 +52,27 @@ type (
 
 // Intervals of the components' loops.
 const (
-	CopyInterval  = journal.CopyInterval
-	WriteTimeout  = state.JournalWriteTimeout
-	ReachInterval = netwatch.ReachInterval
-	ReporterTick  = publish.ReporterTick
+	CopyInterval = journal.CopyInterval
+	WriteTimeout = state.JournalWriteTimeout
+	ReporterTick = publish.ReporterTick
 )
 
 // Functions and tables of the components.
 var (
 	AsCached         = apicache.AsCached
+	Objects          = apicache.Objects
 	ResourceIndexes  = apicache.ResourceIndexes
-	NewCore          = core.New
+	NewFreezer       = blackout.NewFreezer
+	NewEnroller      = enrol.New
 	NewFencer        = fencing.NewStepped
+	NewReconciler    = groups.New
 	NewStuckWatcher  = groups.NewStuckWatcher
+	NewJournal       = journal.New
+	NewWitnessStore  = journal.NewWitnessStore
 	NewMemberStepper = member.NewStepper
 	NewPublisher     = publish.NewStepped
+	NewReporter      = publish.NewReporter
+	NewProblems      = state.NewProblems
 	MembershipConfig = state.MembershipConfig
 	SettingsEqual    = state.SettingsEqual
 	SettingsFrom     = state.SettingsFrom

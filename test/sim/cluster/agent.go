@@ -37,7 +37,7 @@ type agent struct {
 	snapshot *agentsim.Snapshot
 	member   *agentsim.MemberStepper
 	loops    struct{ groups, selfFence, journal, weighing, witness, fencer, levels loop }
-	fencer   agentsim.SteppedFencer
+	fencer   agentsim.Fencer
 	freezer  loop
 
 	api    connection

@@ -48,7 +48,7 @@ func (p powerSwitch) On(_ context.Context, l *powerfence.Level) error {
 	return nil
 }
 
-func (a *agent) newFencer(cfg agentsim.FencerConfig) *agentsim.Fencer {
+func (a *agent) newFencer(cfg agentsim.FencerConfig) *agentsim.CoreFencer {
 	n := a.node
 	var err error
 	if a.fencer, err = agentsim.NewFencer(cfg, func(f func()) { a.spawn(func(*thread) { f() }) }, &n.fencingFile); err != nil {
