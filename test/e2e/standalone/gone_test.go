@@ -132,6 +132,7 @@ func loseOnlyReplica(p hostPair) {
 
 	p.b.Run(`nft 'add table inet lag; add chain inet lag out { type filter hook output priority 0; }
 		add rule inet lag out ip daddr != { 127.0.0.1, 10.77.2.102 } tcp dport 5433 reject with tcp reset'`)
+	p.a.Run(sql, password, "CREATE TABLE last ()") // it may still arrive, because only the standby's reply ends the connection
 	p.a.Run(sql, password, "CREATE TABLE missed ()")
 	p.PowerCut("node-a")
 	p.b.Run("nft delete table inet lag")
