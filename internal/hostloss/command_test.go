@@ -296,3 +296,21 @@ func TestRecordOfARebuildEndsWhenTheAPIHasMoved(t *testing.T) {
 		}
 	}
 }
+
+// An API that returns can show the new assignment beside the reports of the lost host.
+func TestReportsOfTheLostHostAreNoService(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		published := time.Now().Add(20 * time.Second)
+		w := &world{down: []string{"a"}}
+		w.edit = func(o *snapshot.Objects) {
+			if time.Now().Before(published) {
+				o.Resources[0].Status = v1alpha1.ResourceStatus{State: v1alpha1.ResourceOnline, Node: "a"}
+			}
+		}
+
+		printed, _, err := w.declare(t.Context(), "a")
+		if early := time.Until(published); err != nil || early > 0 {
+			t.Errorf("the command has returned %v, %s before the new owner's report:\n%s", err, early, printed)
+		}
+	})
+}

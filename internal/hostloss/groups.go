@@ -80,8 +80,15 @@ func (g *group) serves() bool {
 	}
 
 	a := g.Status.Assignment
-	starting := func(r *v1alpha1.Resource) bool { return r.Status.State == v1alpha1.ResourceOnlinePending }
-	return a != nil && g.inView(a.NodeID, a.Generation) && !slices.ContainsFunc(g.resources, starting)
+	if a == nil || !g.inView(a.NodeID, a.Generation) {
+		return false
+	}
+
+	// The new assignment can reach the API before the reports of its owner, which then still shows those of the lost host.
+	return !slices.ContainsFunc(g.resources, func(r *v1alpha1.Resource) bool {
+		outdated := r.Status.Node != "" && (r.Status.Node != a.Node || r.Status.Epoch != a.Epoch)
+		return outdated || r.Status.State == v1alpha1.ResourceOnlinePending
+	})
 }
 
 func (g *group) inView(id int32, generation int64) bool {
