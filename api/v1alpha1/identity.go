@@ -3,7 +3,7 @@ package v1alpha1
 import "cmp"
 
 // RecoveringAnnotation is set on a Cluster while kubectl quorate recover or restore rebuilds its objects. The manager does not take
-// over the running cluster until the command has finished.
+// over the running cluster until the command has finished. It also marks a restored Resource whose status is not yet written.
 const RecoveringAnnotation = "quorate.io/recovering"
 
 // ClusterReasonRecoveryNeeded is the reason of Formed=False if the hosts run a cluster that the API objects do not describe.

@@ -85,8 +85,8 @@ func (r *rebuild) run(ctx context.Context) (err error) {
 	if err := await(ctx, "the control plane", r.groupReady); err != nil {
 		return err
 	}
-	say(r.out, "The API now runs only on %s. Evict any host that is lost, and run `quorate reset` there before you reconnect it.",
-		r.member.Node)
+	say(r.out, "The API now runs only on %s. A lost host can rejoin once it is repaired. "+
+		"If you evict it instead, run `quorate reset` there before you reconnect it.", r.member.Node)
 	return r.setUnfinished("")
 }
 
