@@ -205,3 +205,20 @@ func Watch(ctx context.Context, check func() error) <-chan error {
 	}()
 	return failed
 }
+
+// AwaitMounts repeats a check until it could read the mounts, or ctx ends. It suits an adoption, where an error stops
+// the resource and nil reports it as online, so that neither may be guessed.
+func AwaitMounts(ctx context.Context, check func() error) error {
+	for {
+		err := check()
+		if !errors.Is(err, ErrMountsUnknown) {
+			return err
+		}
+
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(watchInterval):
+		}
+	}
+}

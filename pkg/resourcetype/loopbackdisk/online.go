@@ -202,7 +202,8 @@ func (t *Type) Flush(inst *resourcetype.Instance) error {
 
 // LooksAlive says that the disk is mounted, takes writes by its own word, and is still reserved for this node.
 func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
-	if err := t.isMounted(inst); err != nil {
+	// Unreadable mounts show no failure. The I/O of IsAlive finds a real one without them.
+	if err := t.isMounted(inst); err != nil && !errors.Is(err, filesystem.ErrMountsUnknown) {
 		return err
 	}
 	return t.Verify(ctx, inst)
@@ -268,7 +269,7 @@ func (t *Type) adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if !r.Online {
 		return errors.New("the disk was not online")
 	}
-	if err := t.isMounted(inst); err != nil {
+	if err := filesystem.AwaitMounts(ctx, func() error { return t.isMounted(inst) }); err != nil {
 		return err
 	}
 	p, err := params(inst)
