@@ -3,6 +3,8 @@ package cluster
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/api/v1alpha1"
 )
 
 func handOverScenario(groups []groupShape, script func(*stage)) scenario {
@@ -105,7 +107,10 @@ var handOvers = map[string]scenario{
 	"successor lost before the release": handOverScenario(bareProcess, func(s *stage) {
 		s.stallWatches(s.n(3))
 		s.beginMove(s.n(2))
-		s.pause(s.n(3))
+		change(s.api, ref{"Node", "n3"}, func(n *v1alpha1.Node) { // the group may not stay there
+			n.Spec.Availability = v1alpha1.AvailabilityDrained
+			n.Spec.ForceDrain = true
+		})
 		s.lose(s.n(2))
 		s.pass(5 * time.Second)
 		s.inject("apicut", s.n(3)) // the owner can no longer decline, so policy cancels
