@@ -43,10 +43,7 @@ func (p *planner) place(g *groupState) {
 	}
 	first = p.orRestricted(g, s, first, candidates)
 	if first == nil {
-		if !p.makeRoom(g, s) {
-			reason, message := nobody(candidates)
-			p.waits(g, reason, displacedText(g)+message)
-		}
+		p.makeRoomOrWait(g, s, candidates)
 		return
 	}
 	n := p.choose(g, first, s, &d)
@@ -61,6 +58,14 @@ func (p *planner) place(g *groupState) {
 		d.Kind, d.Assignment, d.FailedSince = Assign, a, p.clearFailed(g)
 	}
 	p.decide(g, d)
+}
+
+// makeRoomOrWait handles a group for which no node is eligible.
+func (p *planner) makeRoomOrWait(g *groupState, s search, candidates Candidates) {
+	if !p.makeRoom(g, s) {
+		reason, message := nobody(candidates)
+		p.waits(g, reason, displacedText(g)+message)
+	}
 }
 
 // waits notes why a wanted group is nowhere, and still lets go of owners that are proven.

@@ -82,11 +82,11 @@ func (a *agent) describe(o *agentsim.Observation) {
 }
 
 // Floor returns the epoch that the agent reports for a group.
-func (f *floorStore) Floor(uid string) model.Epoch {
+func (s *floorStore) Floor(uid string) model.Epoch {
 	if !enforced(ruleFloors) {
 		return 0
 	}
-	return f.known[uid]
+	return s.known[uid]
 }
 
 // guardianLock implements groups.Guardian.

@@ -77,6 +77,7 @@ func (n *Notifier) advance(ctx context.Context, l *lane, sends bool, now time.Ti
 	mayTry := !now.Before(l.retryAt) && l.invalid == ""
 	beats := l.spec.Heartbeat != nil && n.observer.picture.complete
 	recipient := l.dueRecipient(now)
+	maySend := mayTry && sends
 	switch token := n.testToken(l); {
 	case l.busy:
 	case token != "" && token != l.test.Token:
@@ -84,11 +85,11 @@ func (n *Notifier) advance(ctx context.Context, l *lane, sends bool, now time.Ti
 			l.test = v1alpha1.AgentAlertTest{Receiver: l.spec.Name, Token: token, Error: l.failure}
 			l.checkAt = time.Time{}
 		})
-	case mayTry && sends && entries != nil:
+	case maySend && entries != nil:
 		n.sendEntries(ctx, l, entries)
-	case mayTry && sends && recipient != "":
+	case maySend && recipient != "":
 		n.redeliver(ctx, l, recipient)
-	case mayTry && sends && beats && !now.Before(l.beatAt):
+	case maySend && beats && !now.Before(l.beatAt):
 		l.beatAt = now.Add(cmp.Or(l.spec.Heartbeat.Interval, &metav1.Duration{Duration: defaultBeat}).Duration)
 		n.send(ctx, l, nil, func(bool, error) {})
 	default:

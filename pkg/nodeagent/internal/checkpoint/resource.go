@@ -142,7 +142,7 @@ func (s *Service) Restore(ctx context.Context, inst *resourcetype.Instance) erro
 			return s.endStart(r, request, ctx.Err())
 		case <-progress:
 			if status := s.Status(r.id.UID); status != nil && status.State == v1alpha1.CheckpointWaiting {
-				inst.Report("waiting for the newest checkpoint: " + status.Message)
+				inst.Report("waiting for the newest checkpoint: %s", status.Message)
 			}
 		}
 	}

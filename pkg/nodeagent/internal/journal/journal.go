@@ -256,14 +256,14 @@ func (j *Journal) Step(ctx context.Context) time.Duration {
 		j.loop.machine.Receive(j.cfg.Clock.Now(), from, inbox[from])
 	}
 	j.loop.machine.Tick(j.cfg.Clock.Now())
-	j.stepIn(ctx, s)
+	j.stepIn(s)
 	j.submitRequests()
 	j.checkReplay()
 	again := j.relayReport(s) // before settle, whose messages replace it in the queue
 	again = min(again, j.settle(ctx))
 	j.shareCopy()
 	j.reportWait(ctx, s)
-	return min(again, j.watchManager(ctx, s), j.watchSelf(ctx, s))
+	return min(again, j.watchManager(ctx, s), j.watchSelf(s))
 }
 
 // take takes what has arrived since the last step. Messages wait until a life has begun: before, it is not known what is on this node.

@@ -105,7 +105,7 @@ func (j *Journal) deliver(ctx context.Context) error {
 		j.loop.told = &pending
 		j.announced.Store(true)
 		j.cfg.State.AssignmentsChanged(nil) // a life may have waited for it
-		j.WakeUp()                         // the coordinator decides only on a snapshot that has the flag (J2)
+		j.WakeUp()                          // the coordinator decides only on a snapshot that has the flag (J2)
 	}
 	for to, m := range j.loop.held {
 		j.cfg.Network.Send(to, m)

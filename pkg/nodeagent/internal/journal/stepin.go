@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -21,7 +20,7 @@ const (
 )
 
 // stepIn has the hosts decide when the manager has not done so in time (J12).
-func (j *Journal) stepIn(ctx context.Context, s *state.Snapshot) {
+func (j *Journal) stepIn(s *state.Snapshot) {
 	m := j.loop.machine
 	if at, found := m.StepInAt(); !found || j.cfg.Clock.Now() < at || !j.cfg.Node.HasBegun(s.Self.Generation) {
 		return

@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 
 // watchSelf asks for this node's exclusion while it keeps a group down that no other node can know about (R17). Either it cannot enter
 // the view, and so may start nothing, or it cannot ask anybody for a failover. It returns when to call it again.
-func (j *Journal) watchSelf(ctx context.Context, s *state.Snapshot) time.Duration {
+func (j *Journal) watchSelf(s *state.Snapshot) time.Duration {
 	cannotStart := s.Keeping && !s.Acting
 	cannotAsk := s.Acting && !j.loop.config.Decides && aloneWithoutAPI(s)
 	if !cannotStart && !cannotAsk {
@@ -30,7 +29,7 @@ func (j *Journal) watchSelf(ctx context.Context, s *state.Snapshot) time.Duratio
 	first := j.loop.selfCheckAt == 0 // every view change passes through cannotStart, and must not pay for a report
 	j.loop.selfCheckAt = now + managerCheckInterval
 	if !first {
-		j.cfg.OnWait.Report("own groups", membership.Wait{Stranded: j.strandsGroup(ctx, s)})
+		j.cfg.OnWait.Report("own groups", membership.Wait{Stranded: j.strandsGroup(s)})
 	}
 	return managerCheckInterval
 }
@@ -42,7 +41,7 @@ func aloneWithoutAPI(s *state.Snapshot) bool {
 }
 
 // strandsGroup reports whether a group is down here that another member could serve.
-func (j *Journal) strandsGroup(ctx context.Context, s *state.Snapshot) bool {
+func (j *Journal) strandsGroup(s *state.Snapshot) bool {
 	known, report := j.situation(s)
 	if known == nil {
 		return false
