@@ -93,6 +93,7 @@ func (c *Command) plan(ctx context.Context, gone []string) (*plan, *State, error
 	if err != nil {
 		return nil, nil, fmt.Errorf("nothing was changed: %w", err)
 	}
+	s.doubtOldView()
 	p, err := newPlan(s, gone)
 	if err != nil {
 		return nil, nil, RefusedError{fmt.Errorf("nothing was changed: %w", err)}
@@ -178,6 +179,7 @@ func (r *run) observe(ctx context.Context) (round, error) {
 	if unknown != nil {
 		return waitingFor(unknown.Error()), nil
 	}
+	s.doubtOldView()
 	for _, name := range r.plan.gone {
 		if evidence := s.Answers[name]; evidence != "" {
 			return round{}, fmt.Errorf("stopped, because %s is back: %s. The steps above remain in effect; check the cluster's status", name, evidence)

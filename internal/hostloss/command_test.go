@@ -314,3 +314,24 @@ func TestReportsOfTheLostHostAreNoService(t *testing.T) {
 		}
 	})
 }
+
+// An API that has just started still shows the view and the groups from before the loss.
+func TestViewFromBeforeTheLossIsNoService(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		published := time.Now().Add(20 * time.Second)
+		w := &world{down: []string{"a"}, checkpoint: "3.7"}
+		w.edit = func(o *snapshot.Objects) {
+			if time.Now().After(published) {
+				return
+			}
+			before := new(world).nodes()
+			o.Nodes, o.Groups, o.Resources = before.Nodes, nil, nil
+			w.addGroup(o, "web", "a", nil).Spec.Checkpoints = []v1alpha1.Checkpoint{{Path: "/etc/web"}}
+		}
+
+		printed, _, err := w.declare(t.Context(), "a")
+		if early := time.Until(published); err != nil || early > 0 {
+			t.Errorf("the command has returned %v, %s before the API showed the new view:\n%s", err, early, printed)
+		}
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
@@ -27,6 +28,21 @@ type State struct {
 	Local bool
 	// APIDown says that a standalone cluster's API does not listen. Rebuilding says that its rebuild on Node was interrupted.
 	APIDown, Rebuilding bool
+}
+
+// doubtOldView marks statuses whose view has a host that is silent now. An API server that has just started shows the
+// cluster as it was before the loss, with every group online.
+func (s *State) doubtOldView() {
+	view := s.Objects.View()
+	for _, name := range s.Silent {
+		n := s.Objects.Node(name)
+		if n == nil || view == nil || s.Doubt != "" {
+			continue
+		}
+		if _, member := view.Generation(model.NodeID(n.Status.ID)); member {
+			s.Doubt = "the statuses still show " + name + " as a member"
+		}
+	}
 }
 
 // Cluster observes a cluster and carries out requests. Each request refers to the latest observation, and may be repeated.
