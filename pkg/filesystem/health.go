@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/outside"
+	"github.com/quorate/quorate/internal/tick"
 )
 
 // Place is where a device is mounted, or should be.
@@ -189,13 +190,13 @@ func Watch(ctx context.Context, check func() error) <-chan error {
 	failed := make(chan error, 1)
 	go func() {
 		defer close(failed)
-		tick := time.NewTicker(watchInterval)
-		defer tick.Stop()
+		ticker := time.NewTicker(watchInterval)
+		defer ticker.Stop()
 		for {
 			select {
 			case <-ctx.Done():
 				return
-			case <-tick.C:
+			case <-ticker.C:
 			}
 			if err := check(); err != nil && ctx.Err() == nil && !errors.Is(err, ErrMountsUnknown) {
 				failed <- err
@@ -211,14 +212,8 @@ func Watch(ctx context.Context, check func() error) <-chan error {
 func AwaitMounts(ctx context.Context, check func() error) error {
 	for {
 		err := check()
-		if !errors.Is(err, ErrMountsUnknown) {
+		if !errors.Is(err, ErrMountsUnknown) || tick.Sleep(ctx, watchInterval) != nil {
 			return err
-		}
-
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(watchInterval):
 		}
 	}
 }
