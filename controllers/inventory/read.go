@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -42,8 +43,8 @@ type Reader struct {
 	// Stored has the groups and resources of the cache that Client reads; nil: Client is asked for them, too.
 	Stored *Stored
 
-	// cordons has the last argument of ExpectCordons for each cluster.
-	cordons sync.Map
+	// cordons has the last argument of ExpectCordons for each cluster. A pointer keeps Reader comparable.
+	cordons atomic.Pointer[sync.Map]
 }
 
 // Read returns the objects of one cluster, ordered by name. They are shared with the cache and must not be changed. A Cluster that
