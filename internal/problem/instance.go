@@ -82,7 +82,7 @@ var Instance = newTable([]Definition{{
 	Advice:  "keep all copies until you know which one is intact, then follow the message",
 }, {
 	Code: "NotVerified", Risk: riskUnnoticed,
-	Meaning: "Three verifications in a row had no result, so kept data does not expire.",
+	Meaning: "Three verifications in a row were incomplete, so damage may go unnoticed and kept data does not expire.",
 	Advice:  followMessage,
 }, {
 	Code: "VerificationFailed", Risk: riskUnnoticed,
@@ -90,8 +90,13 @@ var Instance = newTable([]Definition{{
 		"compared](../resources/replicated-disks.md#verification).",
 	Advice: followMessage,
 }, {
+	Code:    "LinkedData",
+	Meaning: "A part of the database is behind a [symbolic link](../resources/postgresql.md#symbolic-links).",
+	Risk:    "no standby can take a new copy from this host, and its base backups are incomplete",
+	Advice:  followMessage,
+}, {
 	Code:    "RepairBlocked",
-	Meaning: "A repair lacks room, or cannot set the old data aside.",
+	Meaning: "A repair lacks room, cannot set the old data aside, or would make an incomplete copy.",
 	Advice:  followMessage,
 }, {
 	Code: "SpecNotApplied", Risk: riskStart,
