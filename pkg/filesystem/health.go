@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/internal/outside"
-	"github.com/quorate/quorate/internal/tick"
 )
 
 // Place is where a device is mounted, or should be.
@@ -198,22 +198,11 @@ func Watch(ctx context.Context, check func() error) <-chan error {
 				return
 			case <-ticker.C:
 			}
-			if err := check(); err != nil && ctx.Err() == nil && !errors.Is(err, ErrMountsUnknown) {
+			if err := observation.Failure(check()); err != nil && ctx.Err() == nil {
 				failed <- err
 				return
 			}
 		}
 	}()
 	return failed
-}
-
-// AwaitMounts repeats a check until it could read the mounts, or ctx ends. It suits an adoption, where an error stops
-// the resource and nil reports it as online, so that neither may be guessed.
-func AwaitMounts(ctx context.Context, check func() error) error {
-	for {
-		err := check()
-		if !errors.Is(err, ErrMountsUnknown) || tick.Sleep(ctx, watchInterval) != nil {
-			return err
-		}
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/internal/outside"
 	"github.com/quorate/quorate/internal/tick"
 )
@@ -53,16 +54,13 @@ func FindMount(path string) (Mounted, bool, error) {
 	return all[len(all)-1], true, nil
 }
 
-// ErrMountsUnknown says that the kernel's list of mounts could not be read. That is no finding about any mount.
-var ErrMountsUnknown = errors.New("reading the mounts")
-
 // FindMounts returns the mounts at the path, the topmost last. It does not touch the path, which may hang.
 func FindMounts(path string) ([]Mounted, error) {
 	infos, err := outside.Observe("find mounts", path, func() ([]*mountinfo.Info, error) {
 		return mountinfo.GetMounts(func(i *mountinfo.Info) (skip, stop bool) { return i.Mountpoint != path, false })
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrMountsUnknown, err)
+		return nil, observation.Unknown(fmt.Errorf("reading the mounts: %w", err))
 	}
 	all := make([]Mounted, 0, len(infos))
 	for _, i := range infos {

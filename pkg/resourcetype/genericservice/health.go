@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/internal/outside"
-	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
@@ -30,12 +30,9 @@ func serves(s systemd.State) error {
 	return fmt.Errorf("it is %s (%s)", s.Active, s.Sub)
 }
 
-// errUnobserved marks a check that could not find out how the unit fares. That is no failure of the unit.
-var errUnobserved = errors.New("the unit's state is unknown")
-
 // verdict returns the result of a health check, in which only an observed failure counts.
 func (s *subject) verdict(err error) error {
-	if errors.Is(err, errUnobserved) {
+	if observation.IsUnknown(err) {
 		s.inst.Log.Info("Failed to check a unit; leaving it as it is", "unit", s.unit, "reason", err.Error())
 		return nil
 	}
@@ -67,7 +64,7 @@ func (s *subject) withoutSystemd(why error) error {
 	_, expected := s.withProcesses.Load(s.unit)
 	switch {
 	case err != nil, !populated && !expected: // a unit with RemainAfterExit=, or one that is restarting, needs no process
-		return errors.Join(errUnobserved, why, err)
+		return observation.Unknown(errors.Join(why, err))
 	case !populated:
 		return why
 	}
@@ -84,7 +81,7 @@ func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	return s.verdict(s.observe(ctx))
 }
 
-// observe is the thorough check. Its error may be errUnobserved.
+// observe is the thorough check. Its result may be unknown.
 func (s *subject) observe(ctx context.Context) error {
 	u, err := s.units.Unit(ctx, s.unit)
 	if err != nil {
@@ -124,13 +121,7 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 		inst.Log.Error(err, "Failed to update the drop-in; a host shutdown may stop the unit out of order", "unit", s.unit)
 	}
 
-	// An error stops the unit, and nil reports it as online, so only an observation may end the wait.
-	for {
-		err := s.observe(ctx)
-		if !errors.Is(err, errUnobserved) || tick.Sleep(ctx, time.Second) != nil {
-			return err
-		}
-	}
+	return observation.Await(ctx, func() error { return s.observe(ctx) })
 }
 
 // Watch sees that the unit ends as soon as systemd does.

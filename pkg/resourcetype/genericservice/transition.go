@@ -3,7 +3,6 @@ package genericservice
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/systemd"
 )
@@ -86,7 +86,7 @@ func (s *subject) judge(ctx context.Context, state systemd.State) error {
 		// A package manager may have started the unit and exited since the state was read.
 		var err error
 		if state, err = s.units.State(ctx, s.unit); err != nil {
-			return errors.Join(errUnobserved, err)
+			return observation.Unknown(err)
 		}
 	}
 	s.noteState(state)
@@ -104,7 +104,7 @@ func (s *subject) judge(ctx context.Context, state systemd.State) error {
 	}
 	own, err := s.ownLimit(ctx, state)
 	if err != nil {
-		return errors.Join(errUnobserved, err)
+		return observation.Unknown(err)
 	}
 	if age > own {
 		return fmt.Errorf("%s is not running: it has been restarting or reloading for longer than pendingTimeout (%s), and is %s (%s)",

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/pkg/systemd"
 )
@@ -131,7 +132,7 @@ func (s *subject) prepareService(ctx context.Context) error {
 func (s *subject) controlsService() error {
 	owner, err := s.instance(s.record, loadable(s.record.Service)).dropInOwner()
 	if err != nil {
-		return fmt.Errorf("%w: %w", errUnobserved, err)
+		return observation.Unknown(err)
 	}
 	if owner != thisResource {
 		return fmt.Errorf("the drop-in of %s, which %s starts, was removed, or replaced by another Resource",

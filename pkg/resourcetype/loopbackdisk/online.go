@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/holding"
@@ -203,7 +204,7 @@ func (t *Type) Flush(inst *resourcetype.Instance) error {
 // LooksAlive says that the disk is mounted, takes writes by its own word, and is still reserved for this node.
 func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	// Unreadable mounts show no failure. The I/O of IsAlive finds a real one without them.
-	if err := t.isMounted(inst); err != nil && !errors.Is(err, filesystem.ErrMountsUnknown) {
+	if err := observation.Failure(t.isMounted(inst)); err != nil {
 		return err
 	}
 	return t.Verify(ctx, inst)
@@ -269,7 +270,7 @@ func (t *Type) adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if !r.Online {
 		return errors.New("the disk was not online")
 	}
-	if err := filesystem.AwaitMounts(ctx, func() error { return t.isMounted(inst) }); err != nil {
+	if err := observation.Await(ctx, func() error { return t.isMounted(inst) }); err != nil {
 		return err
 	}
 	p, err := params(inst)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/reservation"
@@ -292,7 +293,7 @@ func (t *Type) Flush(inst *resourcetype.Instance) error {
 // LooksAlive says that the disk is mounted, takes writes by its own word, and is still reserved for this node.
 func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	// Unreadable mounts show no failure. The I/O of IsAlive finds a real one without them.
-	if err := t.isMounted(inst); err != nil && !errors.Is(err, filesystem.ErrMountsUnknown) {
+	if err := observation.Failure(t.isMounted(inst)); err != nil {
 		return err
 	}
 	return t.Verify(ctx, inst)
@@ -370,7 +371,7 @@ func (t *Type) adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	if major != r.Major || minor != r.Minor {
 		return fmt.Errorf("%s now refers to a different device", r.Device)
 	}
-	if err := filesystem.AwaitMounts(ctx, func() error { return t.isMounted(inst) }); err != nil {
+	if err := observation.Await(ctx, func() error { return t.isMounted(inst) }); err != nil {
 		return err
 	}
 	if r.Volume != nil {

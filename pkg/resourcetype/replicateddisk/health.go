@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -16,12 +16,8 @@ import (
 	"github.com/quorate/quorate/pkg/resourcetype/replicateddisk/internal/drbd"
 )
 
-const (
-	// adoptRetry is the pause between two attempts to observe a disk that is being adopted.
-	adoptRetry = 250 * time.Millisecond
-	// observeLimit is how long a health check waits for /proc.
-	observeLimit = 5 * time.Second
-)
+// observeLimit is how long a health check waits for /proc.
+const observeLimit = 5 * time.Second
 
 // LooksAlive checks that the device is primary and mounted.
 func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) error {
@@ -32,14 +28,7 @@ func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) erro
 // lack of memory, must not stop a working disk. The I/O of IsAlive finds a real failure without /proc.
 func (d *disk) looksAlive(ctx context.Context) error {
 	failure, _ := inTime(ctx, d, func() error { return d.observeHealth(ctx) }) // nil if it has not answered
-	return observedOnly(failure)
-}
-
-func observedOnly(err error) error {
-	if unobserved(err) {
-		return nil
-	}
-	return err
+	return observation.Failure(failure)
 }
 
 // inTime keeps a read that hangs from using up a check's time, because a check that does not return fails the resource.
@@ -53,10 +42,6 @@ func inTime[T any](ctx context.Context, d *disk, observe func() T) (T, error) {
 	return bounded.Do(context.WithoutCancel(ctx), "state of "+d.device.Path(), limit, func() (T, error) { return observe(), nil })
 }
 
-func unobserved(err error) bool {
-	return errors.Is(err, errUnobserved) || errors.Is(err, filesystem.ErrMountsUnknown)
-}
-
 func (d *disk) observeHealth(ctx context.Context) error {
 	s, err := d.promoted()
 	if errors.Is(err, drbd.ErrMinorInUse) { // the minor may only have lost its link
@@ -65,7 +50,7 @@ func (d *disk) observeHealth(ctx context.Context) error {
 		}
 		s, err = d.promoted()
 	}
-	if unobserved(err) {
+	if observation.IsUnknown(err) {
 		return err
 	}
 
@@ -84,12 +69,7 @@ func (d *disk) observeHealth(ctx context.Context) error {
 // nil reports it as online.
 func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 	return t.with(inst, resourcetype.Goal{}, func(d *disk) error {
-		for {
-			err := d.observeHealth(ctx)
-			if !unobserved(err) || tick.Sleep(ctx, adoptRetry) != nil {
-				return err
-			}
-		}
+		return observation.Await(ctx, func() error { return d.observeHealth(ctx) })
 	})
 }
 
@@ -99,7 +79,7 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 	if err != nil {
 		return nil, err
 	}
-	return filesystem.Watch(ctx, func() error { return observedOnly(d.observeHealth(ctx)) }), nil
+	return filesystem.Watch(ctx, func() error { return d.observeHealth(ctx) }), nil
 }
 
 // IsAlive writes to the file system, or reads a raw device. A freeze is a failure only when it outlasts the pendingTimeout.

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/observation"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/bounded"
 	"github.com/quorate/quorate/pkg/filesystem"
@@ -61,14 +62,12 @@ func (d *disk) promoted() (drbd.Status, error) {
 	return s, nil
 }
 
-// errUnobserved marks a failure to read the device's state. Unlike a missing module, it says nothing about the device.
-var errUnobserved = errors.New("cannot read the state")
-
+// statusError tells a missing module from a failed read, which says nothing about the device.
 func (d *disk) statusError(err error) error {
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, drbd.ErrVersion) {
 		return fmt.Errorf("reading the state of %s: %w", d.device.Path(), err)
 	}
-	return fmt.Errorf("%w of %s: %w", errUnobserved, d.device.Path(), err)
+	return observation.Unknown(fmt.Errorf("cannot read the state of %s: %w", d.device.Path(), err))
 }
 
 // Online checks and mounts the file system of the promoted device.
