@@ -14,3 +14,21 @@ func TestIdentityOutlivesStartingAnew(t *testing.T) {
 		t.Errorf("a process has the identity of another: %s", other)
 	}
 }
+
+func TestPredecessorFromEarlierBoot(t *testing.T) {
+	t.Setenv(identityVariable, "")
+	neighbour := identityOf("a.example")
+	t.Setenv(identityVariable, "")
+	own := identityOf("a.example")
+
+	for holder, want := range map[string]bool{
+		"a.example_boot.1": true,
+		"b.example_boot.1": false,
+		"a.example_1":      false, // an older manager does not name its boot
+		neighbour:          false,
+	} {
+		if got := fromEarlierBoot(holder, own); got != want {
+			t.Errorf("%s takes %s for dead: %t, want %t", own, holder, got, want)
+		}
+	}
+}

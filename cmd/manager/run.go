@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"strconv"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -23,7 +21,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/selection"
-	"k8s.io/apimachinery/pkg/util/uuid"
 	"k8s.io/client-go/discovery"
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/rest"
@@ -285,12 +282,20 @@ func newLock(cfg *rest.Config, servers *apiservers.Servers, opts Options, hosts 
 	if err != nil {
 		return nil, fmt.Errorf("creating the Lease client: %w", err)
 	}
+
+	// A deposed manager restarts in place. It must not take the Lease back, or two hosts with one name would take turns.
+	_, restarted := inheritedIdentity()
+	identity := identityOf(host)
+	lost := func(ctx context.Context, holder string) bool {
+		return !restarted && fromEarlierBoot(holder, identity) || hosts.Lost(ctx, holder)
+	}
+
 	inner := &resourcelock.LeaseLock{
 		LeaseMeta:  metav1.ObjectMeta{Namespace: opts.Namespace, Name: leaseName},
 		Client:     leases,
-		LockConfig: resourcelock.ResourceLockConfig{Identity: identityOf(host)},
+		LockConfig: resourcelock.ResourceLockConfig{Identity: identity},
 	}
-	return leadership.NewLock(pacedLock{inner, servers.Timeout}, hosts.Lost, deposed), nil
+	return leadership.NewLock(pacedLock{inner, servers.Timeout}, lost, deposed), nil
 }
 
 // watchHosts lets the lock see the cached Nodes as soon as they are complete.
@@ -311,20 +316,3 @@ func (f afterCaches) Start(context.Context) error {
 
 // NeedLeaderElection implements manager.LeaderElectionRunnable.
 func (afterCaches) NeedLeaderElection() bool { return false }
-
-// identityVariable carries the identity of a manager over its starting anew, with the process that it belongs to.
-const identityVariable = "QUORATE_MANAGER_IDENTITY"
-
-// identityOf is this process's identity in the election. A manager that starts anew in the same process (after an outage of the API
-// server in which it could not renew) keeps it: what it held before it holds still, and nobody has to wait for its Lease to run out.
-func identityOf(host string) string {
-	mine := strconv.Itoa(os.Getpid()) + ":"
-	if before, same := strings.CutPrefix(os.Getenv(identityVariable), mine); same {
-		return before
-	}
-	identity := leadership.Identity(host, string(uuid.NewUUID()))
-	if err := os.Setenv(identityVariable, mine+identity); err != nil {
-		ctrl.Log.WithName("manager").Error(err, "Failed to save the leader election identity; a restart will use a new one")
-	}
-	return identity
-}
