@@ -15,20 +15,25 @@ import (
 
 // changeKey is the part of a snapshot whose change wakes other components. It omits times that move with every datagram.
 type changeKey struct {
-	settings             *state.Settings
-	self                 model.Member
-	incarnation          uint64
-	ready, left          bool
-	acting, keeping      bool
+	scalars              scalarKey
 	view                 membership.View
 	committed, tentative quorum.Record
-	reporter             model.NodeID
 	peers                []peerKey
 	links                []heartbeat.Link
 	speech               []heartbeat.Peer
 	keys                 []heartbeat.KeyID
 	listening            map[string]bool
 	drops                []bool
+	settings             *state.Settings
+}
+
+// scalarKey is the comparable part of a changeKey.
+type scalarKey struct {
+	self                 model.Member
+	incarnation          uint64
+	ready, left          bool
+	acting, keeping      bool
+	reporter             model.NodeID
 	trouble              string
 	witness              witnessKeyed
 	suspended, prevented bool
@@ -52,9 +57,10 @@ type peerKey struct {
 }
 
 func keyOf(s *state.Snapshot) changeKey {
-	k := changeKey{
-		settings: s.Settings, self: s.Self, incarnation: s.Incarnation, ready: s.Ready, left: s.Left, acting: s.Acting,
-		keeping: s.Keeping, reporter: s.Reporter, listening: s.Listening, speech: s.Speech, keys: s.Keys, trouble: s.Trouble,
+	k := changeKey{settings: s.Settings, listening: s.Listening, speech: s.Speech, keys: s.Keys}
+	k.scalars = scalarKey{
+		self: s.Self, incarnation: s.Incarnation, ready: s.Ready, left: s.Left, acting: s.Acting,
+		keeping: s.Keeping, reporter: s.Reporter, trouble: s.Trouble,
 		witness:   witnessKeyed{s.Witness.Holder, s.Witness.Counts, s.Witness.Reached},
 		suspended: s.Suspended, prevented: s.Prevented, blackoutUntil: s.BlackoutUntil, stalled: s.Stalled,
 	}
@@ -87,11 +93,12 @@ func keyOf(s *state.Snapshot) changeKey {
 	return k
 }
 
-// equal runs for every snapshot, so it compares the long lists without reflection.
+// equal runs for every heartbeat, so it uses reflection only for settings that were replaced.
 func (k changeKey) equal(o changeKey) bool {
-	sameLists := slices.Equal(k.peers, o.peers) && slices.Equal(k.links, o.links) && slices.Equal(k.drops, o.drops) &&
-		maps.Equal(k.listening, o.listening)
-	k.peers, k.links, k.drops, k.listening = nil, nil, nil, nil
-	o.peers, o.links, o.drops, o.listening = nil, nil, nil, nil
-	return sameLists && reflect.DeepEqual(k, o)
+	sameSettings := k.settings == o.settings || reflect.DeepEqual(k.settings, o.settings)
+	sameView := k.view.ID == o.view.ID && slices.Equal(k.view.Members, o.view.Members)
+	sameVotes := k.committed.Equal(&o.committed) && k.tentative.Equal(&o.tentative)
+	samePeers := slices.Equal(k.peers, o.peers) && slices.Equal(k.speech, o.speech) && slices.Equal(k.keys, o.keys)
+	sameNetworks := slices.Equal(k.links, o.links) && slices.Equal(k.drops, o.drops) && maps.Equal(k.listening, o.listening)
+	return k.scalars == o.scalars && sameSettings && sameView && sameVotes && samePeers && sameNetworks
 }
