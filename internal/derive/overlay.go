@@ -19,6 +19,8 @@ type Live struct {
 	View *v1alpha1.AgentView
 	// Reports are the members' current reports. A member without one keeps the status that the objects have.
 	Reports map[model.NodeID]*autonomy.Report
+	// Instances replace the replicas in the statuses of the nodes that have an entry.
+	Instances map[model.NodeID][]v1alpha1.AgentInstance
 }
 
 // Overlay returns the objects as if the host had published its view, and each member its report.
@@ -59,6 +61,9 @@ func (live Live) node(stored *v1alpha1.Node) *v1alpha1.Node {
 	var agent v1alpha1.AgentStatus
 	if n.Status.Agent != nil {
 		agent = *n.Status.Agent
+	}
+	if instances, known := live.Instances[model.NodeID(n.Status.ID)]; known {
+		agent.Instances = instances
 	}
 	agent.View = nil
 	if n.Name == live.Node {

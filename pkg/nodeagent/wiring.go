@@ -122,6 +122,7 @@ func (a *agent) buildCore(guardian guardianLock, stored *state.Settings) {
 
 		Describe: a.describe, Checkpoint: a.checkpointStatus,
 		Throttle: publish.NewThrottle(a.opts.Cluster, a.member.Snapshot), Metrics: a.metrics,
+		Instances:      func() []v1alpha1.AgentInstance { return a.promotions.Report() },
 		HasBalancers:   func() bool { return a.balancers.InUse() },
 		BalancerStatus: func(uid string) (*v1alpha1.BalancerStatus, bool) { return a.balancers.Status(uid) },
 	})

@@ -235,7 +235,7 @@ func (e *Exchange) step() {
 
 	// Each host of a standalone cluster answers the command line during an outage.
 	own := e.attachment.Status
-	hasReader := e.attachment.NeedsReports || standalone(objects) || now < time.Duration(e.requestedUntil.Load())
+	hasReader := e.attachment.NeedsReports || Standalone(objects) || now < time.Duration(e.requestedUntil.Load())
 	own.WantsReport = members.Quorate() && hasReader && e.store.StatusesOutdated(objects)
 	if len(own.Digests) == 0 && !own.WantsReport && !e.inProgress(now) {
 		return
@@ -255,7 +255,8 @@ func (e *Exchange) step() {
 	}
 }
 
-func standalone(objects *apicache.Reader) bool {
+// Standalone reports whether the cluster runs its own API server, as a group.
+func Standalone(objects *apicache.Reader) bool {
 	g, _ := objects.Group(kube.Key{Namespace: v1alpha1.SystemNamespace, Name: snapshot.ControlPlaneGroup})
 	return g != nil && snapshot.IsControlPlane(g)
 }

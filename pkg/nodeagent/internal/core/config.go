@@ -98,6 +98,7 @@ type Host struct {
 
 	// Describe adds the host's own facts to an observation. The other sources of status are optional.
 	Describe       func(*publish.Observation)
+	Instances      func() []v1alpha1.AgentInstance
 	HasBalancers   func() bool
 	BalancerStatus func(uid string) (*v1alpha1.BalancerStatus, bool)
 	Checkpoint     func(uid string) *v1alpha1.CheckpointStatus

@@ -65,7 +65,7 @@ func (c *Core) Build(host Host) {
 	c.Reach = netwatch.NewReachWatcher(netwatch.ReachConfig{
 		Log: cfg.Log.WithName("reach"), Now: cfg.Clock.Now, Boot: cfg.Boot, Snapshot: cfg.Membership.Snapshot,
 		Settings: c.Enroller.Settings, State: c.State, Problems: c.Problems,
-		Send: host.SendReach, OnChange: c.State.HostChanged,
+		Instances: host.Instances, Send: host.SendReach, OnChange: c.State.HostChanged,
 	})
 	stuck := groups.NewStuckWatcher(groups.StuckConfig{
 		Problems: c.Problems, ResetHost: host.ResetHost, CanReset: host.CanReset, Boot: cfg.Boot, Go: host.Simulation.Go,

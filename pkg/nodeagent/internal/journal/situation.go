@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/pkg/membership"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/policy"
 	"github.com/quorate/quorate/pkg/snapshot"
-	"github.com/quorate/quorate/pkg/validation"
 )
 
 // groupSet holds the UIDs of groups.
@@ -153,9 +153,7 @@ func (s *situation) snapshot() *model.Snapshot {
 		n.Status.Agent = &agent
 		o.Nodes = append(o.Nodes, &n)
 	}
-	resolution := validation.Resolve(&o)
-	inEffect := resolution.Objects(&o)
-	return snapshot.Build(inEffect, snapshot.Options{Invalid: resolution.Findings.InvalidGroups(inEffect)})
+	return derive.Model(&o)
 }
 
 // requestWaits reports whether an operator waits for a group to stop or to move, and the other members could see to

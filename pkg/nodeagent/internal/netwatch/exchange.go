@@ -23,6 +23,9 @@ type reachMessage struct {
 	// Reach is the sender's, and AnsweredBy are the neighbours that answered its last probe.
 	Reach      v1alpha1.NetworkReach `json:"reach,omitempty"`
 	AnsweredBy []netip.Addr          `json:"answeredBy,omitempty"`
+	// Instances are the sender's replicas. An isolated host has often lost the API server too, and so cannot read
+	// whether they are still in sync.
+	Instances []v1alpha1.AgentInstance `json:"instances,omitempty"`
 }
 
 // reportOf returns a peer's reply, if it is recent.
@@ -51,18 +54,23 @@ func (w *ReachWatcher) Receive(from model.NodeID, network string, data []byte) {
 	if json.Unmarshal(data, &m) != nil {
 		return
 	}
+	if reply, due := w.store(from, network, m); due {
+		w.send(from, network, reply)
+	}
+}
+
+// store keeps a peer's message, and returns the reply if one is due.
+func (w *ReachWatcher) store(from model.NodeID, network string, m reachMessage) (reply reachMessage, due bool) {
 	now := w.cfg.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	r := w.networks[network]
 	if r == nil {
-		return
+		return reply, false
 	}
 	r.reports.Put(from, m, now)
 	// A host that is asking has sent its report anyway. One that has stalled knows nothing current.
-	if m.Question && !r.report.Question && now-r.looked < reportLifetime {
-		w.send(from, network, r.report)
-	}
+	return r.report, m.Question && !r.report.Question && now-r.looked < reportLifetime
 }
 
 func (w *ReachWatcher) askPeers(s *state.Settings, network string, m reachMessage) {
@@ -74,6 +82,9 @@ func (w *ReachWatcher) askPeers(s *state.Settings, network string, m reachMessag
 }
 
 func (w *ReachWatcher) send(to model.NodeID, network string, m reachMessage) {
+	if m.Reach == v1alpha1.NetworkReached && w.cfg.Instances != nil {
+		m.Instances = w.cfg.Instances()
+	}
 	if data, err := json.Marshal(m); err == nil {
 		w.cfg.Send(to, network, data)
 	}

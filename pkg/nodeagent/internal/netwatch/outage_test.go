@@ -62,7 +62,7 @@ func withReachedPeer(now *time.Duration) (*ReachWatcher, *switchedAPI) {
 	s.Peers[0].ReachesAPI = false
 
 	w := NewReachWatcher(ReachConfig{Now: clock, Boot: decisiontest.Now, Snapshot: members, State: api.store})
-	w.networks = map[string]*reach{"lan": {}}
+	w.networks = map[string]*reach{"lan": {reports: clusterstate.Received[reachMessage]{}}}
 	return w, api
 }
 

@@ -43,6 +43,8 @@ type ReachConfig struct {
 	Settings func() *state.Settings
 	State    *clusterstate.Store
 	Problems *state.Problems
+	// Instances returns the state of this host's replicas. It may be nil.
+	Instances func() []v1alpha1.AgentInstance
 	// Send queues a message on ReachChannel.
 	Send func(to model.NodeID, network string, data []byte)
 	// OnChange is called when a network's reachability has changed.

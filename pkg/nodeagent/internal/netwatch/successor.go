@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/internal/derive"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
+	"github.com/quorate/quorate/pkg/nodeagent/internal/clusterstate"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/policy"
-	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // outage is a time during which this host hears nobody on a network.
@@ -55,6 +55,7 @@ func (w *ReachWatcher) successor(
 	}
 	slices.Sort(reached)
 	s, objects := w.cfg.Snapshot(), w.cfg.State.Objects()
+	instances := w.currentInstances(s, r)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -63,7 +64,7 @@ func (w *ReachWatcher) successor(
 		return nil, nil
 	}
 	if o.successors == nil || o.looked != r.looked || !slices.Equal(o.reached, reached) {
-		cluster, err := clusterAfterFailure(objects, s)
+		cluster, err := clusterAfterFailure(objects, s, instances)
 		if err != nil {
 			return nil, err
 		}
@@ -75,8 +76,26 @@ func (w *ReachWatcher) successor(
 	return slices.DeleteFunc(others, func(other otherReach) bool { return other.node != o.successors[group] }), nil
 }
 
+// currentInstances returns the replicas of each peer, from its reply or from a current status. A peer with neither has
+// none: its replica may have fallen out of sync, and the group would then stop here and start nowhere.
+func (w *ReachWatcher) currentInstances(s *state.Snapshot, r *reach) map[model.NodeID][]v1alpha1.AgentInstance {
+	instances := map[model.NodeID][]v1alpha1.AgentInstance{}
+	for i := range s.Peers {
+		id := s.Peers[i].ID
+		instances[id] = nil
+		if reply, recent := r.reportOf(id, w.cfg.Now()); recent && reply.Instances != nil {
+			instances[id] = reply.Instances
+		} else if current := w.cfg.State.Peer(id, 0).Agent; current != nil {
+			instances[id] = current.Instances
+		}
+	}
+	return instances
+}
+
 // clusterAfterFailure returns the cluster as it would appear to whoever decides about this host's groups.
-func clusterAfterFailure(objects *apicache.Reader, s *state.Snapshot) (*model.Snapshot, error) {
+func clusterAfterFailure(
+	objects *apicache.Reader, s *state.Snapshot, instances map[model.NodeID][]v1alpha1.AgentInstance,
+) (*model.Snapshot, error) {
 	o, err := apicache.Objects(objects, s.Settings.Cluster)
 	if err != nil {
 		return nil, err
@@ -90,14 +109,13 @@ func clusterAfterFailure(objects *apicache.Reader, s *state.Snapshot) (*model.Sn
 		return peer.ReachesAPI && !peer.Silent
 	}
 	// If only this host reaches a standalone cluster's API server, the server runs here and stops with its address.
-	standalone := slices.ContainsFunc(o.Groups, func(g *v1alpha1.ResourceGroup) bool { return snapshot.IsControlPlane(g) })
-	keepsAPI := s.ReachesAPI && !standalone ||
+	keepsAPI := s.ReachesAPI && !clusterstate.Standalone(objects) ||
 		slices.ContainsFunc(s.View.Members, func(m model.Member) bool { return peerReachesAPI(m.ID) })
 	hostsDecide := s.Settings.Autonomy && !keepsAPI
 
 	// This host need not reach the API server: it leaves the view if it cannot ask for the failover (R17).
 	view := state.LiveView(s, func(id model.NodeID) bool { return id == s.Self.ID || hostsDecide || peerReachesAPI(id) })
-	cluster := derive.Model(derive.Overlay(o, derive.Live{Node: s.Settings.NodeName, View: view}))
+	cluster := derive.Model(derive.Overlay(o, derive.Live{Node: s.Settings.NodeName, View: view, Instances: instances}))
 	cluster.Autonomous = hostsDecide
 	return cluster, nil
 }

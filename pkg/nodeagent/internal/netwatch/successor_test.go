@@ -10,9 +10,11 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/decision/decisiontest"
+	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 // isolatedOwner is a host with one group. Its only peer reaches the network.
@@ -113,6 +115,46 @@ func TestIsolatedOwnerWithoutASuccessor(t *testing.T) {
 		}
 		if !slices.Equal(stopped, tc.stopped) {
 			t.Errorf("%s: the addresses of the groups %v fail, want %v", name, stopped, tc.stopped)
+		}
+	}
+}
+
+// The owner has lost the API server with its network, so its copy of the peer's status no longer changes.
+func TestIsolatedOwnerAsksForTheReplicas(t *testing.T) {
+	for name, tc := range map[string]struct{ publishedFit, fit, olderPeer, stops bool }{
+		"the replica is still in sync":       {publishedFit: true, fit: true, stops: true},
+		"the replica has fallen out of sync": {publishedFit: true},
+		"the replica has caught up":          {fit: true, stops: true},
+		"an older peer names no replicas":    {publishedFit: true, olderPeer: true},
+	} {
+		now := time.Second
+		owner, api := withReachedPeer(&now)
+		s := owner.cfg.Snapshot()
+		s.Settings.FunctionalLevel = version.Level4
+		s.Peers[0].ReachesAPI = true
+		api.up = false
+		api.notify()
+		o := &api.objects
+		isolatedOwner{Objects: o, peer: o.Nodes[1]}.withReplica(&v1alpha1.InstanceStatus{Fit: tc.publishedFit})
+
+		peer, _ := withReachedPeer(&now)
+		owner.cfg.Send = func(_ model.NodeID, network string, data []byte) { peer.Receive(1, network, data) }
+		peer.cfg.Send = func(_ model.NodeID, network string, data []byte) { owner.Receive(2, network, data) }
+		if !tc.olderPeer {
+			replica := v1alpha1.AgentInstance{UID: o.Resources[1].Identity()}
+			replica.Fit = tc.fit
+			peer.cfg.Instances = func() []v1alpha1.AgentInstance { return []v1alpha1.AgentInstance{replica} }
+		}
+
+		stops := false
+		for ; now < 30*time.Second && !stops; now += time.Second {
+			peer.networks["lan"].look(now, probeResult{carrier: true, heard: true, asked: []string{"gateway"}})
+			owner.networks["lan"].look(now, probeResult{})
+			owner.askPeers(s.Settings, "lan", owner.networks["lan"].report)
+			stops = owner.Isolated("lan", ownGroup) != nil
+		}
+		if stops != tc.stops {
+			t.Errorf("%s: the owner stops its group: %t, want %t", name, stops, tc.stops)
 		}
 	}
 }
