@@ -13,7 +13,7 @@ import (
 func playOnce(t *testing.T, name string, layout Layout, script func(*stage)) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
-		if err := (scenario{layout: layout, script: script, hints: true}).play(*firstFlag, false); err != nil {
+		if err := (scenario{layout: layout, script: script}).play(*firstFlag, false); err != nil {
 			t.Error(err)
 		}
 	})

@@ -25,6 +25,8 @@ type Layout struct {
 	balanced bool
 	// noCatchUp lets the agents trust a status as soon as an outage has ended, as they do later if a fault lasts.
 	noCatchUp bool
+	// noHints is Options.noHints.
+	noHints bool
 	// gateway runs the check of the client network; see gateway.go.
 	gateway bool
 	// clockError is added to the times that the agents report, on every host but the last.

@@ -45,6 +45,7 @@ func replayFile(t *testing.T, path string) {
 		}
 		r := Run{Faults: faults, APIOnly: d.HasArg("api-only"), Alternatives: d.HasArg("alternatives"), Halves: d.HasArg("halves")}
 		r.Freeze, r.Level1 = d.HasArg("freeze"), d.HasArg("level1")
+		r.noHints = d.HasArg("no-hints")
 		d.ScanArgs(t, "seed", &r.Seed)
 		if *traceFlag {
 			r.Trace = os.Stdout

@@ -26,8 +26,6 @@ type scenario struct {
 	layout Layout
 	// freeze is Options.Freeze.
 	freeze bool
-	// hints is Options.Hints. The method test sets it.
-	hints  bool
 	script func(*stage)
 }
 
@@ -39,7 +37,7 @@ type abort struct{ err error }
 
 // play runs the scenario and returns its first violation. With recovers, the cluster must also settle when the faults end.
 func (sc scenario) play(seed uint64, recovers bool) (err error) {
-	opts := Options{Seed: seed, Layout: &sc.layout, Freeze: sc.freeze, Mixed: sc.layout.mixed, Hints: sc.hints}
+	opts := Options{Seed: seed, Layout: &sc.layout, Freeze: sc.freeze, Mixed: sc.layout.mixed, noHints: sc.layout.noHints}
 	if *traceFlag {
 		opts.Trace = os.Stdout
 	}
@@ -70,7 +68,6 @@ func (sc scenario) play(seed uint64, recovers bool) (err error) {
 // test requires the scenario to pass with the seed of -sim.first.
 func (sc scenario) test(t *testing.T) {
 	t.Helper()
-	sc.hints = true
 	if err := sc.play(*firstFlag, true); err != nil {
 		t.Error(err)
 	}

@@ -82,7 +82,7 @@ func losesAPIAndTCP(sick int, released bool) scenario {
 
 // The votes wait for an idle host. Naming it would exclude another host, whose connections are broken.
 func TestVoteChangeCostsNoServingHost(t *testing.T) {
-	if err := parseSchedule("busy-replay3:69,18,55,14").run(); err != nil {
+	if err := scheduleWithoutHints("busy-replay3:69,18,55,14").run(); err != nil {
 		t.Error(err)
 	}
 }
@@ -297,14 +297,14 @@ func TestDeclinedHandOverStaysDeclined(t *testing.T) {
 
 // The manager withdraws a group from a host with a full disk just before it learns that the group has started there.
 func TestOwnerWithFullDiskKeepsStartedGroup(t *testing.T) {
-	if err := parseSchedule("restore2:13,16,41,10").run(); err != nil {
+	if err := scheduleWithoutHints("restore2:13,16,41,10").run(); err != nil {
 		t.Error(err)
 	}
 }
 
 // A restored group waits until another host has stopped its namesake. Its owner's exclusion would not shorten that.
 func TestNoExclusionWhileANamesakeStops(t *testing.T) {
-	if err := parseSchedule("restore3:4,26").run(); err != nil {
+	if err := scheduleWithoutHints("restore3:4,26").run(); err != nil {
 		t.Error(err)
 	}
 }
@@ -322,7 +322,7 @@ func TestNoExclusionOnOutdatedObjects(t *testing.T) {
 		"the same, agent restarted": "partition2:2,18,45,3,4,8",
 	} {
 		// A watch can stall for longer than the agents distrust the statuses after an outage.
-		sc := parseSchedule(schedule)
+		sc := scheduleWithoutHints(schedule)
 		sc.layout.noCatchUp = strings.HasPrefix(name, "stalled watch")
 		if err := sc.run(); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -348,7 +348,7 @@ func TestRecoveryOfSlowDisksExcludesNobody(t *testing.T) {
 		"the coordinator's pause": 95000803,
 		"its own pause":           98000337,
 	} {
-		if out := remediesRun(seed).Do(); out.Err != nil {
+		if out := remediesRun(seed).withoutHints().Do(); out.Err != nil {
 			t.Errorf("during %s: %v", during, out.Err)
 		}
 	}
@@ -356,7 +356,7 @@ func TestRecoveryOfSlowDisksExcludesNobody(t *testing.T) {
 
 // In this run, a full disk is repaired half a second before its host would exclude itself.
 func TestRepairedHostStays(t *testing.T) {
-	if out := remediesRun(96000758).Do(); out.Err != nil {
+	if out := remediesRun(96000758).withoutHints().Do(); out.Err != nil {
 		t.Fatal(out.Err)
 	}
 }
@@ -383,7 +383,7 @@ func TestInterruptedOwnerStillDeclines(t *testing.T) {
 
 // In this run, policy raises an epoch in the old view while the owner's agent restarts into a new one.
 func TestRaisedEpochSurvivesAnAgentRestart(t *testing.T) {
-	if out := editsRun(97000169).Do(); out.Err != nil {
+	if out := editsRun(97000169).withoutHints().Do(); out.Err != nil {
 		t.Fatal(out.Err)
 	}
 }

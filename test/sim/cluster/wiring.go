@@ -41,7 +41,7 @@ func (a *agent) wire() {
 		Simulation: agentsim.Simulation{
 			NewPublisher: a.newPublisher, NewFencer: a.newFencer, WitnessJournal: witnessJournal{a},
 			Go: func(f func()) { a.after(0, f) }, FenceLock: &threadLock{agent: a}, Codec: &n.c.journals, Many: n.c.many,
-			NoHints: !n.c.opts.Hints,
+			NoHints: n.c.opts.noHints,
 		},
 	})
 	a.after(surveyInterval, a.surveyDisks)
