@@ -94,6 +94,9 @@ func (linux) inspect(path string) (*directory, error) {
 	if len(mounts) > 0 {
 		return nil, fmt.Errorf("%s is mounted on %s: unmount it first", mounts[0].Source, mounts[0].Mountpoint)
 	}
+	if err := checkLinks(path, top.Uid); err != nil {
+		return nil, err
+	}
 	d := &directory{user: strconv.Itoa(int(top.Uid))}
 	if owner, err := user.LookupId(d.user); err == nil {
 		d.user = owner.Username
