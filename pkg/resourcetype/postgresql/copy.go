@@ -198,10 +198,11 @@ func (j *copyJob) run(ctx context.Context) error {
 	if err := j.preflight(ctx); err != nil {
 		return err
 	}
-	j.tryRewind = j.tryRewind && !j.sharesVolumes() && j.book.read(&j.server).Damage == ""
+	// The copy that is kept before a rewind would lack the data behind this host's own links.
+	j.tryRewind = j.tryRewind && !j.sharesVolumes() && j.checkLinks() == nil && j.book.read(&j.server).Damage == ""
 	if j.tryRewind {
 		err = j.prepareRewind(ctx)
-	} else if err = j.checkRoom(); err == nil {
+	} else if err = errors.Join(j.checkClonable(j.layout), j.checkRoom()); err == nil {
 		err = j.shutDown(ctx)
 	}
 	if err != nil {
@@ -240,6 +241,9 @@ func (j *copyJob) rewindOrClone(ctx context.Context) error {
 	}
 	j.inst.Log.Error(err, "Failed to rewind the data directory; copying all data instead", "resource", j.inst.Resource.String())
 	if err := j.preflight(ctx); err != nil {
+		return err
+	}
+	if err := j.checkClonable(j.layout); err != nil {
 		return err
 	}
 	if err := errors.Join(j.removeRewound(), j.checkRoom()); err != nil {
@@ -337,9 +341,9 @@ func (j *copyJob) finishClone(ctx context.Context) error {
 	dir := j.workPath(newCopy)
 	args := append(j.volumeArguments(), "--pgdata", dir, "--dbname", j.connInfo(j.src.upstream), "--no-password",
 		"--wal-method=stream", "--slot", slotName(j.inst.NodeName), "--checkpoint=fast", "--no-manifest", "--progress")
-	_, err := j.runStep(ctx, j.step(stepClone), j.noteProgress, "pg_basebackup", args...)
+	output, err := j.runStep(ctx, j.step(stepClone), j.noteProgress, "pg_basebackup", args...)
 	if err == nil {
-		err = errors.Join(j.checkCopy(dir), restoreAncestors(dir))
+		err = errors.Join(j.checkCloneComplete(ctx, output), j.checkCopy(dir), restoreAncestors(dir))
 	}
 	if err != nil {
 		return errors.Join(err, j.job().Kill(context.WithoutCancel(ctx)), j.removeStage(newCopy, j.targets...))

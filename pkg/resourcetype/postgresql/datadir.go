@@ -189,7 +189,7 @@ func (s *server) identify() (dataKind, error) {
 	version, errVersion := s.readData("PG_VERSION")
 	for _, err := range []error{errID, errVersion} {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return dataOther, err
+			return dataOther, errors.Join(err, s.checkLinks())
 		}
 	}
 	switch {

@@ -83,8 +83,9 @@ func (s *server) parkForeignFiles(ctx context.Context, store kept.Store) error {
 		return err
 	}
 	dir, parked := s.spec.DataDirectory, s.workPath(parkedDir)
+	links, _ := s.dataLinks() // an unreadable directory must not block its own repair, and parking deletes nothing
 	for _, name := range namesIn(dir) {
-		if slices.Contains(ownNames, name) || strings.HasPrefix(name, ignoredPrefix) || s.isLinkedInto(name) {
+		if slices.Contains(ownNames, name) || strings.HasPrefix(name, ignoredPrefix) || s.isLinkedInto(name, links) {
 			continue
 		}
 		if err := durable.MakeDir(parked); err != nil {
@@ -107,10 +108,11 @@ func (s *server) parkForeignFiles(ctx context.Context, store kept.Store) error {
 	return err
 }
 
-// isLinkedInto reports whether an entry of the data directory holds a tablespace or the WAL.
-func (s *server) isLinkedInto(name string) bool {
+// isLinkedInto reports whether an entry of the data directory holds a tablespace, the WAL or other linked data.
+func (s *server) isLinkedInto(name string, dataLinks []string) bool {
 	dir := s.spec.DataDirectory
 	links, _ := filepath.Glob(filepath.Join(dir, tablespaceDir, "*"))
+	links = append(links, dataLinks...)
 	return slices.ContainsFunc(append(links, filepath.Join(dir, walDir)), func(link string) bool {
 		return strings.HasPrefix(kept.Resolve(link)+"/", filepath.Join(dir, name)+"/")
 	})

@@ -1,6 +1,7 @@
 package postgresql
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,8 @@ func blocksRepair(err error) bool {
 type layout struct {
 	// Unreadable is a file on which pg_rewind and pg_basebackup would fail halfway.
 	Unreadable string `json:"unreadable,omitempty"`
+	// Incomplete says why a base backup may lack data. A rewind reads through the server, which follows links.
+	Incomplete string `json:"incomplete,omitempty"`
 	// Bytes is the size of the data directory without WAL.
 	Bytes   int64          `json:"bytes,omitempty"`
 	Volumes []sourceVolume `json:"volumes,omitempty"`
@@ -53,6 +56,9 @@ func sizeOf(path string) (total int64) {
 func (s *server) describeLayout(ctx context.Context) layout {
 	dir := s.spec.DataDirectory
 	l := layout{Bytes: sizeOf(dir) - sizeOf(filepath.Join(dir, walDir))}
+	if err := s.checkLinks(); err != nil {
+		l.Incomplete = err.Error()
+	}
 	volumes := linkedVolumes(dir)
 	for _, v := range volumes {
 		described := sourceVolume{Link: v.Link}
@@ -86,6 +92,25 @@ func (j *copyJob) preflight(ctx context.Context) error {
 			errCannotCopy, path, node)
 	}
 	return errors.Join(j.checkNoMounts(), j.chooseVolumes())
+}
+
+// checkClonable refuses a base backup of a primary with this layout if it would be incomplete.
+func (j *copyJob) checkClonable(l layout) error {
+	if l.Incomplete != "" {
+		return fmt.Errorf("%w: on %s, %s", errCannotCopy, j.src.upstream.Node, l.Incomplete)
+	}
+	return nil
+}
+
+// checkCloneComplete finds links that have appeared since the preflight, or that an older agent does not report.
+func (j *copyJob) checkCloneComplete(ctx context.Context, output string) error {
+	ctx, cancel := context.WithTimeout(ctx, compareWait)
+	defer cancel()
+
+	// The server may translate its warnings, so ask its agent again. Without an answer, the preflight and the warnings
+	// decide: the primary may be lost, and this copy the only one.
+	answer, _ := askWAL(ctx, &j.goal, j.src.upstream.Node, walRequest{Operation: walLayout})
+	return cmp.Or(j.checkClonable(answer.Layout), checkNothingSkipped(output))
 }
 
 // chooseVolumes keeps the host's own locations, and otherwise takes the primary's. It creates no directory, because a

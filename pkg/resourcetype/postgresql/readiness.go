@@ -40,7 +40,7 @@ WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() AND state <> '
 
 // readinessMemory belongs to reportReadiness.
 type readinessMemory struct {
-	host, slots periodic
+	host, slots, links periodic
 	// status is the last answer of a standby.
 	status standbyStatus
 }
@@ -62,6 +62,9 @@ func (i *instance) reportReadiness(state *resourcetype.InstanceState) {
 		i.note(reasonHostDiffers, found.Error())
 		state.Score -= 2
 		state.Ready = state.Ready && (!primaryServes || len(found.missing) == 0)
+	}
+	if err := memory.links.keepAfter(readinessDelay, readinessPause, current.checkLinks); err != nil {
+		i.note(reasonLinkedData, err.Error())
 	}
 	if !replica {
 		return

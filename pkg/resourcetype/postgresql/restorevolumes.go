@@ -71,7 +71,13 @@ func (j *restoreJob) checkRestoredVolumes() error {
 				"nothing: make it restore each tablespace to its original directory", v.Link, visible)
 		}
 	}
-	return nil
+
+	links, err := j.staged.dataLinks()
+	if len(links) > 0 {
+		return fmt.Errorf("the backup has the symbolic links %s in place of data: make "+
+			"postgreSQL.restore.baseBackupCommand restore the files themselves", listSome(links))
+	}
+	return err
 }
 
 // birthOf returns the second in which a file was created, or else that of its last change.

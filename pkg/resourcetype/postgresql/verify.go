@@ -3,21 +3,20 @@ package postgresql
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/proc"
 	"github.com/quorate/quorate/pkg/resourcetype"
-	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
 )
 
 const (
@@ -40,21 +39,12 @@ const (
 	failuresBeforeReport = 3
 )
 
-// finding is damage that a verification has found.
-type finding struct {
-	reason, message string
-	// unfit is true if a promotion of this copy would lose rows.
-	unfit bool
-}
-
-func (f *finding) Error() string { return f.message }
-
 // verifyMemory schedules the verifications of a running server.
 type verifyMemory struct {
 	job      *verifyJob
 	due      time.Time
 	failures int
-	found    *finding
+	found    *verdict
 }
 
 // verifyJob checks the files of a running server in the background. It changes no data.
@@ -66,6 +56,10 @@ type verifyJob struct {
 	relations map[string]relation // by path
 	cancel    context.CancelFunc
 	result    chan error
+	// compared is true once all relations have been compared with the primary's.
+	compared bool
+	// found is set as soon as a check finds damage, because the remaining checks may take hours.
+	found atomic.Pointer[verdict]
 }
 
 // stop abandons a running verification, whose base backup would delay a shutdown.
@@ -87,11 +81,12 @@ func (i *instance) keepVerifying() {
 		case err := <-m.job.result:
 			i.finishVerification(err)
 		default:
+			i.recordDamage(m.job.found.Load())
 		}
 		return
 	}
 	requested := exists(i.workPath(verifyMark))
-	due := time.Now().After(m.due) || requested && m.failures < failuresBeforeReport
+	due := time.Now().After(m.due) || requested
 	if !due || i.goal.Frozen || i.goal.Primary == "" {
 		return
 	}
@@ -108,34 +103,58 @@ func (i *instance) keepVerifying() {
 	}()
 }
 
-func (i *instance) finishVerification(err error) {
-	m, job := &i.verification, i.verification.job
-	took := time.Since(job.began)
-	m.job = nil
-	found, _ := errors.AsType[*finding](err)
-	if err != nil && found == nil {
-		i.inst.Log.Error(err, "Failed to verify the data; retrying")
-		m.failures++
-		m.due = time.Now().Add(time.Duration(m.failures) * max(took, verifyDelay))
-		if m.failures >= failuresBeforeReport && m.found == nil {
-			message := "the data cannot be verified, so kept data stays: " + err.Error()
-			m.found = &finding{reason: reasonNotVerified, message: message}
-		}
+// recordDamage takes the result of an incomplete verification, which never makes an unfit copy fit again.
+func (i *instance) recordDamage(found *verdict) {
+	if found == nil || found == i.verification.found {
 		return
 	}
-	m.found, m.failures = found, 0
-	m.due = time.Now().Add(min(max(verifyPauseFactor*took, shortestVerifyPause), longestVerifyPause))
-	damage := ""
-	if found != nil {
-		i.inst.Log.Error(found, "Found damaged data; all kept data stays")
-		if found.unfit {
-			damage = found.message
+
+	i.inst.Log.Error(nil, "Found damaged data; all kept data stays", "damage", found.message)
+	i.verification.found = found
+	if found.unfit {
+		i.notes.update(i.server, func(n *notes) { n.Damage = found.message })
+	}
+}
+
+func (i *instance) finishVerification(err error) {
+	m, job := &i.verification, i.verification.job
+	m.job = nil
+	found := job.found.Load()
+	i.recordDamage(found)
+
+	took := time.Since(job.began)
+	pause := min(max(verifyPauseFactor*took, shortestVerifyPause), longestVerifyPause)
+	if err != nil {
+		i.inst.Log.Error(err, "Failed to verify the data; retrying")
+		m.noteFailure(found, err)
+		pause = min(pause, time.Duration(m.failures)*max(took, verifyDelay))
+	} else {
+		m.found = found
+		m.failures = 0
+		if job.compared && (found == nil || !found.unfit) {
+			i.notes.update(i.server, func(n *notes) { n.Damage = "" })
 		}
 	}
-	i.notes.update(i.server, func(n *notes) { n.Damage = damage })
-	if job.requested {
-		i.inst.Log.Info("Finished the requested verification", "passed", found == nil)
+	m.due = time.Now().Add(pause)
+
+	hasResult := err == nil || found != nil || m.failures >= failuresBeforeReport
+	if job.requested && hasResult {
+		i.inst.Log.Info("Finished the requested verification", "passed", m.found == nil)
 		_ = os.Remove(i.workPath(verifyMark)) // at worst, it requests another one
+	}
+}
+
+// noteFailure counts a verification in which a check has failed. found is the result of its other checks.
+func (m *verifyMemory) noteFailure(found *verdict, err error) {
+	m.failures++
+	cause, _, _ := strings.Cut(err.Error(), "\n")
+	knowsDamage := m.found != nil && m.found.reason != reasonNotVerified
+
+	switch {
+	case found != nil && !found.unfit:
+		m.found = &verdict{reason: found.reason, message: found.message + ". A failed check may hide more: " + cause}
+	case !knowsDamage && m.failures >= failuresBeforeReport:
+		m.found = &verdict{reason: reasonNotVerified, message: "the data cannot be verified, so kept data stays: " + cause}
 	}
 }
 
@@ -144,123 +163,111 @@ func (i *instance) reportDamage(state *resourcetype.InstanceState) {
 	if !state.Ready || state.Reason == v1alpha1.InstanceReasonDiverged {
 		return
 	}
-	if damage := i.notes.read(i.server).Damage; damage != "" && state.Role != v1alpha1.RolePrimary {
+
+	found := i.verification.found
+	standby := state.Role != v1alpha1.RolePrimary
+	if damage := i.notes.read(i.server).Damage; damage != "" && standby {
 		state.Ready, state.Forcible = false, true
 		state.Reason, state.Message, state.DataID = reasonDataDamaged, damage, i.dataID()
-	} else if found := i.verification.found; found != nil && state.Reason == "" {
+		if found != nil && found.unfit {
+			state.Reason = found.reason
+		}
+		return
+	}
+	if found == nil {
+		return
+	}
+
+	if state.Reason == "" {
 		state.Reason, state.Message = found.reason, found.message
+	}
+	if standby && found.reason != reasonCopiesDiffer { // a failover prefers a copy that has passed
+		state.Score--
 	}
 }
 
-// run lets the kept data expire if every check passes, and withdraws that if one finds damage.
-func (j *verifyJob) run(ctx context.Context) error {
+// run runs every check, leaves the worst damage in j.found, and returns the first failure of a check. It lets the kept
+// data expire if every check passes, and withdraws that if one finds damage.
+func (j *verifyJob) run(ctx context.Context) (failure error) {
 	store := j.keptStore(&j.goal)
-	checks := []func(context.Context) error{
-		j.listRelations, j.compareWithPrimary, j.compareWithKept, j.checkFilesExist, j.verifyChecksums,
+	checks := []func(context.Context) ([]finding, error){
+		j.checkCatalog, j.compareWithPrimary, j.checkFilesExist, j.compareWithKept, j.verifyChecksums,
 	}
+
+	var all []finding
 	for _, check := range checks {
-		err := check(ctx)
-		if _, damaged := errors.AsType[*finding](err); damaged && ctx.Err() == nil {
-			return errors.Join(err, store.Doubt())
-		}
-		if err := cmp.Or(ctx.Err(), err); err != nil {
+		found, errCheck := check(ctx)
+		found, errCatalog := j.withoutDropped(ctx, found)
+		if err := ctx.Err(); err != nil {
 			return err
 		}
+
+		failure = cmp.Or(failure, errCheck, errCatalog)
+		if len(found) > 0 {
+			all = append(all, found...)
+			j.found.Store(judge(all))
+			failure = cmp.Or(failure, store.Doubt())
+		}
 	}
-	if j.state.Promoted { // it has been compared with no other host, and its checksums have not been read
+
+	if failure != nil || len(all) > 0 {
+		return failure
+	}
+	if !j.compared { // this is the primary, or the primary's agent is too old for a comparison
 		return nil
 	}
 	return store.Confirm(j.began)
 }
 
-func (j *verifyJob) damaged(what string, losesRows bool) *finding {
-	advice := manual.Commands(": check the disk, then replace this copy with kubectl quorate reinitialize")
-	if j.state.Promoted {
-		advice = ": move the group to an intact copy, or see quorate-agent kept list on the other hosts"
-	}
-	return &finding{reason: reasonDataDamaged, message: what + advice, unfit: losesRows && !j.state.Promoted}
-}
-
-// relation is a replicated table, index or sequence.
-type relation struct {
-	name    string
-	isTable bool
-}
-
-// relationsQuery reads only the catalog. Planning a query of a user's table could run that user's code.
-const relationsQuery = `SELECT path, format('%I.%s', current_database(), oid::regclass), relkind IN ('r', 't', 'm')
-FROM pg_class, pg_relation_filepath(oid) path WHERE relpersistence = 'p' AND path IS NOT NULL`
-
-func (j *verifyJob) listRelations(ctx context.Context) error {
-	session := j.newSession()
-	databases, err := session.Rows(ctx, 1, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2")
-	session.Close()
-	j.relations = map[string]relation{}
-	for _, database := range databases {
-		session.Database = database[0]
-		rows, failure := session.Rows(ctx, 3, relationsQuery)
-		session.Close()
-		err = errors.Join(err, failure)
-		for _, row := range rows {
-			j.relations[row[0]] = relation{name: row[1], isTable: row[2] == "t"}
-		}
-	}
-	// These are corrupt data, a corrupt index, a missing file and an I/O error.
-	failure, _ := errors.AsType[*wire.ServerError](err)
-	if failure != nil && slices.Contains([]string{"XX001", "XX002", "58P01", "58030"}, failure.Code) {
-		return j.damaged("the catalog is unreadable ("+failure.Message+")", true)
-	}
-	return err
-}
-
-// stillListed reports whether a file still belongs to a relation, which may have been dropped or rewritten.
-func (j *verifyJob) stillListed(ctx context.Context, path string) (bool, error) {
-	if _, listed := j.relations[path]; !listed {
-		return false, nil
-	}
-	err := j.listRelations(ctx)
-	_, listed := j.relations[path]
-	return listed && err == nil, err
-}
-
-func (j *verifyJob) checkFilesExist(ctx context.Context) error {
-	for path, r := range j.relations {
-		if exists(filepath.Join(j.spec.DataDirectory, path)) {
-			continue
-		}
-		if listed, err := j.stillListed(ctx, path); err != nil {
-			return err
-		} else if listed {
-			return j.damaged(fmt.Sprintf("the file %s of %s is missing", path, r.name), false)
-		}
-	}
-	return nil
-}
-
 // badChecksum matches the warning of pg_basebackup, and captures the database and the file.
-var badChecksum = regexp.MustCompile(`checksum verification failed in file "[^"]*?(\w+/\w+)(?:\.\d+)?"`)
+var badChecksum = regexp.MustCompile(`checksum verification failed in file "[^"]*?(\w+/\d+(?:_[a-z]+)?)(?:\.\d+)?"`)
+
+func filesWithBadChecksums(output string) map[string]bool {
+	files := map[string]bool{}
+	for _, match := range badChecksum.FindAllStringSubmatch(output, -1) {
+		files[match[1]] = true
+	}
+	return files
+}
 
 // verifyChecksums has a standby read all of its pages for a base backup that is thrown away. On a primary, that would
 // switch the WAL segment and write to the archive.
-func (j *verifyJob) verifyChecksums(ctx context.Context) error {
+func (j *verifyJob) verifyChecksums(ctx context.Context) ([]finding, error) {
 	hasTablespaces := len(namesIn(filepath.Join(j.spec.DataDirectory, tablespaceDir))) > 0
 	if j.state.Promoted || j.spec.Version < 15 && hasTablespaces { // their backup cannot go to the standard output
-		return nil
+		return nil, nil
 	}
+
 	output, err := j.discardedBackup(ctx)
-	if badChecksum.MatchString(output) { // a page that was being written may have been read in two halves
+	bad := filesWithBadChecksums(output)
+	if len(bad) > 0 { // a page that was being written may have been read in two halves
 		output, err = j.discardedBackup(ctx)
+		again := filesWithBadChecksums(output)
+		maps.DeleteFunc(bad, func(file string, _ bool) bool { return !again[file] })
 	}
-	match := badChecksum.FindStringSubmatch(output)
-	if match == nil {
-		return j.explainTool(ctx, "pg_basebackup", output, err)
+
+	if readToTheEnd := strings.Contains(output, "checksum error occurred"); readToTheEnd && len(bad) > 0 {
+		err = nil
 	}
-	for path, r := range j.relations {
-		if strings.HasSuffix("/"+path, "/"+match[1]) {
-			return j.damaged(fmt.Sprintf("%s (%s) has a page with a wrong checksum", r.name, path), r.isTable)
+	return j.explainChecksums(bad), cmp.Or(j.explainTool(ctx, "pg_basebackup", output, err), checkNothingSkipped(output))
+}
+
+func (j *verifyJob) explainChecksums(bad map[string]bool) (found []finding) {
+	const text = " has a page with a wrong checksum"
+
+	unlisted := maps.Clone(bad)
+	for _, path := range slices.Sorted(maps.Keys(j.relations)) {
+		file := filepath.Join(filepath.Base(filepath.Dir(path)), filepath.Base(path))
+		if r := j.relations[path]; bad[file] {
+			found = append(found, j.damaged(path, fmt.Sprintf("%s (%s)", r.name, path)+text, r.isTable))
+			delete(unlisted, file)
 		}
 	}
-	return j.damaged(match[0], false)
+
+	for _, file := range slices.Sorted(maps.Keys(unlisted)) {
+		found = append(found, j.damaged("", "the file "+file+text, false))
+	}
+	return found
 }
 
 func (j *verifyJob) discardedBackup(ctx context.Context) (string, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/quorate/quorate/internal/kept"
+	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
 // verification is a job on a fake server, with one entry of kept data.
@@ -127,7 +128,7 @@ func TestDamageStopsTheExpiryOfKeptData(t *testing.T) {
 		}
 
 		err := v.run(t.Context())
-		if _, found := errors.AsType[*finding](err); !found || v.keptDataExpires() {
+		if v.found.Load() == nil || v.keptDataExpires() {
 			t.Errorf("result %v, the kept data expires: %t", err, v.keptDataExpires())
 		}
 	})
@@ -138,7 +139,7 @@ func TestFailedVerificationConfirmsNothing(t *testing.T) {
 
 	forEachKindOfJob(t, tooManyConnections, func(t *testing.T, v *verification) {
 		err := v.run(t.Context())
-		if _, found := errors.AsType[*finding](err); err == nil || found || v.keptDataExpires() {
+		if err == nil || v.found.Load() != nil || v.keptDataExpires() {
 			t.Errorf("result %v, the kept data expires: %t", err, v.keptDataExpires())
 		}
 	})
@@ -160,5 +161,38 @@ func TestVerificationDoesNotCoverALaterRepair(t *testing.T) {
 
 	if err := v.run(t.Context()); err != nil || v.keptDataExpires() {
 		t.Errorf("result %v, the kept data expires: %t", err, v.keptDataExpires())
+	}
+}
+
+func TestOnlyACompleteVerificationClearsDamage(t *testing.T) {
+	i := testInstance(t)
+	if err := os.MkdirAll(i.workPath(""), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	defer await(t.Context(), func() (bool, error) { return !i.notes.value.Saving(), nil })
+
+	isReady := func() bool {
+		state := resourcetype.InstanceState{Ready: true}
+		i.reportDamage(&state)
+		return state.Ready
+	}
+	begin := func(h harm) {
+		i.verification.job = &verifyJob{began: time.Now(), compared: true}
+		i.verification.job.found.Store(judge([]finding{{harm: h}}))
+	}
+
+	begin(harmStandbyRows)
+	if i.keepVerifying(); isReady() {
+		t.Error("the standby stays ready until the remaining checks end")
+	}
+
+	begin(harmOwnFile)
+	if i.finishVerification(errors.New("a check has failed")); isReady() {
+		t.Error("an incomplete verification has cleared the damage")
+	}
+
+	begin(harmOwnFile)
+	if i.finishVerification(nil); !isReady() {
+		t.Error("a complete verification has not cleared the damage")
 	}
 }

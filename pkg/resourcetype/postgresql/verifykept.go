@@ -57,18 +57,9 @@ func (k keptCopy) wal() (dir string) {
 	return dir
 }
 
-func (k keptCopy) locate(name string) (*os.Root, string, error) {
-	path := k.path(name)
-	if path == "" {
-		return nil, "", fs.ErrNotExist
-	}
-	root, err := openVolume(filepath.Dir(path))
-	return root, filepath.Base(path), err
-}
-
 // compareWithKept finds damage that a repair has copied from the primary. All live copies then agree, and only the
 // kept one has the rows.
-func (j *verifyJob) compareWithKept(ctx context.Context) error {
+func (j *verifyJob) compareWithKept(ctx context.Context) (found []finding, err error) {
 	entries, err := j.keptStore(&j.goal).List()
 	id, _ := systemID(j.spec.DataDirectory)
 	for _, entry := range entries {
@@ -77,32 +68,32 @@ func (j *verifyJob) compareWithKept(ctx context.Context) error {
 			continue
 		}
 		if keptID, _ := systemID(k.dir); keptID == id && exists(filepath.Join(k.dir, keptMark)) {
-			err = errors.Join(err, j.compareWithEntry(ctx, k))
+			more, failure := j.compareWithEntry(ctx, k)
+			found = append(found, more...)
+			err = errors.Join(err, failure)
 		}
 	}
-	return err
+	return found, err
 }
 
-func (j *verifyJob) compareWithEntry(ctx context.Context, k keptCopy) error {
-	found, err := j.comparePages(ctx, readerOf(k.locate), j.firstExtents(true), true)
+func (j *verifyJob) compareWithEntry(ctx context.Context, k keptCopy) (found []finding, err error) {
+	all, err := j.comparePages(ctx, readerOf(k.path), j.firstExtents(true), true)
 	var explained func(path string, page int64) bool
-	for e, d := range found {
+	for e, d := range all {
 		if len(d.here) > 0 && explained == nil {
 			explained = j.explanations(ctx, k)
 		}
 		if !slices.ContainsFunc(d.here, func(page int64) bool { return !explained(e.Path, page) }) {
 			continue
 		}
-		if listed, err := j.stillListed(ctx, e.Path); err != nil {
-			return err
-		} else if listed {
-			return &finding{reason: reasonCopiesDiffer, message: fmt.Sprintf(
-				"%s (%s) lacks pages that it had before this copy was repaired, so the primary may be damaged: "+
-					"check the rows with quorate-agent kept restore %s --to DIRECTORY, then discard that entry",
-				j.relations[e.Path].name, e.File(), k.ID)}
-		}
+		found = append(found, finding{
+			harm: harmKeptRows, reason: reasonCopiesDiffer, path: e.Path,
+			what: fmt.Sprintf("%s (%s) lacks pages that it had before this copy was repaired, so the primary may be damaged",
+				j.relations[e.Path].name, e.File()),
+			advice: "check the rows with quorate-agent kept restore " + k.ID + " --to DIRECTORY, then discard that entry",
+		})
 	}
-	return err
+	return found, err
 }
 
 // explanations returns a test for the pages that only the kept copy should have: those of its discarded writes, and

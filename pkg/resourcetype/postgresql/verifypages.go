@@ -1,12 +1,13 @@
 package postgresql
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"time"
@@ -24,6 +25,8 @@ const (
 	// confirmations is how many checkpoints a difference must outlast. A page that is only in memory or in the WAL
 	// is on disk after one. The second is for a table that has been truncated and has grown again meanwhile.
 	confirmations = 2
+	// maxUnreadable is the number of failed reads after which a comparison gives up, as when the primary is gone.
+	maxUnreadable = 10
 )
 
 var relationPath = regexp.MustCompile(`^(global|base/\d+|pg_tblspc/\d+/PG_\w+/\d+)/\d+$`)
@@ -31,18 +34,17 @@ var relationPath = regexp.MustCompile(`^(global|base/\d+|pg_tblspc/\d+/PG_\w+/\d
 // pageReader returns the maps of the first extents, and at least one.
 type pageReader func([]pages.Extent) ([]pages.Map, error)
 
-// readerOf returns a pageReader for which a missing file is empty. locate is like rootFor.
-func readerOf(locate func(name string) (*os.Root, string, error)) pageReader {
-	read := func(e pages.Extent) (pages.Map, error) {
+// readerOf returns a pageReader for which a missing file is empty. It fails only if the first extent is unreadable, so
+// that the caller can go on with the others. locate returns the full path of a file.
+func readerOf(locate func(name string) string) pageReader {
+	read := func(e pages.Extent, who account) (pages.Map, error) {
 		if !relationPath.MatchString(e.Path) {
-			return "", fmt.Errorf("%.80q is not the path of a relation", e.Path)
+			return "", errors.New("it is not the path of a relation")
 		}
-		root, name, err := locate(e.File())
-		if err != nil {
-			return "", err
+		file, err := openServerFile(locate(e.File()), who)
+		if errors.Is(err, fs.ErrNotExist) {
+			return "", nil
 		}
-		defer func() { _ = root.Close() }()
-		file, err := root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
 		if err != nil {
 			return "", err
 		}
@@ -50,10 +52,18 @@ func readerOf(locate func(name string) (*os.Root, string, error)) pageReader {
 		return e.Read(file)
 	}
 	return func(extents []pages.Extent) (all []pages.Map, _ error) {
+		who, err := serverAccount()
+		if err != nil {
+			return nil, err
+		}
+
 		for total := 0; len(all) < len(extents) && total < pages.PerExtent; {
-			m, err := read(extents[len(all)])
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return nil, err
+			m, err := read(extents[len(all)], who)
+			if err != nil && len(all) == 0 {
+				return nil, fmt.Errorf("reading %.80q: %w", extents[0].File(), err)
+			}
+			if err != nil {
+				break
 			}
 			all = append(all, m)
 			total += len(m)
@@ -63,7 +73,26 @@ func readerOf(locate func(name string) (*os.Root, string, error)) pageReader {
 }
 
 func (s *server) readPages(extents []pages.Extent) ([]pages.Map, error) {
-	return readerOf(func(name string) (*os.Root, string, error) { return rootFor(s.spec.DataDirectory, name) })(extents)
+	return readerOf(func(name string) string { return filepath.Join(s.spec.DataDirectory, name) })(extents)
+}
+
+// readBoth returns the maps of the first extents in both copies. Pages that this host's disk cannot read are lost.
+func (s *server) readBoth(other pageReader, extents []pages.Extent) (own, theirs []pages.Map, err error) {
+	own, err = s.readPages(extents)
+	if errors.Is(err, unix.EIO) {
+		own = []pages.Map{""}
+	} else if err != nil {
+		return nil, nil, err
+	}
+
+	theirs, err = other(extents[:len(own)])
+	if err != nil {
+		return nil, nil, fmt.Errorf("the other copy is not readable: %w", err)
+	}
+	if len(theirs) == 0 || len(theirs) > len(own) {
+		return nil, nil, errors.New("the other copy is not readable")
+	}
+	return own, theirs, nil
 }
 
 // difference has the pages of an extent that this copy lacks, and those that the other one lacks.
@@ -72,19 +101,20 @@ type difference struct{ here, there []int64 }
 type differences map[pages.Extent]difference
 
 // comparePages reads extents of both copies at verifyRate. With toEnd, it goes on to the end of each relation.
+// With an error, it still returns the differences between the files that it could read.
 func (j *verifyJob) comparePages(
 	ctx context.Context, other pageReader, queue []pages.Extent, toEnd bool,
 ) (differences, error) {
 	found := differences{}
-	for len(queue) > 0 {
-		own, err := j.readPages(queue[:min(len(queue), extentsPerRequest)])
+	var failures []error
+	for len(queue) > 0 && len(failures) < maxUnreadable {
+		own, theirs, err := j.readBoth(other, queue[:min(len(queue), extentsPerRequest)])
 		if err != nil {
-			return nil, err
+			failures = append(failures, err)
+			queue = queue[1:]
+			continue
 		}
-		theirs, err := other(queue[:len(own)])
-		if err != nil || len(theirs) == 0 || len(theirs) > len(own) {
-			return nil, errors.Join(errors.New("the other copy is not readable"), err)
-		}
+
 		read := 0
 		for n, e := range queue[:len(theirs)] {
 			d := difference{here: e.Lost(own[n], theirs[n]), there: e.Lost(theirs[n], own[n])}
@@ -102,7 +132,7 @@ func (j *verifyJob) comparePages(
 			return nil, err
 		}
 	}
-	return found, nil
+	return found, cmp.Or(failures...)
 }
 
 func (j *verifyJob) firstExtents(onlyTables bool) (extents []pages.Extent) {
@@ -115,9 +145,9 @@ func (j *verifyJob) firstExtents(onlyTables bool) (extents []pages.Extent) {
 }
 
 // compareWithPrimary finds files that are truncated, zeroed or missing on a standby or on its primary.
-func (j *verifyJob) compareWithPrimary(ctx context.Context) error {
+func (j *verifyJob) compareWithPrimary(ctx context.Context) ([]finding, error) {
 	if j.state.Promoted {
-		return nil
+		return nil, nil
 	}
 	primary := func(extents []pages.Extent) ([]pages.Map, error) {
 		ctx, cancel := context.WithTimeout(ctx, compareWait)
@@ -127,20 +157,20 @@ func (j *verifyJob) compareWithPrimary(ctx context.Context) error {
 	}
 	found, err := j.comparePages(ctx, primary, j.firstExtents(false), true)
 	if problem.IsUnknownRequest(err) { // the primary's agent is older
-		return nil
+		return nil, nil
 	}
 	for n := 0; n < confirmations && len(found) > 0; n++ {
 		if err := j.flushBoth(ctx); err != nil {
-			return err
+			return nil, err
 		}
-		earlier := found
-		found, err = j.comparePages(ctx, primary, slices.Collect(maps.Keys(earlier)), false)
-		found.intersect(earlier)
+		again, failure := j.comparePages(ctx, primary, slices.Collect(maps.Keys(found)), false)
+		again.intersect(found)
+		found = again
+		err = cmp.Or(err, failure)
 	}
-	if len(found) == 0 {
-		return err
-	}
-	return j.explainDifferences(found)
+
+	j.compared = err == nil
+	return j.explainDifferences(found), err
 }
 
 func (found differences) intersect(earlier differences) {
@@ -156,24 +186,28 @@ func (found differences) intersect(earlier differences) {
 	}
 }
 
-// explainDifferences names the most harmful difference. Rows that only this copy has come first, because replacing
-// the copy would lose them.
-func (j *verifyJob) explainDifferences(found differences) *finding {
-	harm := func(e pages.Extent) int {
-		points := min(len(found[e].there), 1)
-		if j.relations[e.Path].isTable {
-			points += 2
+func (j *verifyJob) explainDifferences(all differences) (found []finding) {
+	for e, d := range all {
+		r := j.relations[e.Path]
+		name := fmt.Sprintf("%s (%s)", r.name, e.File())
+		if len(d.here) > 0 {
+			found = append(found, j.damaged(e.Path, name+" lacks pages that the primary has", r.isTable))
 		}
-		return points
+		if len(d.there) == 0 {
+			continue
+		}
+
+		onPrimary := finding{
+			harm: harmPrimaryIndex, reason: reasonCopiesDiffer, path: e.Path,
+			what:   fmt.Sprintf("%s on the primary %s lacks pages that this copy has", name, j.goal.Primary),
+			advice: "move the group here before writes spread the damage, then reinitialize " + j.goal.Primary,
+		}
+		if r.isTable {
+			onPrimary.harm = harmPrimaryRows
+		}
+		found = append(found, onPrimary)
 	}
-	worst := slices.MaxFunc(slices.Collect(maps.Keys(found)), func(a, b pages.Extent) int { return harm(a) - harm(b) })
-	r := j.relations[worst.Path]
-	if len(found[worst].there) == 0 {
-		return j.damaged(fmt.Sprintf("%s (%s) lacks pages that the primary has", r.name, worst.File()), r.isTable)
-	}
-	return &finding{reason: reasonCopiesDiffer, message: fmt.Sprintf(
-		"%s (%s) on the primary %s lacks pages that this copy has: move the group here before writes spread the "+
-			"damage, then reinitialize %[3]s", r.name, worst.File(), j.goal.Primary)}
+	return found
 }
 
 // flushBoth returns when the files of both servers have everything that either had before.

@@ -1,5 +1,5 @@
 // Package pages finds pages of a table or index that one copy has lost. PostgreSQL cannot, because a short file and
-// a page of zeros are both valid. The package only tells zeros from other bytes, and interprets no page.
+// a page of zeros are both valid. The package only tells empty pages from others, and interprets no row.
 package pages
 
 import (
@@ -17,6 +17,9 @@ const (
 	PerExtent = 1024
 	// margin covers the header and the trailer, which a page has even if it is unused.
 	margin = 64
+	// The pointer to a page's first row follows the header. A single short row fits within the margins.
+	headerSize  = 24
+	pointerSize = 4
 )
 
 // Kinds of pages. The creation of an unused page need not be in the WAL, so another copy may have zeros instead.
@@ -59,8 +62,9 @@ func (e Extent) Read(file io.ReaderAt) (Map, error) {
 		} else if err != nil {
 			return "", err
 		}
+		hasRow := !bytes.Equal(page[headerSize:][:pointerSize], zeros[:pointerSize])
 		switch {
-		case !bytes.Equal(page[margin:Size-margin], zeros[2*margin:]):
+		case hasRow || !bytes.Equal(page[margin:Size-margin], zeros[2*margin:]):
 			kinds = append(kinds, used)
 		case bytes.Equal(page, zeros[:]):
 			kinds = append(kinds, zero)
