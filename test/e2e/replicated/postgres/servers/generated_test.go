@@ -37,20 +37,24 @@ func setting(t testing.TB, name string, fallback int) int {
 }
 
 // TestGeneratedFaults damages one copy between power cuts and moves. Every acknowledged row must then be served, or
-// be readable from kept data. The number of a case is its seed.
+// be readable from kept data. Users also do ordinary things, and an intact copy must never be called damaged.
+// The number of a case is its seed.
 func TestGeneratedFaults(t *testing.T) {
 	t.Parallel()
 	first := setting(t, "QUORATE_FAULT_SEED", 1)
 	for n := range setting(t, "QUORATE_FAULT_CASES", 4) {
-		t.Run(strconv.Itoa(first+n), func(t *testing.T) { runGenerated(t, uint64(first+n)) })
+		t.Run(strconv.Itoa(first+n), func(t *testing.T) {
+			seed := uint64(first + n)
+			runGenerated(t, seed, &users{random: rand.New(rand.NewPCG(seed, 2))})
+		})
 	}
 }
 
-func TestResetBeforeThePromotionsCheckpoint(t *testing.T) { runGenerated(t, 262) }
-func TestForkInTheMiddleOfARecord(t *testing.T)           { runGenerated(t, 307) }
+func TestResetBeforeThePromotionsCheckpoint(t *testing.T) { runGenerated(t, 262, nil) }
+func TestForkInTheMiddleOfARecord(t *testing.T)           { runGenerated(t, 307, nil) }
 
-func runGenerated(t *testing.T, seed uint64) {
-	s := &scenario{T: t, random: rand.New(rand.NewPCG(seed, 1)), acknowledged: map[string]bool{}}
+func runGenerated(t *testing.T, seed uint64, u *users) {
+	s := &scenario{T: t, users: u, random: rand.New(rand.NewPCG(seed, 1)), acknowledged: map[string]bool{}}
 	s.run()
 }
 
@@ -67,6 +71,10 @@ type scenario struct {
 	fault   fault
 	// warned is true if an intact copy has reported that the primary may lack its writes.
 	warned bool
+	// users is nil in cases that depend on exact WAL positions.
+	users *users
+	// spread is true once the damaged copy has been the primary.
+	spread bool
 	// written counts all rows.
 	written      int
 	acknowledged map[string]bool
@@ -79,10 +87,16 @@ func (s *scenario) run() {
 	s.value("CREATE TABLE u (v text PRIMARY KEY)")
 	s.write()
 	flush(s.primary, s.nodes[1:]...)
+	if s.users != nil {
+		s.users.begin(s.nodes)
+	}
 	s.victim.takeSnapshot()
 	s.settle()
 	if s.random.IntN(3) == 0 {
 		s.event()
+	}
+	if s.users != nil {
+		s.users.work(s.primary)
 	}
 	if s.random.IntN(3) != 0 {
 		flush(s.primary, without(s.nodes, s.primary)...)
@@ -102,6 +116,14 @@ func (s *scenario) run() {
 		}
 	}
 	s.check()
+	s.checkIntactCopies()
+}
+
+// checkIntactCopies verifies the copies that the damage cannot have reached.
+func (s *scenario) checkIntactCopies() {
+	if s.users != nil && s.primary != nil && !s.spread {
+		each((*node).wantIntact, without(s.inSync, s.victim)...)
+	}
 }
 
 func without(nodes []*node, n *node) []*node {
@@ -162,6 +184,7 @@ func (s *scenario) write() {
 
 func (s *scenario) damage() {
 	s.fault = s.drawFault(s.victim)
+	s.spread = s.primary == s.victim
 	s.Logf("step: %d copies, %s, primary %s; on %s: %+v", len(s.nodes), s.layout, s.primary.name, s.victim.name, s.fault)
 	if !s.fault.whileRunning {
 		s.victim.crash()
@@ -207,6 +230,7 @@ func (s *scenario) elect(first *node) {
 			s.Logf("step: promotion of %s: %v", n.name, err)
 			if err == nil {
 				s.primary = n
+				s.spread = s.spread || n == s.victim
 				return
 			}
 			kind, inst, _ := n.call()
@@ -273,6 +297,12 @@ func (s *scenario) reaching(least resourcetype.ReplicaState, standbys []*node) (
 func (s *scenario) operate(n *node) {
 	state, _ := n.lastState()
 	switch state.Reason {
+	case "RepairBlocked":
+		if strings.Contains(state.Message, "symbolic links") && s.users.removeLink != nil {
+			s.Logf("step: removing the link: %s", state.Message)
+			s.users.removeLink()
+			s.users.removeLink = nil
+		}
 	case "VolumeMissing":
 		if s.fault.undo != "" {
 			n.exclusively(func() { n.sh(s.fault.undo) })
