@@ -147,7 +147,7 @@ func (i *instance) finishVerification(err error) {
 // noteFailure counts a verification in which a check has failed. found is the result of its other checks.
 func (m *verifyMemory) noteFailure(found *verdict, err error) {
 	m.failures++
-	cause, _, _ := strings.Cut(err.Error(), "\n")
+	cause := fmt.Sprintf("%.600s", err) // each database may add an error
 	knowsDamage := m.found != nil && m.found.reason != reasonNotVerified
 
 	switch {

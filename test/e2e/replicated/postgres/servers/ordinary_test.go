@@ -75,7 +75,7 @@ func (n *node) addHarmlessLinks() {
 ln -s "$PWD/log" "$PWD/server.crt" "$data"; ln -s "$PWD/pgsql_tmp" "$data/base"`)
 }
 
-// moveBehindLink moves a part of the data elsewhere, and leaves a link. Both it and undo are atomic, so the server may run.
+// moveBehindLink moves a part of the data elsewhere, and leaves a link. It is atomic, so the server may run.
 func (n *node) moveBehindLink(name string) (undo func()) {
 	n.t.Helper()
 	path := filepath.Join(n.spec.DataDirectory, name)
