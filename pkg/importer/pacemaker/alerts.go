@@ -43,6 +43,8 @@ func (im *importer) addAlerts(spec *v1alpha1.ClusterSpec) {
 			how := "its agent runs as root, and gets each message as a node alert"
 			if list[0].Mail != nil {
 				how = "it needs a mail server on localhost:25 of each host"
+			} else {
+				im.inspectAlert(e)
 			}
 			im.omit(Changed, e, manual.Commands("run kubectl quorate alerts test"),
 				"the alert became receiver %s, which gets all failovers and problems; %s", list[0].Name, how)

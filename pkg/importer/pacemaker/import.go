@@ -34,6 +34,10 @@ type Options struct {
 	// ReadDomain returns the domain XML that the parameter config of a VirtualDomain names. If it is nil, those
 	// resources keep their OCF agent.
 	ReadDomain func(config string) ([]byte, error)
+	// ReadScript returns a script or agent by its absolute path on the hosts, so that the import can search it for uses of
+	// Pacemaker. local says that the file is this machine's own, not a copy from a host. If ReadScript is nil, the
+	// report lists the scripts as unchecked.
+	ReadScript func(path string) (content []byte, local bool, err error)
 }
 
 // Result is what an import makes.
@@ -170,6 +174,7 @@ func (im *importer) translate() {
 	im.tickets()
 	im.linkUnits()
 	im.linkResources()
+	im.inspectScripts()
 	im.holdHomeless()
 	im.spreadOffline()
 

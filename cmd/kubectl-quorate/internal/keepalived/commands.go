@@ -7,6 +7,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/kballard/go-shellquote"
+
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
 	"github.com/quorate/quorate/internal/importer/secret"
@@ -71,4 +73,17 @@ func (im *importer) command(s *conf.Statement) (argv, rest []string) {
 	}
 	// env searches the PATH and runs a script without #! in a shell, as keepalived does.
 	return slices.Concat([]string{"/usr/bin/env"}, argv), rest
+}
+
+// inspect searches a command and its scripts. If they use keepalived, it keeps their groups Offline and returns true.
+func (im *importer) inspect(h *host, s *conf.Statement, argv []string, remedy string) (usesKeepalived bool) {
+	for _, f := range h.scripts.Inspect(shellquote.Join(argv...)) {
+		if f.UsesManager {
+			im.drop(im.read[s], f.Severity, s, remedy, "%s, which will no longer hold the addresses", f.What)
+			usesKeepalived = true
+		} else {
+			im.add(f.Severity, s, f.Do, "%s", f.What)
+		}
+	}
+	return usesKeepalived
 }

@@ -196,7 +196,7 @@ func (im *importer) trackerResources(g *group, name string) (required, weighted 
 					"the content of a file cannot change the order of preferredOwners")
 				continue
 			}
-			moves := t.weight == 0 || g.losesElection(r, t.penalty())
+			moves := t.weight == 0 || t.usesKeepalived || g.losesElection(r, t.penalty())
 			if !moves {
 				if minor += t.penalty(); g.losesElection(r, minor) {
 					im.drop(&g.scope, report.NotImported, t.at, "combine the checks in one script",

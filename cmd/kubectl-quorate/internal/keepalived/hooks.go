@@ -53,6 +53,8 @@ func (im *importer) readHook(h *host, s *conf.Statement) (hook, bool) {
 	if argv == nil {
 		return hook{}, false
 	}
+	im.inspect(h, s, argv, "remove that command and import again; to cause a failover, let a tracked script exit with 1")
+
 	user := ""
 	if len(rest) > 0 {
 		if user = im.account(s, rest); user == "" {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/report"
+	"github.com/quorate/quorate/internal/importer/script"
 )
 
 // host is the configuration of one host.
@@ -19,6 +20,7 @@ type host struct {
 	config *conf.Config
 	root   *conf.Statement
 
+	scripts        script.Inspector
 	scriptUser     string
 	instances      []*instance
 	virtualServers []*conf.Statement

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/importer/naming"
 	"github.com/quorate/quorate/internal/importer/output"
 	"github.com/quorate/quorate/internal/importer/report"
+	"github.com/quorate/quorate/internal/importer/script"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
 )
@@ -37,6 +38,8 @@ type Host struct {
 	ConfigID string
 	// Addresses are the host's own addresses, which keepalived.conf rarely has.
 	Addresses []netip.Prefix
+	// ReadScript reads the host's checks and notify scripts.
+	ReadScript script.Reader
 }
 
 // Options are what the configurations do not say.
@@ -121,6 +124,7 @@ func (im *importer) readHosts(files conf.Files, hosts []Host) error {
 			return err
 		}
 		h := &host{Host: given, node: nodeNames.Take(given.Name), config: config, root: &conf.Statement{Block: config.Statements}}
+		h.scripts = script.Inspector{Manager: script.Keepalived, Read: given.ReadScript}
 		if err := im.readHost(h); err != nil {
 			return err
 		}

@@ -35,6 +35,8 @@ type tracker struct {
 	definition *scope
 	weight     int
 	rise       int
+	// usesKeepalived marks a script that may hand the addresses over by stopping keepalived, whatever its weight.
+	usesKeepalived bool
 }
 
 // check is a command that must keep succeeding.
@@ -162,6 +164,8 @@ func (im *importer) readScript(h *host, s *conf.Statement, t *tracker) {
 			im.drop(t.definition, report.Todo, script, "put the command and its arguments in one pair of quotes, and import again",
 				"keepalived ignores the words after the command")
 		}
+		t.usesKeepalived = im.inspect(h, script, t.argv,
+			"remove that command; to cause a failover, exit with 1 instead and remove the script's weight; then import again")
 	}
 	t.interval = max(im.seconds(s, time.Second, "interval"), 10*time.Millisecond)
 	t.timeout = im.seconds(s, t.interval, "timeout")

@@ -80,7 +80,7 @@ behave differently are reported on standard error, with their XML id, line and a
 The command needs no cluster and changes nothing.
 
 A CIB contains no node addresses, so pass --corosync or --address too. --cluster sets the name of
-the Cluster, and -n the namespace of the groups and resources.` + existingHelp,
+the Cluster, and -n the namespace of the groups and resources.` + scriptsHelp + existingHelp,
 		Example: `  cibadmin --query > cib.xml
   kubectl quorate import pacemaker cib.xml --corosync /etc/corosync/corosync.conf > manifests.yaml
   kubectl quorate import pacemaker cib.xml --report
@@ -106,6 +106,7 @@ func (o *importOptions) importPacemaker(c *cobra.Command, file, corosync, domain
 	}
 	options := importer.Options{
 		Namespace: cmp.Or(o.Namespace, metav1.NamespaceDefault), CorosyncName: corosync, Offline: o.offline,
+		ReadScript: scriptsBeside(file),
 	}
 	addresses, err := nodeAddresses(o.addresses)
 	if err != nil {

@@ -5,13 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
+	"github.com/quorate/quorate/internal/importer/script"
 	"github.com/quorate/quorate/internal/manual"
 )
 
@@ -79,6 +82,46 @@ func (*localFiles) Glob(pattern string) ([]string, error) {
 		return name == "-" || err == nil && !info.Mode().IsRegular()
 	}), err
 }
+
+// scriptsBeside reads a host's scripts from the directory of its imported file, or else from this machine. That
+// directory stands in for both /etc/keepalived and the host's root directory.
+func scriptsBeside(file string) script.Reader {
+	directory := filepath.Dir(file)
+	return func(name string) ([]byte, bool, error) {
+		for _, relative := range []string{strings.TrimPrefix(name, conf.Directory+"/"), name} {
+			content, err := readScript(filepath.Join(directory, relative))
+			if !errors.Is(err, fs.ErrNotExist) {
+				return content, false, err
+			}
+		}
+		content, err := readScript(name)
+		return content, true, err
+	}
+}
+
+// readScript reads the start of a regular file. It opens no pipe or device, which could block.
+func readScript(name string) ([]byte, error) {
+	info, err := os.Stat(name)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file", name)
+	}
+
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, min(info.Size(), script.MaxBytes+1)))
+}
+
+const scriptsHelp = `
+
+The import reads the scripts that the configuration names, and never runs them. If a script uses
+the former cluster manager, its workload is imported Offline. The import looks for a script such
+as /opt/check in the directory of the imported file, as opt/check, and then on this machine.`
 
 const exportCIB = "export the CIB as XML with `%s > cib.xml`, then run `kubectl quorate import pacemaker cib.xml`"
 

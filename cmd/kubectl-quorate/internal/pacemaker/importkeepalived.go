@@ -31,8 +31,9 @@ have no equivalent or behave differently are reported on standard error, with th
 a suggested action. The command needs no cluster and changes nothing.
 
 NODE is the host's name. Without it, lb1.conf and lb1/keepalived.conf both belong to host lb1. The
-directory of FILE stands in for /etc/keepalived in includes. Pass the hosts' own addresses with
---address. --cluster sets the name of the Cluster, and -n the namespace of the groups and resources.` + existingHelp,
+directory of FILE stands in for /etc/keepalived in includes and scripts. Pass the hosts' own
+addresses with --address.
+--cluster sets the name of the Cluster, and -n the namespace of the groups and resources.` + scriptsHelp + existingHelp,
 		Example: `  kubectl quorate import keepalived lb1/keepalived.conf lb2/keepalived.conf --offline > manifests.yaml
   kubectl quorate import keepalived lb1=a.conf lb2=b.conf --address lb1=10.20.0.11/24 --address lb2=10.20.0.12/24
   kubectl quorate import keepalived lb1=shared.conf lb2=shared.conf --config-id lb1=main,lb2=backup --report`,
@@ -73,6 +74,7 @@ func (o *importOptions) importKeepalived(c *cobra.Command, args []string, ids ma
 		known := withKnownAddresses(addresses, existing)
 		for i, h := range hosts {
 			hosts[i].Addresses = addressesOf(h.Name, known)
+			hosts[i].ReadScript = scriptsBeside(h.File)
 		}
 		r, err := keepalived.Import(files, hosts, keepalived.Options{
 			ClusterName: o.Cluster, Namespace: o.Namespace, Offline: o.offline, Existing: existing != nil,
