@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	importer "github.com/quorate/quorate/pkg/importer/pacemaker"
@@ -38,6 +39,30 @@ func TestEveryChangeShows(t *testing.T) {
 		}
 	}
 	t.Logf("%d changes", total)
+}
+
+// TestEveryValueShows changes each attribute of each CIB in turn, so that no keyword depends on being drawn.
+func TestEveryValueShows(t *testing.T) {
+	for i, path := range samples(t) {
+		rng := rand.New(rand.NewPCG(*first, uint64(i)))
+		configuration := readConfiguration(t, path)
+		before := importText(t, configuration)
+
+		configuration.walk(func(e *tree) {
+			for n, original := range e.Attrs {
+				hidden := original.Name.Local == "value" &&
+					strings.Contains(before, " "+e.get("name")+"=***") && !strings.Contains(before, original.Value) // a lost secret
+				if hasNoMeaning(e, original.Name.Local) || hidden {
+					continue
+				}
+				e.Attrs[n].Value = otherValue(original.Value, rng)
+				if importText(t, configuration) == before {
+					t.Errorf("%s: <%s id=%q>: the import ignores %s=%q", path, e.name(), e.get("id"), original.Name.Local, e.Attrs[n].Value)
+				}
+				e.Attrs[n] = original
+			}
+		})
+	}
 }
 
 func importText(t *testing.T, configuration *tree) string {

@@ -9,9 +9,14 @@ var credential = regexp.MustCompile(`(?i:(pass(word|wd)?|pwd|_pw|secret|token|ap
 	`|://[^/\s]*@|\s(-[a-zA-Z]*[uU]|--user)[\s=]*\S+[:%]\S|\b(mysql|mariadb)\w*\s(.*\s)?-p\S|\b(redis|valkey)-cli\s(.*\s)?-a\s` +
 	`|\bldap\w+\s(.*\s)?-w|\b(ipmitool|mosquitto_\w+|sqlcmd)\s(.*\s)?-P|\bsnmp\w+\s(.*\s)?-[cAX]|\bmongo\w*\s(.*\s)?-p`)
 
+// socatAddress matches socat's options -u and -U with the type of the next address, which resembles -u USER:PASSWORD.
+var socatAddress = regexp.MustCompile(`\s-[uU]\s+((?i:(tcp|udp|sctp)[46]?(-\w+)?|(unix|abstract|openssl)-\w+)|G?OPEN|FILE|PIPE|EXEC):`)
+
 // InCommand reports whether a command line, or a part of one, seems to contain a password. Some options, such as mysql's -p, count
 // only after the name of their program.
-func InCommand(line string) bool { return credential.MatchString(" " + line) }
+func InCommand(line string) bool {
+	return credential.MatchString(socatAddress.ReplaceAllString(" "+line, " "))
+}
 
 // shortOption matches the options that credential accepts only after the name of a program.
 var shortOption = regexp.MustCompile(`(^|\s)-[pawPcAX]`)

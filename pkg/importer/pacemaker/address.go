@@ -50,11 +50,11 @@ func (im *importer) virtualIP(u *unit, p *primitive, a netip.Addr, mask string) 
 		return
 	}
 	ip := &v1alpha1.IPAddress{Network: network, Address: prefix.String()}
-	withoutHosts := im.network(network).role == v1alpha1.NetworkClient
-	if withoutHosts && !u.balanced && naming.IsInterface(p.params.value("nic")) {
+	if !u.balanced && naming.IsInterface(p.params.value("nic")) {
 		ip.Interface = p.params.take("nic")
 	} else if nic := p.params.find("nic"); nic != nil {
-		im.tell(Note, nic, "", "%s uses the interface that has an address of network %s", p.id, network)
+		im.tell(Changed, nic, "check that this is the right interface",
+			"%s uses the interface that has the host's address on the network of %s", p.id, a)
 	}
 	if !u.balanced {
 		im.keep(p, v1alpha1.TypeIPAddress, v1alpha1.ResourceParameters{IPAddress: ip})

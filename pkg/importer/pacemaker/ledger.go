@@ -12,7 +12,7 @@ import (
 var meaningless = []string{"id", "description"}
 
 // references are the elements whose id names another element.
-var references = []string{"resource_ref", "obj_ref", "role"}
+var references = []string{"resource_ref", "obj_ref", "role", "role_ref"}
 
 // containers are the elements that only hold others.
 var containers = []string{"instance_attributes", "meta_attributes", "operations"}

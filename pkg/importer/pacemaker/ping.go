@@ -78,7 +78,7 @@ func (im *importer) gateways() {
 			continue
 		}
 		im.alter(l.at, "see "+manual.URL+"concepts/networks.md", "%s became the check of the group's virtual IP: the group moves when its host hears "+
-			"neither a gateway nor a node on network %s, and stays if no other host does", quote(c.rule), network)
+			"neither a gateway nor a node on the address's network, and stays if no other host does", quote(c.rule))
 	}
 }
 
@@ -102,7 +102,7 @@ func (im *importer) addGateways(p *primitive) string {
 			continue
 		}
 		n.gateways = gateways
-		im.alter(p.at, "", "the hosts of %s became gateways of network %s, which Quorate probes by itself", p.id, n.name)
+		im.alter(p.at, "", "the hosts of %s became gateways of the network %s, which Quorate probes by itself", p.id, prefixes(n.cidrs))
 		im.cite(p.at)
 		return n.name
 	}

@@ -30,3 +30,15 @@ func TestTriggersAndInterfaces(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestRoleReferenceIsNoDuplicate(t *testing.T) {
+	const cib = `<configuration><acls><acl_role id="viewer"/>
+<acl_user id="ops"><role_ref id="viewer"/></acl_user></acls></configuration>`
+	result, err := Import([]byte(cib), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Report.Count(NotImported) == 0 {
+		t.Errorf("the ACLs are not reported: %v", result.Report)
+	}
+}

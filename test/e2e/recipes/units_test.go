@@ -132,7 +132,7 @@ func importForOtherClusters(c *e2etest.Test) {
 		quorate import keepalived $1 --existing=false | cmp - /tmp/got; grep -x 'kind: QuorumConfig' /tmp/got`
 	const ownHosts = "node-a=/tmp/k node-b=/tmp/k"
 	c.RunOnAll(`echo "$1" >/tmp/k`,
-		"vrrp_instance edge {\ninterface lan\nvirtual_router_id 5\nvirtual_ipaddress { 10.77.2.180/24 }\n}")
+		"vrrp_instance edge {\ninterface lan0\nvirtual_router_id 5\nvirtual_ipaddress { 10.77.2.180/24 }\n}")
 	b := c.Host("node-b")
 	b.Run(unchanged, "lb1=/tmp/k lb2=/tmp/k")
 	b.Run(unchanged, ownHosts+" --cluster other")

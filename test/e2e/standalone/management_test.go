@@ -121,7 +121,7 @@ func importKeepalived(p hostPair) {
  fall 2
 }
 vrrp_instance edge {
- interface lan
+ interface lan0
  virtual_router_id 7
  dont_track_primary
  notify_backup "/usr/bin/logger 8765"

@@ -42,6 +42,9 @@ func (im *importer) readMail(h *host, global *conf.Statement) {
 	}
 	switch {
 	case settings != nil && slices.ContainsFunc(im.receivers, same):
+		if shared := im.receivers[slices.IndexFunc(im.receivers, same)].Mail; shared.From != settings.From {
+			im.add(report.Changed, server, "", "host %s sends mail from %s like the others, not from %s", h.Name, shared.From, settings.From)
+		}
 	case settings == nil || len(im.receivers) == maxReceivers:
 		im.add(report.NotImported, server, manual.Commands("use kubectl quorate alerts add"),
 			"the mail settings need a server and 1 to 16 plain addresses")

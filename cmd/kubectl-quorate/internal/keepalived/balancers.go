@@ -190,7 +190,7 @@ func (im *importer) portRule(s *conf.Statement, members []*host) v1alpha1.PortRu
 
 // serverChecks converts the health checks of the real servers. Each member runs those of the first one against itself.
 func (im *importer) serverChecks(s *conf.Statement, members []*host, id string) []draft {
-	base := check{interval: max(im.seconds(s, time.Minute, "delay_loop"), 10*time.Millisecond), timeout: im.seconds(s, 5*time.Second, "connect_timeout")}
+	base := check{interval: im.interval(s, time.Minute, "delay_loop"), timeout: im.seconds(s, 5*time.Second, "connect_timeout")}
 	backends := im.realServers(s)
 	var drafts []draft
 	var first map[string]bool
@@ -223,7 +223,10 @@ func (im *importer) readChecker(s *conf.Statement, c check, port string) check {
 		port = strconv.Itoa(n)
 	}
 	c.timeout = im.seconds(s, c.timeout, "connect_timeout")
-	c.fall = 1 + im.number(s, "nb_get_retry", 0, 1000, im.number(s, "retry", 0, 1000, 1))
+	c.fall = 2
+	if retry := im.one(s, 1, "retry", "nb_get_retry"); retry != nil {
+		c.fall = 1 + im.number(s, retry.Keyword, 0, 1000, 1)
+	}
 	if pause := im.one(s, 1, "delay_before_retry"); pause != nil {
 		im.add(report.Changed, pause, "", "a failed check is retried after delay_loop")
 	}

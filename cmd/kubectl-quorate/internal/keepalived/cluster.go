@@ -87,7 +87,7 @@ func (im *importer) placeHost(h *host) {
 				im.place(a.prefix, a.link)
 			}
 		}
-		im.guess(in.source, link{h, in.device})
+		im.guess(in.source, link{}) // the source address need not be on the instance's interface
 		if !im.addHostAddress(h, in.source) {
 			im.drop(&in.scope, report.Todo, in.at, "give each host its own file or @ condition, and import again",
 				"the source address %s also belongs to another host, or exceeds the limits of a Cluster", in.source)
@@ -179,8 +179,6 @@ func (im *importer) clusterNetworks() []v1alpha1.ClusterNetwork {
 			out.Role = v1alpha1.NetworkInternal
 		case !n.hosts:
 			out.Role = v1alpha1.NetworkClient
-			im.add(report.Todo, nil, "if the hosts have no address in these ranges, add the range of their address on that interface to cidrs",
-				"no host address is known on network %s (%s): the agent finds the interface by one", n.name, strings.Join(out.CIDRs, ", "))
 		}
 		networks = append(networks, out)
 	}

@@ -108,25 +108,3 @@ func TestPastedValues(t *testing.T) {
 		}
 	}
 }
-
-func TestInterfaceIsNamedOnlyIfNeeded(t *testing.T) {
-	for addresses, want := range map[string]string{
-		"10.20.0.81/24":         "",
-		"10.30.0.81/24":         "",
-		"10.30.0.81/24 dev wan": "wan",
-		"@lb1 10.30.0.81/24 dev wan;@lb2 10.30.0.81/24 dev eth1": "",
-	} {
-		text := vrrp("V", 80, "virtual_ipaddress_excluded {;"+addresses+";}")
-		r, err := tryImport(true, text, text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := ""
-		for _, resource := range r.Resources {
-			got += resource.Spec.IPAddress.Interface
-		}
-		if all := linted(t, r); got != want {
-			t.Errorf("%s: got %q, want %q\n%s", addresses, got, want, all)
-		}
-	}
-}

@@ -143,6 +143,7 @@ func (im *importer) addressResources(g *group, name string, balancers map[netip.
 				continue
 			}
 			if b := balancers[a.prefix.Addr()]; b != nil && im.makeBalancer(b, g, a, network, hasScripts) {
+				im.reportLostInterface(r, a, "a NetworkLoadBalancer has no such setting")
 				continue
 			}
 			ip := &v1alpha1.IPAddress{Network: network, Address: a.prefix.String(), Interface: im.interfaceOf(r, a)}
@@ -230,9 +231,6 @@ func (im *importer) reportTracker(t *tracker, moves bool) {
 		"checks run only on a group's owner: the group may try a host whose check fails, and does not fail back to it for 10 h")
 	if t.weight != 0 {
 		im.add(report.Changed, t.at, "", "the weight %d became a failover on any host; if the check fails on all hosts, the addresses stay online on one", t.weight)
-	}
-	if t.rise > 1 {
-		im.add(report.Changed, t.at, "", "rise %d is not counted: a host is healthy after one success", t.rise)
 	}
 }
 

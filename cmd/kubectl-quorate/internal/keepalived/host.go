@@ -29,6 +29,8 @@ type host struct {
 	trackers    map[trackerKey]*tracker
 	// own are the host's addresses, once the networks are known.
 	own []netip.Addr
+	// virtualDevices are the name prefixes of the interfaces that exist only while keepalived runs.
+	virtualDevices []string
 }
 
 // ownerPriority belongs to the host that owns the addresses. It always preempts, and ignores weights.
@@ -82,6 +84,7 @@ func (im *importer) readHost(h *host) error {
 		}
 	}
 	h.indexDefinitions()
+	h.virtualDevices = virtualDevices(h.root)
 	h.virtualServers = im.all(h.root, "virtual_server")
 	syncGroups := im.readSyncGroups(h)
 	names := map[string]bool{}

@@ -102,7 +102,7 @@ var cases = map[string]struct{ first, second, want, mention string }{
 	"one ID on two networks": {
 		first:  vrrp("A", 80, "priority 200") + lines("vrrp_instance B {;interface eth1;virtual_router_id 80;virtual_ipaddress { 10.30.0.1/24 };}"),
 		second: lines("vrrp_instance A {;interface eth0;priority 150;virtual_router_id 80;virtual_ipaddress { 10.30.0.1/24 };}") + vrrp("B", 80, "interface eth1"),
-		want:   "a lb1>lb2 Immediate 10-20-0-80\na-2 lb2>lb1 Immediate a-10-30-0-1", mention: "no host address is known on network net1",
+		want:   "a lb1>lb2 Immediate 10-20-0-80\na-2 lb2>lb1 Immediate a-10-30-0-1", mention: "no host address is known on its network",
 	},
 	"an empty file": {first: vrrp("V", 80, ""), second: "\n", want: "v lb1 Never 10-20-0-80", mention: "lb2.conf is empty for host lb2"},
 	"a file without instances": {

@@ -164,7 +164,22 @@ func (l *ledger) seconds(parent *conf.Statement, fallback time.Duration, keyword
 		l.invalid(s, "a number of seconds, at most 86400")
 		return fallback
 	}
+	if d > 0 {
+		d = max(d, time.Millisecond) // rounding to zero would select the fallback
+	}
 	return cmp.Or(d.Round(time.Millisecond), fallback)
+}
+
+// minInterval is the shortest time between two checks.
+const minInterval = 10 * time.Millisecond
+
+// interval reads the time between two checks.
+func (l *ledger) interval(parent *conf.Statement, fallback time.Duration, keyword string) time.Duration {
+	d := l.seconds(parent, fallback, keyword)
+	if d < minInterval {
+		l.add(report.Changed, parent, "", "%s was raised from %s to the minimum of %s", keyword, d, minInterval)
+	}
+	return max(d, minInterval)
 }
 
 // reportUnread reports each statement below a parent that the conversion has not read. An entry covers the statement's block.

@@ -157,6 +157,9 @@ func (im *importer) compareHosts(g *group) {
 		for i, b := range got {
 			if !maps.Equal(identities(b.trackers), identities(want[i].trackers)) {
 				differs(b, "trackers")
+			} else if !maps.Equal(weights(b.trackers), weights(want[i].trackers)) {
+				im.add(report.Changed, b.at, "check restart.policy of the group's checks",
+					"the weights of host %s differ from those of %s, which decide on every host whether a failure moves the group", h.Name, first.Name)
 			}
 			if !slices.EqualFunc(b.hooks, want[i].hooks, hook.equal) {
 				differs(b, "notify scripts")
@@ -176,6 +179,14 @@ func identities(trackers []tracker) map[string]bool {
 		set[trackers[i].identity()] = true
 	}
 	return set
+}
+
+func weights(trackers []tracker) map[string]int {
+	sums := map[string]int{}
+	for i := range trackers {
+		sums[trackers[i].identity()] += trackers[i].weight
+	}
+	return sums
 }
 
 func prefixes(in *instance) map[netip.Prefix]bool {
@@ -201,7 +212,19 @@ func (im *importer) reportMissingPeers(g *group) {
 				im.drop(&g.scope, report.Todo, in.at, do, "the instance has %d unicast peers, but %d other imported hosts have it", len(peers), len(r.instances)-1)
 			} else if len(r.instances) == 1 {
 				im.add(report.Todo, in.at, do, "no other imported host has this virtual router, so the group cannot fail over")
+			} else {
+				im.reportUnknownPeers(in)
 			}
+		}
+	}
+}
+
+// reportUnknownPeers reports the peer addresses that no Node has, because no heartbeat will go to them.
+func (im *importer) reportUnknownPeers(in *instance) {
+	for _, peer := range in.peers {
+		if !slices.ContainsFunc(im.hosts, func(h *host) bool { return slices.Contains(h.own, peer) }) {
+			im.add(report.NotImported, in.at, "check that the right hosts are imported, and give their addresses with --address",
+				"the unicast peer %s is not an address of a Node", peer)
 		}
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/keepalived/conf"
 	"github.com/quorate/quorate/internal/importer/naming"
 	"github.com/quorate/quorate/internal/importer/report"
 )
@@ -101,19 +103,58 @@ func (im *importer) placeVirtualIPs(when func(address) bool, place func(address)
 	}
 }
 
-// interfaceOf returns the interface that a virtual IP must name, because a host has no address on its network.
+// interfaceOf returns the interface that the hosts state for a virtual IP. If they share none, it reports the loss.
 func (im *importer) interfaceOf(r *router, a address) string {
-	onNetwork := func(own netip.Addr) bool { return im.networkOf(own) == im.networkOf(a.prefix.Addr()) }
-	lacksAddress := func(in *instance) bool { return !slices.ContainsFunc(in.host.own, onNetwork) }
-	if !slices.ContainsFunc(r.instances, lacksAddress) {
-		return ""
-	}
 	differs := func(other address) bool { return other.prefix == a.prefix && other.device != a.device }
 	disagrees := func(in *instance) bool { return slices.ContainsFunc(in.addresses, differs) }
-	if !naming.IsInterface(a.device) || slices.ContainsFunc(r.instances, disagrees) {
-		im.add(report.Todo, a.at, "give each host an address on its network, or set ipAddress.interface",
-			"the address has no interface with the same name on all hosts")
-		return ""
+	temporary := func(prefix string) bool { return strings.HasPrefix(a.device, prefix) }
+
+	switch {
+	case !naming.IsInterface(a.device) || slices.ContainsFunc(r.instances, disagrees):
+		im.reportLostInterface(r, a, "the hosts name no common interface")
+	case slices.ContainsFunc(a.host.virtualDevices, temporary):
+		im.reportLostInterface(r, a, "keepalived removes its virtual interface when it stops")
+	default:
+		return a.device
 	}
-	return a.device
+	return ""
+}
+
+// reportLostInterface reports, for each host, that the agent will choose the interface of a virtual IP.
+func (im *importer) reportLostInterface(r *router, a address, why string) {
+	onNetwork := func(own netip.Addr) bool { return im.networkOf(own) == im.networkOf(a.prefix.Addr()) }
+	for _, in := range r.instances {
+		stated := slices.IndexFunc(in.addresses, func(other address) bool { return other.prefix == a.prefix })
+		if stated < 0 {
+			continue // compareHosts reports it
+		}
+
+		at := in.addresses[stated].at
+		device := in.addresses[stated].device
+		if at.Sensitive {
+			device = "***"
+		}
+
+		const lost = "the interface %q of host %s is not kept, because %s; "
+		if own := slices.IndexFunc(in.host.own, onNetwork); own >= 0 {
+			im.add(report.Changed, at, "check that this is the right interface",
+				lost+"the agent uses the interface that has %s", device, in.host.Name, why, in.host.own[own])
+		} else {
+			im.add(report.Todo, at, "give each host an address on that network, or set the interface of an IPAddress",
+				lost+"no host address is known on its network, and the agent needs one to find the interface", device, in.host.Name, why)
+		}
+	}
+}
+
+// virtualDevices returns how the names begin of the interfaces that keepalived creates.
+func virtualDevices(root *conf.Statement) []string {
+	prefixes := []string{"vrrp"}
+	for _, block := range root.Block {
+		for _, s := range block.Block {
+			if slices.Contains([]string{"use_vmac", "use_ipvlan", "vmac_prefix", "vmac_addr_prefix"}, s.Keyword) && len(s.Args) > 0 {
+				prefixes = append(prefixes, s.Args[0])
+			}
+		}
+	}
+	return prefixes
 }

@@ -167,9 +167,12 @@ func (im *importer) readScript(h *host, s *conf.Statement, t *tracker) {
 		t.usesKeepalived = im.inspect(h, script, t.argv,
 			"remove that command; to cause a failover, exit with 1 instead and remove the script's weight; then import again")
 	}
-	t.interval = max(im.seconds(s, time.Second, "interval"), 10*time.Millisecond)
+	t.interval = im.interval(s, time.Second, "interval")
 	t.timeout = im.seconds(s, t.interval, "timeout")
 	t.fall, t.rise = im.number(s, "fall", 1, 1000, 1), im.number(s, "rise", 1, 1000, 1)
+	if t.rise > 1 {
+		im.add(report.Changed, s, "", "rise %d is not counted: a host is healthy after one success", t.rise)
+	}
 	im.flag(s, "init_fail") // a resource is never online before its check has passed
 	if user := im.one(s, anyNumber, "user"); user != nil {
 		t.user = im.account(user, user.Args)
@@ -202,6 +205,9 @@ func (im *importer) readProcess(s *conf.Statement, t *tracker) {
 	match := ""
 	if setting := im.one(s, 1, "param_match"); setting != nil {
 		match = cmp.Or(argument(setting, 0), "exact")
+		if !slices.Contains([]string{"exact", "partial", "initial"}, match) {
+			im.invalid(setting, "initial or partial, or be left out")
+		}
 	}
 	selector := processSelector(process.Args, match, im.flag(s, "full_command"))
 	if len(selector.Pattern) > maxArgumentLength {
@@ -219,6 +225,9 @@ func (im *importer) readProcess(s *conf.Statement, t *tracker) {
 	t.check = builtinCheck(nil)
 	t.process, t.findsFault = selector, most == 0
 	t.fall += int(math.Ceil(im.seconds(s, 0, "terminate_delay", "delay").Seconds()))
+	if t.fall > maxFall {
+		im.add(report.Changed, s, "", "the delay of %d s was shortened to %d s", t.fall-1, maxFall-1)
+	}
 }
 
 const notZero = `^[[:space:]]*[-+]?0*[1-9]`
@@ -265,5 +274,12 @@ func (im *importer) trackOwnInterface(in *instance) {
 	for _, a := range in.addresses {
 		devices[a.device] = true
 	}
-	in.trackers = slices.DeleteFunc(in.trackers, func(t tracker) bool { return t.kind == trackInterface && !t.reverse && devices[t.name] })
+	in.trackers = slices.DeleteFunc(in.trackers, func(t tracker) bool {
+		redundant := t.kind == trackInterface && !t.reverse && devices[t.name]
+		if redundant && t.weight != 0 {
+			im.add(report.Changed, t.at, "check the order of preferredOwners",
+				"the weight %d is not counted: an IPAddress always fails when its own interface loses its link", t.weight)
+		}
+		return redundant
+	})
 }

@@ -23,6 +23,8 @@ func TestImportIntoExistingCluster(t *testing.T) {
 		},
 		{strings.ReplaceAll(edge, "edge", "shop"), hosts, "already has group demo/shop", "kind:"},
 		{strings.ReplaceAll(edge, ".180", ".101"), hosts, "Todo|10.77.2.101", "kind: Cluster"},
+		{strings.Replace(cib, `"cidr_netmask" value="24"`, `"nic" value="eth7"`, 1), "pacemaker -" + demo, "interface: eth7", "net0|net1"},
+		{strings.Replace(cib, `"cidr_netmask" value="24"`, `"nic" value="eth7:1"`, 1), "pacemaker -" + demo, "nic=eth7:1", "net0|net1"},
 		{edge, "keepalived lb1=-" + demo, "lb1 is not a node of cluster demo", "kind:"},
 		{edge, "keepalived lb1=- --address lb1=10.77.2.13/24" + demo, "- node-c\n", "- lb1"},
 		{
