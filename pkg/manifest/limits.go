@@ -17,8 +17,8 @@ const (
 
 	// maxDocuments limits the documents of one Read, and the items of one List.
 	maxDocuments = 500_000
-	// maxObjectSize is several times what an API server accepts.
-	maxObjectSize = 16 << 20
+	// maxObjectSize is above the 3 MiB that an API server accepts in one request.
+	maxObjectSize = 4 << 20
 	// maxValues limits one document, because the parser needs several hundred bytes for each value.
 	maxValues = 4_000_000
 	// maxExpansion limits the bytes that aliases add to all documents together. A value counts as its text plus valueSize.

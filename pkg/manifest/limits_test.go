@@ -29,3 +29,15 @@ func TestOversizedObject(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusalsStateTheirLimit(t *testing.T) {
+	const depth = 2_000_000
+	for want, text := range map[string]string{
+		"limit of 4 MiB":     aGroup + "  description: " + strings.Repeat("x", 15_000_000),
+		"max depth of 10000": `{"spec": ` + strings.Repeat("[", depth) + strings.Repeat("]", depth) + "}",
+	} {
+		if _, err := Decode([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}

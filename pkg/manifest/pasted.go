@@ -71,15 +71,28 @@ func (d *document) hiddenSpace() *Problem {
 	return d.pasteProblem()
 }
 
+// maxPastedLine is the length of the longest line that pasteProblem searches.
+const maxPastedLine = 64 << 10
+
+// mayBePasted reports whether a text has the characters of a fence, or any outside ASCII.
+func mayBePasted(text []byte) bool {
+	return bytes.Contains(text, []byte("```")) || bytes.Contains(text, []byte("~~~")) || utf8.RuneCount(text) < len(text)
+}
+
 // pasteProblem finds the first Markdown fence or false space outside quotes, comments and block scalars.
 func (d *document) pasteProblem() *Problem {
+	// The patterns below are slow, so a large document must not reach them without need.
+	if !mayBePasted(d.text) {
+		return nil
+	}
+
 	line := d.line - 1
 	blockIndent := -1
 	for row := range bytes.Lines(d.text) {
 		line++
 		content := bytes.TrimLeft(row, " ")
 		indent := len(row) - len(content)
-		if blockIndent >= 0 && (indent > blockIndent || string(content) == "\n") {
+		if len(row) > maxPastedLine || blockIndent >= 0 && (indent > blockIndent || string(content) == "\n") {
 			continue
 		}
 		if markdownFence.Match(row) {

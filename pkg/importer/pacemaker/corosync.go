@@ -10,6 +10,9 @@ import (
 	"github.com/quorate/quorate/internal/importer/unrendered"
 )
 
+// maxSettingPath bounds the memory, because the path of each setting repeats the names of its sections.
+const maxSettingPath = 255
+
 // corosync is a corosync.conf: sections of settings, by corosync.conf(5).
 type corosync struct {
 	settings []corosyncSetting
@@ -137,7 +140,11 @@ func (c *corosync) set(open []string, text string, line int) error {
 		return wrong(line, "neither a section nor a setting (`name: value`): %q", bounded(text, 60))
 	}
 	value = strings.TrimSpace(value)
-	c.settings = append(c.settings, corosyncSetting{strings.Join(append(slices.Clone(open), name), "."), value, line})
+	path := strings.Join(append(slices.Clone(open), name), ".")
+	if len(path) > maxSettingPath {
+		return wrong(line, "the names of the setting and its sections exceed the limit of %d bytes: shorten them", maxSettingPath)
+	}
+	c.settings = append(c.settings, corosyncSetting{path, value, line})
 	if slices.Equal(open, []string{"nodelist", "node"}) {
 		c.nodes[len(c.nodes)-1][name] = value
 	}

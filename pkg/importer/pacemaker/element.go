@@ -19,6 +19,8 @@ const (
 	maxDepth = 64
 	// maxElements bounds the memory that the configuration section takes.
 	maxElements = 500_000
+	// maxToken limits one tag, text or comment. It is twice what Linux lets an agent receive in one variable.
+	maxToken = 256 << 10
 )
 
 // element is one XML element with its line.
@@ -63,13 +65,17 @@ func parseElements(data []byte) (*element, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := xml.NewDecoder(bytes.NewReader(data))
+	input := &tokenReader{Reader: bytes.NewReader(data)}
+	d := xml.NewDecoder(input)
 	d.CharsetReader = declaredCharset
 	var doc document
 	for {
+		input.used = 0
 		token, err := d.Token()
 		line, _ := d.InputPos()
 		switch {
+		case input.used > maxToken:
+			return nil, wrong(line, "a tag, text or comment exceeds the limit of %d KiB: shorten it", maxToken>>10)
 		case errors.Is(err, io.EOF):
 			return complete(doc.root, line)
 		case err != nil:
@@ -86,6 +92,20 @@ func parseElements(data []byte) (*element, error) {
 			doc.open = doc.open[:len(doc.open)-1]
 		}
 	}
+}
+
+// tokenReader ends the input inside an oversized token, before the decoder has collected all of it.
+type tokenReader struct {
+	*bytes.Reader
+	used int
+}
+
+// ReadByte is the only method that the decoder calls.
+func (r *tokenReader) ReadByte() (byte, error) {
+	if r.used++; r.used > maxToken {
+		return 0, io.ErrShortBuffer
+	}
+	return r.Reader.ReadByte()
 }
 
 // document is an element tree under construction.

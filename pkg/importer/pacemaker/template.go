@@ -19,7 +19,7 @@ func renderedAt(line int, data []byte) error {
 	number := 0
 	for text := range bytes.Lines(data) {
 		if number++; number == line {
-			return rendered(line, string(text))
+			return rendered(line, string(text[:min(len(text), maxToken)]))
 		}
 	}
 	return nil
