@@ -150,5 +150,6 @@ func hintField(s *schema.Structural, parent, name string) string {
 	for field := range s.Properties {
 		known = append(known, field)
 	}
-	return nearest.Hint(name, known)
+	const longestField = 256 // comparing a huge key with every field would take seconds
+	return nearest.Hint(name[:min(len(name), longestField)], known)
 }

@@ -79,7 +79,7 @@ var otherLanguage = regexp.MustCompile(`^#!.*(python|perl|ruby)`)
 // text searches a script, or the command itself if file is empty.
 func (s *search) text(file, text string) {
 	shell := !otherLanguage.MatchString(text) && path.Ext(file) != ".py"
-	for number, line := range logicalLines(text) {
+	for number, line := range logicalLines(withoutDescriptions(text)) {
 		runsOutput := pipeToShell.MatchString(line)
 		for _, command := range splitCommands(line) {
 			if s.searched > maxSearched {
@@ -139,7 +139,7 @@ func (s *search) followNamed(file, command string) {
 	for _, match := range scriptPath.FindAllStringSubmatch(command, maxFiles) {
 		if match[1] == "" {
 			s.follow(match[2])
-		} else if file != "" {
+		} else if file != "" && !strings.Contains(command, "$OCF_FUNCTIONS_DIR"+match[2]) {
 			s.follow(path.Dir(file) + match[2]) // as in $(dirname $0)/common.sh
 		}
 	}

@@ -62,16 +62,19 @@ func TestUsesOfKeepalived(t *testing.T) {
 
 func TestUsesOfPacemaker(t *testing.T) {
 	for text, want := range map[string][2]bool{
-		"pcs node standby":                  {true, true},
-		"/usr/sbin/crm -w resource move db": {true, true},
-		"crm_resource -r db --ban":          {true, true},
-		"systemctl stop corosync":           {true, true},
-		"crm_resource -r db --locate":       {true, false},
-		"${HA_SBIN_DIR}/crm_master -v 5":    {true, false},
-		"me=`crm_node -n`":                  {true, false},
-		"serve --database crm --unit pcs":   {},
-		"ocf_log err 'run pcs status now'":  {},
-		". $OCF_FUNCTIONS/ocf-shellfuncs":   {},
+		"pcs node standby":                     {true, true},
+		"/usr/sbin/crm -w resource move db":    {true, true},
+		"crm_resource -r db --ban":             {true, true},
+		"systemctl stop corosync":              {true, true},
+		"crm_resource -r db --locate":          {true, false},
+		"${HA_SBIN_DIR}/crm_master -v 5":       {true, false},
+		"me=`crm_node -n`":                     {true, false},
+		"<longdesc>\nSee crm_mon\n</longdesc>": {},
+		". ${OCF_FUNCTIONS_DIR}/findif.sh":     {},
+		"awk '\n/First line/ {print}'":         {},
+		"serve --database crm --unit pcs":      {},
+		"ocf_log err 'run pcs status now'":     {},
+		". $OCF_FUNCTIONS/ocf-shellfuncs":      {},
 	} {
 		for i, m := range []Manager{Pacemaker, PacemakerWithStandIns} {
 			got := inspect(m, "/agent", map[string]string{"/agent": text})
@@ -95,7 +98,7 @@ func TestCalledScripts(t *testing.T) {
 		"/opt/growing":        "a=" + strings.Repeat("x", 200) + "\n" + strings.Repeat("$a", 30_000),
 	}
 	for i := range maxFiles + 1 {
-		files[fmt.Sprint("/chain", i)] = fmt.Sprint("/chain", i+1)
+		files[fmt.Sprint("/chain/", i)] = fmt.Sprint("/chain/", i+1)
 	}
 
 	const stops = "line 1 of /opt/stop.sh controls"
@@ -115,7 +118,7 @@ func TestCalledScripts(t *testing.T) {
 		"/opt/wide":                               "not plain text",
 		"/opt/large":                              "limit of 256 KiB",
 		"/opt/growing":                            "limit of 4 MiB",
-		"/chain0":                                 "more than 64 files",
+		"/chain/0":                                "more than 64 files",
 	} {
 		if got := inspect(Keepalived, command, files); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", command, got, want)

@@ -31,8 +31,11 @@ var (
 		`|wc|date|[pe]?grep|p?kill|killall|pidof|ps|curl|wget|nc|ping|ip|ss|systemctl|service|logger|\.?ocf-shellfuncs|init-functions)$`)
 	// scriptPath matches a file with the suffix of a script. The first group is not empty if the path is relative.
 	scriptPath   = regexp.MustCompile("(?:^|[\\s=(\\[][\"']?|([\\w.)`]\"?))(/[\\w./-]+\\.(?:sh|bash|py|pl|rb))(?:$|[^\\w.])")
-	absolutePath = regexp.MustCompile(`^/[\w./-]+$`)
-	packagedPath = regexp.MustCompile(`^(/usr)?/s?bin/`)
+	absolutePath = regexp.MustCompile(`^/[\w.-]+/[\w./-]*\w$`)
+	packagedPath = regexp.MustCompile(`^((/usr)?/s?bin|/proc|/sys|/dev)/`)
+
+	// description matches the prose in an OCF agent's meta-data, which often shows Pacemaker's commands.
+	description = regexp.MustCompile(`<(long|short)desc[^<]*</(long|short)desc>`)
 
 	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 )
@@ -53,6 +56,11 @@ func logicalLines(text string) iter.Seq2[int, string] {
 			parts = nil
 		}
 	}
+}
+
+// withoutDescriptions keeps only the line ends of each description.
+func withoutDescriptions(text string) string {
+	return description.ReplaceAllStringFunc(text, func(prose string) string { return strings.Repeat("\n", strings.Count(prose, "\n")) })
 }
 
 // splitCommands divides a line at the operators outside quotes, and removes its comment.
@@ -126,7 +134,7 @@ func invocation(command string) (words []string, inline bool) {
 	return words, false
 }
 
-// ownProgram reports whether a word is a path outside the directories of the distribution's programs.
+// ownProgram reports whether a word is a path outside the directories of the distribution and the kernel.
 func ownProgram(word string) bool {
 	return absolutePath.MatchString(word) && !packagedPath.MatchString(word)
 }

@@ -155,6 +155,8 @@ func (c *corosync) set(open []string, text string, line int) error {
 func legibleLine(line int, text string) error {
 	r, found := illegible(text)
 	switch {
+	case strings.Contains(text, "\r"):
+		return wrong(line, "a line ends with a carriage return alone: convert the line ends to LF")
 	case strings.HasPrefix(text, "#"):
 	case !utf8.ValidString(text):
 		return wrong(line, "this is not UTF-8: convert the file first, for instance with iconv")

@@ -24,3 +24,12 @@ func TestOversizedCorosyncSection(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestCorosyncLineEnds(t *testing.T) {
+	for end, refused := range map[string]bool{"\r\n": false, "\r": true} {
+		_, err := parseCorosync([]byte(strings.ReplaceAll("# comment;totem {;version: 2;};", ";", end)))
+		if refused != (err != nil) {
+			t.Errorf("%q: %v", end, err)
+		}
+	}
+}
