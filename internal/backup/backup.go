@@ -18,7 +18,7 @@ import (
 )
 
 // lastingAnnotations are Quorate's annotations that are not requests. The chart reads the second one in an upgrade.
-var lastingAnnotations = []string{v1alpha1.EnrolledByAnnotation, "quorate.io/autonomy-from-chart"}
+var lastingAnnotations = []string{v1alpha1.EnrolledByAnnotation, "quorate.io/autonomy-from-chart", HeldDataAnnotation}
 
 // File is the content of a backup. The metadata.uid of a group or resource is its identity on the hosts.
 type File struct {

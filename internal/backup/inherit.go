@@ -8,6 +8,15 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 )
 
+// HeldDataAnnotation marks a Resource whose storage has held data, if the user who restored it may not write its status.
+//
+// Any editor of the Resource can set it, so it only forbids the creation of empty storage. It must never become
+// status.provisioned, which also lets the hosts stop stray copies and mount a disk over files.
+const HeldDataAnnotation = "quorate.io/held-data"
+
+// MarkedAsHeldData reports whether the resource has HeldDataAnnotation.
+func MarkedAsHeldData(r *v1alpha1.Resource) bool { return r.Annotations[HeldDataAnnotation] == "true" }
+
 // Inherit gives a resource the part of its predecessor's status that protects the data. It is the one rule for every
 // command that replaces a Resource by another object: backup, restore, recover, init --from and rename.
 func Inherit(next, old *v1alpha1.Resource) {

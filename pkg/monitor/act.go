@@ -248,6 +248,7 @@ func (g *group) instance(r *resource, serial uint64) *resourcetype.Instance {
 	uid := record.Resource.UID
 	inst.TakenOver = slices.ContainsFunc(g.desired.Resources, func(d ResourceDesired) bool { return d.Resource.UID == uid && d.TakenOver })
 	inst.Provisioned = slices.ContainsFunc(g.desired.Resources, func(d ResourceDesired) bool { return d.Resource.UID == uid && d.Provisioned })
+	inst.HeldData = slices.ContainsFunc(g.desired.Resources, func(d ResourceDesired) bool { return d.Resource.UID == uid && d.HeldData })
 	timing := g.machine.Timing(uid)
 	inst.PendingTimeout, inst.IsAliveInterval = timing.Pending, timing.IsAlive
 	inst.SaveData = func(v any) error {

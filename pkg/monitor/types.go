@@ -123,6 +123,8 @@ type ResourceDesired struct {
 	TakenOver bool `json:"takenOver,omitempty"`
 	// Provisioned is the Resource's status.provisioned.
 	Provisioned bool `json:"provisioned,omitempty"`
+	// HeldData is resourcetype.Instance.HeldData.
+	HeldData bool `json:"heldData,omitempty"`
 	// NeverOnline and Unsupported are lifecycle.Resource's.
 	NeverOnline bool `json:"neverOnline,omitempty"`
 	Unsupported bool `json:"unsupported,omitempty"`

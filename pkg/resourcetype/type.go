@@ -207,6 +207,8 @@ type Instance struct {
 	Containers map[string]netip.Addr
 	// Provisioned is the Resource's status.provisioned: its storage has held data, and must not be created again.
 	Provisioned bool `json:",omitempty"`
+	// HeldData also forbids creating the storage again. It comes from an annotation, so it must not permit anything.
+	HeldData bool `json:",omitempty"`
 	// UsedDirectories are the mount path, share path or container subPaths with which the resource was last online, as
 	// far as this node knows. They are set for Online alone.
 	UsedDirectories []string `json:",omitempty"`

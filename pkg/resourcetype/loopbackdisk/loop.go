@@ -46,7 +46,7 @@ func openIdle(inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk, create bool
 }
 
 func makeFile(inst *resourcetype.Instance, p *v1alpha1.LoopbackDisk) (*os.File, error) {
-	if inst.Provisioned {
+	if inst.Provisioned || inst.HeldData {
 		return nil, lostData(p, "missing")
 	}
 	if err := inst.MayStart(); err != nil {

@@ -22,7 +22,7 @@ func checkUnused(ctx context.Context, inst *resourcetype.Instance, p *v1alpha1.L
 		return fmt.Errorf("checking that %s is blank: %w", p.File, err)
 	case !zeros:
 		return fmt.Errorf("disk %s has data behind a blank start, so Quorate leaves it untouched. %s", p.File, repairOrFormat(p))
-	case inst.Provisioned:
+	case inst.Provisioned, inst.HeldData:
 		return lostData(p, "blank")
 	}
 	return nil

@@ -39,3 +39,24 @@ func TestDamagedFileIsNeverFormatted(t *testing.T) {
 		})
 	}
 }
+
+func TestRestoredDiskIsNotCreatedAgain(t *testing.T) {
+	for _, state := range []string{"blank", "missing"} {
+		d := newDisk(t)
+		must(t, os.Truncate(d.file, 0))
+		must(t, os.Truncate(d.file, 12<<20))
+		if state == "missing" {
+			must(t, os.Remove(d.file))
+		}
+		host, inst := d.host(), d.instance(1, 1, sized)
+		inst.HeldData = true
+
+		_, err := host.Reserve(t.Context(), inst)
+		if err == nil {
+			err = host.Online(t.Context(), inst)
+		}
+		if err == nil || !strings.Contains(err.Error(), "is now "+state) {
+			t.Errorf("%s: got %v", state, err)
+		}
+	}
+}

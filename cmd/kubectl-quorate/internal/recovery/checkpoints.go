@@ -2,8 +2,10 @@ package recovery
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -20,6 +22,37 @@ func (r *rebuilder) withData(all contents) []*v1alpha1.Resource {
 		there := all[label(saved)]
 		return !hasData || isCore(saved) || there != nil && !reinstate.Unfinished(there)
 	})
+}
+
+// undeleteData creates the deleted resources that have held data, with their statuses if the user may write those.
+// Otherwise it annotates them in the backup, from which the caller creates them like any other object.
+func (r *rebuilder) undeleteData(ctx context.Context, all contents) error {
+	var withStatus []*v1alpha1.Resource
+	for _, saved := range r.withData(all) {
+		allowed, err := r.mayPatchStatus(ctx, "resources", client.ObjectKeyFromObject(saved))
+		switch {
+		case err != nil:
+			return err
+		case allowed:
+			withStatus = append(withStatus, saved)
+		case len(saved.Spec.Checkpoints) > 0:
+			// No annotation can carry an identity: whoever chooses one can read any resource's checkpoint.
+			return refused(fmt.Errorf("%s needs its former identity to find its checkpoint, and you may not patch its status: "+
+				"use credentials with the role cluster-admin", label(saved)))
+		case all[label(saved)] != nil:
+			return refused(fmt.Errorf("an interrupted restore has left %s offline, and you may not patch its status: "+
+				"delete it, and run the command again", label(saved)))
+		default:
+			metav1.SetMetaDataAnnotation(&saved.ObjectMeta, backup.HeldDataAnnotation, "true")
+		}
+	}
+
+	for _, saved := range withStatus {
+		if err := r.undelete(ctx, saved, all); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // undelete creates a resource that the hosts have stopped and forgotten. Only its checkpoint needs the former identity,

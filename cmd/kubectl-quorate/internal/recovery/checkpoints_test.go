@@ -3,6 +3,8 @@ package recovery
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -54,7 +56,7 @@ func TestRestoredResourceKeepsItsIdentityAndEpoch(t *testing.T) {
 }
 
 // restoredDisk restores a backup with one disk that has held data, and returns the disk's new object.
-func restoredDisk(t *testing.T, restore func(*rebuilder, contents) error) *v1alpha1.Resource {
+func restoredDisk(t *testing.T, mayPatchStatus bool, restore func(*rebuilder, contents) error) *v1alpha1.Resource {
 	t.Helper()
 	disk := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Namespace: "demo", Name: "disk", UID: "former"}}
 	disk.Spec.DesiredState = v1alpha1.DesiredOnline
@@ -69,7 +71,7 @@ func restoredDisk(t *testing.T, restore func(*rebuilder, contents) error) *v1alp
 	}
 	allow := func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 		if review, ok := o.(*authorizationv1.SelfSubjectAccessReview); ok {
-			review.Status.Allowed = true
+			review.Status.Allowed = mayPatchStatus
 			return nil
 		}
 		return c.Create(ctx, o, opts...)
@@ -90,8 +92,26 @@ func TestRestoredStorageIsNotCreatedAgain(t *testing.T) {
 		"after a deletion": func(r *rebuilder, all contents) error { return r.refill(t.Context(), all, true) },
 		"on new hosts":     func(r *rebuilder, all contents) error { return r.formAnew(t.Context(), all) },
 	} {
-		if got := restoredDisk(t, restore); !got.Status.Provisioned || got.Spec.DesiredState != v1alpha1.DesiredOnline {
+		if got := restoredDisk(t, true, restore); !got.Status.Provisioned || got.Spec.DesiredState != v1alpha1.DesiredOnline {
 			t.Errorf("%s: got %+v", name, got)
 		}
+	}
+}
+
+// The role quorate-admin may not write any status.
+func TestRestoreWithoutTheRightToWriteStatuses(t *testing.T) {
+	got := restoredDisk(t, false, func(r *rebuilder, all contents) error {
+		spec := &r.file.Resources[0].Spec
+		spec.Checkpoints = []v1alpha1.Checkpoint{{Path: "/etc/app"}}
+		if err := r.refill(t.Context(), all, true); !strings.Contains(fmt.Sprint(err), "needs its former identity") {
+			t.Errorf("with a checkpoint: got %v", err)
+		}
+
+		spec.Checkpoints = nil
+		return r.refill(t.Context(), all, true)
+	})
+
+	if !backup.MarkedAsHeldData(got) || got.Status.Provisioned || got.Spec.DesiredState != v1alpha1.DesiredOnline {
+		t.Errorf("got %+v", got)
 	}
 }

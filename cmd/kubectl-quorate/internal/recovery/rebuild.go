@@ -45,7 +45,7 @@ func (r *rebuilder) rebuild(ctx context.Context, refill bool) error {
 	if existing.Cluster != nil && existing.Cluster.Status.ClusterID != "" {
 		return r.refill(ctx, all, refill)
 	}
-	if err := r.checkPermissions(ctx, "clusters", "nodes", "resourcegroups", "resources"); err != nil {
+	if err := r.checkPermissions(ctx); err != nil {
 		return err
 	}
 	risks, err := r.missingSecrets(ctx)
@@ -105,16 +105,8 @@ func (r *rebuilder) refill(ctx context.Context, all contents, wanted bool) error
 	if len(missing) == 0 {
 		r.say("To undo a deletion, restore the output of `quorate-agent backup --previous` (" + manual.URL + "how-to/recover.md).")
 	}
-	withData := r.withData(all)
-	if len(withData) > 0 {
-		if err := r.checkPermissions(ctx, "resources"); err != nil {
-			return err
-		}
-	}
-	for _, resource := range withData {
-		if err := r.undelete(ctx, resource, all); err != nil {
-			return err
-		}
+	if err := r.undeleteData(ctx, all); err != nil {
+		return err
 	}
 	return r.createAsNew(ctx, missing)
 }
@@ -140,20 +132,30 @@ func (r *rebuilder) createAsNew(ctx context.Context, missing []client.Object) er
 }
 
 // checkPermissions refuses a user who could create the objects but not give them their identities.
-func (r *rebuilder) checkPermissions(ctx context.Context, kinds ...string) error {
-	for _, resource := range kinds {
-		review := &authorizationv1.SelfSubjectAccessReview{}
-		review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{
-			Verb: "patch", Group: v1alpha1.SchemeGroupVersion.Group, Resource: resource, Subresource: "status",
+func (r *rebuilder) checkPermissions(ctx context.Context) error {
+	for _, resource := range []string{"clusters", "nodes", "resourcegroups", "resources"} {
+		allowed, err := r.mayPatchStatus(ctx, resource, client.ObjectKey{})
+		if err != nil {
+			return err
 		}
-		if err := r.api.Create(ctx, review); err != nil {
-			return fmt.Errorf("checking your permissions: %w", err)
-		}
-		if !review.Status.Allowed {
+		if !allowed {
 			return refused(fmt.Errorf("you may not patch the status of %s.quorate.io: use credentials with the role cluster-admin", resource))
 		}
 	}
 	return nil
+}
+
+// mayPatchStatus asks about one object, or with an empty key about all objects of the kind.
+func (r *rebuilder) mayPatchStatus(ctx context.Context, resource string, key client.ObjectKey) (bool, error) {
+	review := &authorizationv1.SelfSubjectAccessReview{}
+	review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{
+		Verb: "patch", Group: v1alpha1.SchemeGroupVersion.Group, Resource: resource, Subresource: "status",
+		Namespace: key.Namespace, Name: key.Name,
+	}
+	if err := r.api.Create(ctx, review); err != nil {
+		return false, fmt.Errorf("checking your permissions: %w", err)
+	}
+	return review.Status.Allowed, nil
 }
 
 func (r *rebuilder) missingSecrets(ctx context.Context) ([]string, error) {

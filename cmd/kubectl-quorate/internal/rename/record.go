@@ -22,6 +22,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/deletion"
+	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/pkg/overview"
 )
 
@@ -98,7 +99,8 @@ func successor(old client.Object, namespace, name string) client.Object {
 		Annotations: maps.Clone(old.GetAnnotations()),
 	}
 	maps.DeleteFunc(meta.Annotations, func(key, _ string) bool {
-		return strings.HasPrefix(key, "quorate.io/") || key == corev1.LastAppliedConfigAnnotation
+		isRequest := strings.HasPrefix(key, "quorate.io/") && key != backup.HeldDataAnnotation
+		return isRequest || key == corev1.LastAppliedConfigAnnotation
 	})
 	var next client.Object
 	switch old := old.(type) {

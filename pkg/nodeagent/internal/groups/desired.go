@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/typespec"
 	"github.com/quorate/quorate/internal/typespec/sharedisk"
 	"github.com/quorate/quorate/pkg/lifecycle"
@@ -140,7 +141,7 @@ func resourceOf(r *v1alpha1.Resource, s *groupContext) (monitor.ResourceDesired,
 		Online: r.Spec.DesiredState != v1alpha1.DesiredOffline && r.DeletionTimestamp == nil && mayRunOn(r, s.node.Name),
 		Timing: snapshot.Timing(r, s.cluster), NetworkName: snapshot.NetworkNameOf(r, s.resources),
 		FailToken: failTokenOf(r, s.node), Disks: diskPathsOf(r, s.resources), Containers: containersOf(r, s.resources, s.node.Name),
-		Checkpoints: s.checkpoints[r.Identity()], Provisioned: r.Status.Provisioned,
+		Checkpoints: s.checkpoints[r.Identity()], Provisioned: r.Status.Provisioned, HeldData: backup.MarkedAsHeldData(r),
 	}
 	out.Unsupported = snapshot.Unsupported(r, s.node)
 	out.Created = max(0, r.CreationTimestamp.Unix())

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/agenttest"
@@ -199,5 +200,15 @@ func TestUnsupportedOn(t *testing.T) {
 	node.Status.Agent = &v1alpha1.AgentStatus{Problems: []v1alpha1.AgentProblem{{Reason: v1alpha1.ProblemMissingTool, Object: "web.service"}}}
 	if !snapshot.Unsupported(service, node) || problemDigest(node.Status.Agent) == problemDigest(nil) {
 		t.Error("the missing unit was not noticed")
+	}
+}
+
+func TestHeldDataAnnotationIsNoStatus(t *testing.T) {
+	r := &v1alpha1.Resource{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{backup.HeldDataAnnotation: "true"}}}
+
+	got, err := resourceOf(r, &groupContext{cluster: &v1alpha1.Cluster{}, node: &v1alpha1.Node{}})
+
+	if err != nil || !got.HeldData || got.Provisioned {
+		t.Errorf("got %v and %+v", err, got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/lifecycle"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
@@ -98,11 +99,12 @@ func desiredOf(w *apicache.Reader, r *v1alpha1.Resource, g *v1alpha1.ResourceGro
 	}
 	// The possibleOwners of a new resource count once the manager has accepted it.
 	resources = slices.DeleteFunc(resources, func(o *v1alpha1.Resource) bool { return o.Status.Accepted == nil && !apicache.Accepted(o) })
+	existed := r.Status.Provisioned || backup.MarkedAsHeldData(r)
 	d := &desired{
 		Resource: resourcetype.Identity{UID: r.Identity(), Namespace: r.Namespace, Name: r.Name},
 		Group:    resourcetype.Identity{UID: g.Identity(), Namespace: g.Namespace, Name: g.Name},
 		Type:     string(r.Spec.Type), Spec: spec, Timing: snapshot.Timing(r, cluster).WithDefaults(),
-		Config: roles.Config{Frozen: g.Spec.Maintenance || cluster.Spec.Maintenance, Existed: r.Status.Provisioned},
+		Config: roles.Config{Frozen: g.Spec.Maintenance || cluster.Spec.Maintenance, Existed: existed},
 	}
 	for _, n := range nodes {
 		if n.Spec.ClusterName == cluster.Name && snapshot.HasInstance(g, resources, n) {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/apicache"
 	"github.com/quorate/quorate/pkg/resourcetype"
@@ -160,5 +161,16 @@ func TestOtherGroupsCauseNoWork(t *testing.T) {
 				t.Errorf("a change of %T %s wakes the service: %v", obj, name, !matters)
 			}
 		}
+	}
+}
+
+func TestRestoredDatabaseHasExisted(t *testing.T) {
+	o := objects()
+	o.Resources[0].Annotations = map[string]string{backup.HeldDataAnnotation: "true"}
+
+	d, err := desiredOf(apicache.NewCopyReader(o, server{o}), o.Resources[0], o.Groups[0], "a")
+
+	if err != nil || !d.Config.Existed {
+		t.Errorf("got %v and %+v", err, d)
 	}
 }
