@@ -56,7 +56,11 @@ func Encode(o *snapshot.Objects, limit int) ([]byte, error) {
 	for _, r := range o.Resources {
 		r = r.DeepCopy()
 		strip(&r.ObjectMeta)
+		saved := r.Status.Checkpoint
 		r.Status = v1alpha1.ResourceStatus{OriginalUID: r.Status.OriginalUID, Provisioned: r.Status.Provisioned}
+		if saved != nil && saved.Version != "" { // an API that is rebuilt from this copy must know that a save exists
+			r.Status.Checkpoint = &v1alpha1.CheckpointStatus{State: saved.State, Version: saved.Version}
+		}
 		c.Resources = append(c.Resources, r)
 	}
 	raw, err := c.pack()

@@ -45,6 +45,22 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
+func TestCopyKeepsWhatARebuiltResourceInherits(t *testing.T) {
+	o := objects(1)
+	o.Resources[0].Status = v1alpha1.ResourceStatus{
+		OriginalUID: "former", Provisioned: true, Checkpoint: &v1alpha1.CheckpointStatus{State: v1alpha1.CheckpointSaved, Version: "3.7"},
+	}
+
+	raw, errEncode := Encode(o, 1<<20)
+	c, err := Decode(raw)
+	if err := errors.Join(errEncode, err); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(o.Resources[0].Status, c.Resources[0].Status); diff != "" {
+		t.Errorf("status (-want +got):\n%s", diff)
+	}
+}
+
 // TestTooLarge: the epochs come before the resources.
 func TestTooLarge(t *testing.T) {
 	o := objects(2000)
