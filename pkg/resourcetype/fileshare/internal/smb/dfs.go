@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/fileshare/internal/backend"
 )
 
@@ -25,6 +26,20 @@ const (
 type linkRecord struct {
 	// Links are the paths of the links, by the name of the Resource.
 	Links map[string][]string `json:"links"`
+	// Owners has the identity of the Resource that last used each name. A rename keeps the identity.
+	Owners map[string]string `json:"owners,omitempty"`
+}
+
+// take removes and returns the links that are recorded for a Resource, under its present name or a former one.
+func (r *linkRecord) take(resource resourcetype.Identity) (paths []string) {
+	for name, links := range r.Links {
+		if owner, known := r.Owners[name]; name == resource.Name || known && owner == resource.UID {
+			paths = append(paths, links...)
+			delete(r.Links, name)
+			delete(r.Owners, name)
+		}
+	}
+	return paths
 }
 
 // prepareLinks makes the DFS links in a share's directory match its spec. The caller holds the lock of the state directory.
@@ -33,7 +48,7 @@ func prepareLinks(srv *backend.Server, share *backend.Share) error {
 	if err := readState(path, record); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	old := record.Links[share.Resource.Name]
+	old := record.take(share.Resource)
 	wanted, err := wantedLinks(share)
 	if err != nil || len(old)+len(wanted) == 0 {
 		return err
@@ -43,7 +58,11 @@ func prepareLinks(srv *backend.Server, share *backend.Share) error {
 		if record.Links == nil {
 			record.Links = map[string][]string{}
 		}
+		if record.Owners == nil {
+			record.Owners = map[string]string{}
+		}
 		record.Links[share.Resource.Name] = paths
+		record.Owners[share.Resource.Name] = share.Resource.UID
 		return writeDurable(path, record)
 	}
 	// New links are recorded first, so that none is forgotten after a crash.

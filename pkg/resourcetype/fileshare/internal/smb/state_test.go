@@ -142,6 +142,36 @@ func TestLinksLeaveOtherFilesAlone(t *testing.T) {
 	}
 }
 
+func TestLinksFollowARename(t *testing.T) {
+	srv, root := testServer(t), t.TempDir()
+	start := func(name, uid string, links ...string) {
+		share := &backend.Share{Spec: v1alpha1.FileShare{Path: root}}
+		share.Resource.Name = name
+		share.Resource.UID = uid
+		for _, link := range links {
+			share.Spec.DFSLinks = append(share.Spec.DFSLinks, v1alpha1.DFSLink{Name: link, Targets: []string{`\\a\x`}})
+		}
+		must(t, prepareLinks(srv, share))
+	}
+	has := func(link string) bool { return readLink(filepath.Join(root, link)) != "" }
+
+	start("old", "1", "kept", "dropped")
+	start("new", "1", "kept")
+	if has("dropped") {
+		t.Error("a link from before the rename is left")
+	}
+
+	start("old", "2")
+	if !has("kept") {
+		t.Error("another share with the former name has removed a link")
+	}
+
+	start("new", "3")
+	if has("kept") {
+		t.Error("a share that was deleted and created again has left a link")
+	}
+}
+
 func TestRetiredShares(t *testing.T) {
 	run, now := &runState{}, time.Now()
 	run.retire([]string{"old"}, nil, now)
