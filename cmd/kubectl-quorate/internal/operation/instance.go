@@ -22,6 +22,8 @@ import (
 	"github.com/quorate/quorate/pkg/whatif"
 )
 
+const requestDone = "Done. The request's annotation was removed.\n"
+
 // target is one instance of a promotable resource, with its surroundings.
 type target struct {
 	objects  *snapshot.Objects
@@ -151,7 +153,7 @@ func (r *Plan) request(requests []request, progress func(context.Context, client
 		if err := r.awaitAndWithdraw(ctx, a, func() error { return withdraw(ctx, api, requests) }); err != nil {
 			return err
 		}
-		_, err := io.WriteString(a.Out, "Done. The request's annotation was removed.\n")
+		_, err := io.WriteString(a.Out, requestDone)
 		return err
 	}
 }
@@ -187,7 +189,11 @@ func withdraw(ctx context.Context, api client.Client, requests []request) error 
 				return client.IgnoreNotFound(err)
 			}
 			edited := now.DeepCopy()
-			delete(edited.Annotations, q.annotation)
+			for _, other := range requests { // one write for each resource, so that an interruption leaves all or none
+				if other.res.UID == q.res.UID && now.Annotations[other.annotation] == other.value {
+					delete(edited.Annotations, other.annotation)
+				}
+			}
 			return api.Patch(ctx, edited, client.MergeFromWithOptions(now, client.MergeFromWithOptimisticLock{}))
 		})
 		if err != nil {

@@ -3,7 +3,6 @@ package operation
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -22,6 +21,13 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/whatif"
+)
+
+const (
+	// repeatAfter is how long a node may ignore a consent or a restart before the command asks again.
+	repeatAfter = 20 * time.Second
+	// maxRestarts bounds the interruptions of a primary that never applies the prepared copy.
+	maxRestarts = 3
 )
 
 // RestoreDatabase has a node restore a backup beside its data, and then forces the promotion of that copy. An empty node chooses one.
@@ -52,19 +58,25 @@ func RestoreDatabase(o *snapshot.Objects, res *v1alpha1.Resource, node, user str
 func (t *target) requestRestore(p *Plan, wanted restore.Request, user, done string, now time.Time) {
 	res, node := t.res, t.instance.Node
 	r := &restoration{promotion: promotion{target: t}, id: wanted.ID, user: user, change: wanted.Change}
-	p.request([]request{{res, v1alpha1.PrepareRestoreAnnotation, node + "/" + wanted.String()}}, r.progress)
-	follow := p.follow
+	_, left := pendingRequest(res)
+	r.consents = consentTo(res, left.ID)
+	r.resumed = left.ID == wanted.ID
+
+	prepare := []request{{res, v1alpha1.PrepareRestoreAnnotation, node + "/" + wanted.String()}}
+	p.request(prepare, r.progress)
 	p.follow = func(ctx context.Context, api client.Client, a await.Waiter) error {
-		err := follow(ctx, api, a)
+		a.Poll = func(ctx context.Context) ([]await.Status, error) { return r.progress(ctx, api) }
+		err := p.awaitAndWithdraw(ctx, a, func() error { return withdraw(ctx, api, slices.Concat(prepare, r.consents)) })
 		switch {
 		case err == nil:
-			_, err = io.WriteString(a.Out, done+" Each host keeps its former data: see quorate-agent kept list.\n")
-		case len(r.consents) == 0:
+			_, err = io.WriteString(a.Out, requestDone+done+" Each host keeps its former data: see quorate-agent kept list.\n")
+		case len(r.consents) == 0 && !r.resumed:
 			err = fmt.Errorf("%w\nNo such step can replace the data", err)
 		}
-		return errors.Join(err, withdraw(ctx, api, r.consents))
+		return err
 	}
-	if t.instance.Fit {
+
+	if t.instance.Fit && t.phaseOf(wanted.ID) != v1alpha1.RestoreApplied {
 		p.events[0].Objects.Groups = collect(Move(t.group, node, now).after).Groups
 	}
 	p.expected = func(a whatif.Action) bool { return a.Group == snapshot.Key(t.group).String() }
@@ -102,6 +114,9 @@ func (t *target) unavailable() bool {
 }
 
 func (t *target) checkRestore(wanted restore.Request, now time.Time) error {
+	_, pending := pendingRequest(t.res)
+	repeats := wanted.Change != "" && wanted.Change == pending.Change
+
 	switch spec := snapshot.InEffect(t.res).Spec.PostgreSQL; {
 	case spec == nil:
 		return fmt.Errorf("%s is not of the type PostgreSQL", t.name())
@@ -113,7 +128,7 @@ func (t *target) checkRestore(wanted restore.Request, now time.Time) error {
 		return fmt.Errorf("%s is in maintenance: end that first", t.name())
 	case t.unavailable():
 		return fmt.Errorf("%s is down, paused, drained or in maintenance: resume it, or choose another --node", t.instance.Node)
-	case t.res.Annotations[v1alpha1.PrepareRestoreAnnotation] != "":
+	case t.res.Annotations[v1alpha1.PrepareRestoreAnnotation] != "" && !repeats:
 		return fmt.Errorf(manual.Commands("another restore or upgrade of %s has been requested: wait for it, or cancel it with kubectl annotate resources.quorate.io/%s -n %s %s-"),
 			t.name(), t.res.Name, t.res.Namespace, v1alpha1.PrepareRestoreAnnotation)
 	}
@@ -127,18 +142,54 @@ type restoration struct {
 	change   restore.Change
 	// consents are the forced promotions that have been requested. Each names one version of the record.
 	consents []request
+	// resumed says that an earlier command has made the request, and may have asked for the restart too.
+	resumed  bool
+	restarts int
+
+	// seen is the state that every poll has shown from seenSince to seenLast.
+	seen                restoreState
+	seenSince, seenLast time.Time
 }
 
+// restoreState changes whenever the node or the command takes a step.
+type restoreState struct {
+	phase                    v1alpha1.RestorePhase
+	role                     v1alpha1.InstanceRole
+	state                    v1alpha1.ResourceState
+	record, consent, restart string
+}
+
+// note records a poll that began at that time. The time that its answer took is no evidence of a stall.
+func (r *restoration) note(now *target, began time.Time) {
+	state := restoreState{
+		phase: now.phaseOf(r.id), role: now.instance.Role, state: now.res.Status.State, record: now.instance.RecordVersion,
+		consent: now.res.Annotations[v1alpha1.ForcePromotionAnnotation], restart: now.res.Annotations[v1alpha1.SimulateFailureAnnotation],
+	}
+	if state != r.seen {
+		r.seen = state
+		r.seenSince = time.Now()
+	}
+	r.seenLast = began
+}
+
+func (r *restoration) stalled() bool { return r.seenLast.Sub(r.seenSince) >= repeatAfter }
+
 func (r *restoration) progress(ctx context.Context, api client.Client) ([]await.Status, error) {
+	began := time.Now()
 	now, err := r.target.reread(ctx, api)
 	if err != nil {
 		return nil, err
 	}
+	r.note(now, began)
+
+	_, pending := pendingRequest(now.res)
 	node, status := now.instance.Node, now.instance.Restore
 	st := await.Status{Name: now.name(), Text: "waiting for " + node + " to begin"}
 	switch {
 	case now.res.Annotations[v1alpha1.PrepareRestoreAnnotation] == "":
 		st.Text, st.Final = "the restore was cancelled", true
+	case pending.ID != r.id:
+		st.Text, st.Final = "another command has replaced the request", true
 	case replication.Absent(now.instance):
 		st.Text = describeInstance(now.instance)
 	case status != nil && status.ID == r.id:
@@ -163,35 +214,67 @@ func (r *restoration) advance(ctx context.Context, api client.Client, now *targe
 			st.Text, st.Final = "the group has moved: run the upgrade again", true
 			return nil
 		}
-		consent := request{now.res, v1alpha1.ForcePromotionAnnotation, node + "/" + restore.Version(now.instance.RecordVersion, r.id) + "/" + r.user}
-		if now.res.Annotations[consent.annotation] != consent.value {
-			r.consents = append(r.consents, consent)
-			return api.Patch(ctx, consent.annotated(), patchOf(now.res))
-		}
+		return r.confirm(ctx, api, now)
 	case v1alpha1.RestoreConfirmed:
 		if now.instance.Role == v1alpha1.RolePrimary {
-			return r.restart(ctx, api, now)
+			return r.restart(ctx, api, now, st)
 		}
 		return r.nudge(group, node, func(nudge *Plan) error { return nudge.Apply(ctx, api) })
 	case v1alpha1.RestoreApplied:
 		st.Text += "; " + autonomy.Where(group)
-		st.Done = now.instance.Role == v1alpha1.RolePrimary && group.Status.Owner == node && group.Status.State == v1alpha1.GroupOnline
+		st.Done = now.servesRestoredData()
 		st.Final, st.Tentative = group.Status.State == v1alpha1.GroupFailed, true
 	}
 	return nil
 }
 
-// restart has the primary promoted again in place, once.
-func (r *restoration) restart(ctx context.Context, api client.Client, now *target) error {
-	if r.nudges > 0 {
+// servesRestoredData reports whether the group is online with the copy that the instance has applied. The group may have
+// moved since. Its new primary then has that data, unless an operator has forced another promotion.
+func (t *target) servesRestoredData() bool {
+	node, owner, forced := t.instance.Node, t.set.On(t.group.Status.Owner), t.set.LastForced()
+	if owner == nil || owner.Role != v1alpha1.RolePrimary || t.group.Status.State != v1alpha1.GroupOnline {
+		return false
+	}
+	return owner.Node == node || t.instance.InSync && forced != nil && forced.Node == node
+}
+
+// confirm consents to the prepared copy. An agent ignores a consent from before its own start (O43). So a consent without
+// effect is withdrawn, and given again when the agent has had time to see that.
+func (r *restoration) confirm(ctx context.Context, api client.Client, now *target) error {
+	value := now.instance.Node + "/" + restore.Version(now.instance.RecordVersion, r.id) + "/" + r.user
+	consent := request{now.res, v1alpha1.ForcePromotionAnnotation, value}
+
+	switch {
+	case !slices.ContainsFunc(r.consents, func(given request) bool { return given.value == value }):
+		r.consents = append(r.consents, consent)
+	case !r.stalled():
+		return nil
+	case now.res.Annotations[consent.annotation] == value:
+		return withdraw(ctx, api, []request{consent})
+	}
+	return api.Patch(ctx, consent.annotated(), patchOf(now.res))
+}
+
+// restart has the primary promoted again in place. A second request could interrupt that promotion, so it is made only
+// if the primary has visibly ignored the first.
+func (r *restoration) restart(ctx context.Context, api client.Client, now *target, st *await.Status) error {
+	mayBeUnderWay := r.resumed || r.restarts > 0 || r.nudges > 0
+	if now.res.Status.State != v1alpha1.ResourceOnline || mayBeUnderWay && !r.stalled() {
 		return nil
 	}
+	if r.restarts == maxRestarts {
+		st.Text = fmt.Sprintf("%s has not applied the copy after %d requests: see its agent's log", now.instance.Node, maxRestarts)
+		st.Final = true
+		return nil
+	}
+
 	failure, _, err := Fail(now.res, "")
-	if err == nil {
-		err = failure.Apply(ctx, api)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		r.nudges++
-	}
-	return err
+
+	// A request that fails may still have been stored.
+	r.restarts++
+	r.seen = restoreState{}
+	return failure.Apply(ctx, api)
 }

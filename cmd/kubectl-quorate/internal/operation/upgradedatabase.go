@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -14,14 +15,18 @@ import (
 )
 
 // UpgradeDatabase has the primary run pg_upgrade, or has the node that ran it return to the data from before.
-// An empty node chooses that one.
+// An empty node chooses that one. It continues or replaces the request that a killed command has left.
 func UpgradeDatabase(
 	o *snapshot.Objects, res *v1alpha1.Resource, node, user string, wanted restore.Request, now time.Time,
 ) (*Plan, error) {
-	node, err := upgradeNode(res.Status.Instances, node, wanted.Change)
-	if err != nil {
+	var err error
+	if at, left := pendingRequest(res); left.Change == wanted.Change && cmp.Or(node, at) == at && mustContinue(o, res, at, left) {
+		node = at
+		wanted = left
+	} else if node, err = upgradeNode(res.Status.Instances, node, wanted.Change); err != nil {
 		return nil, err
 	}
+
 	t, err := targetOf(o, res, node)
 	if err == nil {
 		err = t.checkRestore(wanted, now)
@@ -42,6 +47,46 @@ func UpgradeDatabase(
 	}
 	t.requestRestore(p, wanted, user, done, now)
 	return p, nil
+}
+
+// pendingRequest returns the resource's request to prepare a restore or a change of version. It is zero without a valid one.
+func pendingRequest(res *v1alpha1.Resource) (node string, pending restore.Request) {
+	node, text, _ := strings.Cut(res.Annotations[v1alpha1.PrepareRestoreAnnotation], "/")
+	if parsed, err := restore.Parse(text); err == nil {
+		return node, parsed
+	}
+	return "", restore.Request{}
+}
+
+// consentTo returns the forced promotion that confirms the request with this ID, if the resource has one.
+func consentTo(res *v1alpha1.Resource, id string) []request {
+	value := res.Annotations[v1alpha1.ForcePromotionAnnotation]
+	if !strings.Contains(value, restore.Version("", id)+"/") {
+		return nil
+	}
+	return []request{{res, v1alpha1.ForcePromotionAnnotation, value}}
+}
+
+// mustContinue reports whether the node may be carrying out a request, or has done so. Any other request is replaced
+// by a new one, because its checks may be months old.
+func mustContinue(o *snapshot.Objects, res *v1alpha1.Resource, node string, pending restore.Request) bool {
+	t, err := targetOf(o, res, node)
+	if err != nil {
+		return false
+	}
+
+	phase, primary := t.phaseOf(pending.ID), t.set.Primary()
+	moved := pending.Change == restore.Upgrade && primary != nil && primary.Node != node
+	confirmed := phase == v1alpha1.RestoreConfirmed || consentTo(res, pending.ID) != nil
+	return phase == v1alpha1.RestoreApplied || confirmed && !moved && phase != v1alpha1.RestoreFailed
+}
+
+// phaseOf returns what the instance reports about a request, or "".
+func (t *target) phaseOf(id string) v1alpha1.RestorePhase {
+	if status := t.instance.Restore; status != nil && status.ID == id {
+		return status.Phase
+	}
+	return ""
 }
 
 func upgradeNode(instances replication.Set, named string, change restore.Change) (string, error) {
