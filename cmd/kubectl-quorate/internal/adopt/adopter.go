@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
-	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/adoption"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/await"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/blueprint"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
@@ -37,6 +36,8 @@ type adopter struct {
 	api  client.Client
 	read func(context.Context) (*snapshot.Objects, error)
 	out  io.Writer
+	// localNode returns the name of this host's Node, or "".
+	localNode func(*snapshot.Objects) string
 	// namespace is the default for a Cluster that allows several.
 	namespace string
 	// timeout limits each wait for the cluster, but not the copy.
@@ -64,7 +65,7 @@ func (a *adopter) plan(ctx context.Context, o *original, values blueprint.Values
 	if err != nil {
 		return nil, err
 	}
-	j := &job{adopter: a, node: adoption.LocalNode(objects)}
+	j := &job{adopter: a, node: a.localNode(objects)}
 	switch {
 	case j.node == "":
 		err = fmt.Errorf("this machine is not a node of Cluster %s: run the command on the container's host", objects.Name)

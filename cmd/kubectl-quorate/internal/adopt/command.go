@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/adoption"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/blueprint"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
@@ -150,6 +151,7 @@ func (o *options) connect(c *cobra.Command) (err error) {
 	o.DelayExit() // an interruption must start the original again
 	o.IgnoreOutage()
 	o.read = o.ReadLive
+	o.localNode = adoption.LocalNode
 	o.out = c.OutOrStdout()
 	o.namespace = o.ContextNamespace()
 	o.api, err = o.Client()
@@ -176,6 +178,9 @@ func (a *adopter) adopt(ctx context.Context, r ref, values func(*original) bluep
 	o, err := a.host.inspect(ctx, r)
 	if err != nil {
 		return cli.BadInput(err)
+	}
+	if pending, err := a.resume(ctx, o); !pending {
+		return err
 	}
 	j, err := a.plan(ctx, o, values(o))
 	if err != nil {

@@ -80,14 +80,13 @@ func (linux) labelled(ctx context.Context, key string) (found []ref, err error) 
 		if managedNamespaces[namespace] != "" {
 			continue
 		}
-		ids, err := ctr(ctx, namespace, "containers", "ls", "--quiet", "labels."+strconv.Quote(key))
+		// containerd lists what matches any of the filters.
+		ids, err := ctr(ctx, namespace, "containers", "ls", "--quiet", "labels."+strconv.Quote(key), "labels."+strconv.Quote(key+attemptSuffix))
 		if err != nil {
 			return nil, err
 		}
 		for id := range strings.FieldsSeq(ids) {
-			if running, _ := isRunning(ctx, ref{namespace, id}); running { // the next round asks again
-				found = append(found, ref{namespace, id})
-			}
+			found = append(found, ref{namespace, id})
 		}
 	}
 	return found, nil

@@ -25,9 +25,9 @@ func (j *job) handOver(ctx context.Context, mountPoint string, plan *operation.P
 		}
 	}
 	if err == nil {
-		return nil
+		return j.endAttempt(context.WithoutCancel(ctx), j.ref)
 	}
-	if failure := j.restore(context.WithoutCancel(ctx)); failure != nil {
+	if failure := j.restore(ctx); failure != nil {
 		return fmt.Errorf("%w\n%s has all its files, but starting it again failed: %w", err, j.ref, failure)
 	}
 	return fmt.Errorf("%w\n%s is back as it was; remove the cause and repeat the command", err, j.ref)
@@ -41,6 +41,10 @@ func isRefusal(err error) bool {
 }
 
 func (j *job) stopAndCopy(ctx context.Context, mountPoint string) error {
+	if err := j.beginAttempt(ctx); err != nil {
+		return err
+	}
+
 	// Without its label, a container that is started again after a failure is not stopped over and over.
 	for _, key := range []string{j.label, labelRestart} {
 		if j.Labels[key] == "" {
@@ -66,11 +70,22 @@ func (j *job) stopAndCopy(ctx context.Context, mountPoint string) error {
 
 // restore returns the original to the state in which the adoption found it.
 func (j *job) restore(ctx context.Context) (err error) {
-	if j.running {
+	cancelled := ctx.Err() != nil
+	ctx = context.WithoutCancel(ctx)
+
+	if j.running || j.interrupted {
 		err = j.host.start(ctx, j.ref)
 	}
 	if policy := j.Labels[labelRestart]; policy != "" {
 		err = errors.Join(err, j.host.setLabel(ctx, j.ref, labelRestart, policy))
 	}
-	return err
+
+	// The end of the watcher is no fault of the container, so the next watcher adopts it.
+	if cancelled && j.label != "" {
+		err = errors.Join(err, j.host.setLabel(ctx, j.ref, j.label, j.Labels[j.label]))
+	}
+	if err != nil {
+		return err
+	}
+	return j.endAttempt(ctx, j.ref)
 }

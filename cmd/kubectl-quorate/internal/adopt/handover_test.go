@@ -34,6 +34,9 @@ func (r *recorder) step(name string) error {
 }
 
 func (r *recorder) setLabel(_ context.Context, _ ref, key, value string) error {
+	if strings.HasSuffix(key, attemptSuffix) {
+		return nil // TestOutsideCallsOfTheWatcher checks the record
+	}
 	return r.step(strings.TrimPrefix(key, "containerd.io/") + "=" + value)
 }
 func (r *recorder) stop(context.Context, ref, string, time.Duration) error { return r.step("stop") }

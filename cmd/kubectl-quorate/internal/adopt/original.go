@@ -41,6 +41,8 @@ type original struct {
 	Spec                     *specs.Spec
 
 	running bool
+	// interrupted is set if an earlier attempt found the container running, and may have stopped it.
+	interrupted bool
 	// removesItself is set if a client waits to delete the container when it exits.
 	removesItself bool
 	// sources describes the host's side of each bind mount, by the path in Spec.
@@ -62,7 +64,7 @@ type source struct {
 type host interface {
 	// lock admits one adoption at a time.
 	lock(ctx context.Context) (unlock func(), err error)
-	// labelled lists the running containers that have a label, outside the managedNamespaces.
+	// labelled lists the containers that have a label or the record of an attempt for it, outside the managedNamespaces.
 	labelled(ctx context.Context, key string) ([]ref, error)
 	inspect(ctx context.Context, r ref) (*original, error)
 	// setLabel removes the label if the value is empty.
