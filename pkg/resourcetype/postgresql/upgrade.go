@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -67,16 +66,23 @@ func (j *restoreJob) checkHosts(ctx context.Context, version int32) error {
 
 // prepareUpgrade creates an empty database of the new version, and has pg_upgrade check the running primary.
 func (j *restoreJob) prepareUpgrade(ctx context.Context) error {
+	if applied, err := j.resumeChange(ctx); applied || err != nil {
+		return err
+	}
+
 	from, to := j.live.spec.Version, j.live.wantedSpec()
 	if to.Version <= from {
 		return fmt.Errorf("the data has version %d: set postgreSQL.version to a higher one first", from)
+	}
+	j.staged.spec.Version, j.staged.spec.BinDirectory = to.Version, to.BinDirectory
+	if err := j.keepUnfinishedTablespaces(); err != nil {
+		return fmt.Errorf("setting aside the tablespaces of an interrupted upgrade: %w", err)
 	}
 	if err := j.live.checkPrimary(); err != nil {
 		return fmt.Errorf("an upgrade needs the primary: %w", err)
 	}
 	j.report(v1alpha1.RestorePreparing, "checking the hosts and the database")
 	j.history, _ = readHistory(j.live.spec.DataDirectory)
-	j.staged.spec.Version, j.staged.spec.BinDirectory = to.Version, to.BinDirectory
 	if err := j.checkHosts(ctx, to.Version); err != nil {
 		return err
 	}
@@ -92,6 +98,10 @@ func (j *restoreJob) prepareUpgrade(ctx context.Context) error {
 
 // prepareRollback stages a copy of the data from before the last upgrade.
 func (j *restoreJob) prepareRollback(ctx context.Context) error {
+	if applied, err := j.resumeChange(ctx); applied || err != nil {
+		return err
+	}
+
 	entry, err := j.live.beforeUpgrade(&j.goal)
 	if err != nil {
 		return err
@@ -144,13 +154,12 @@ func (t *Type) changeVersion(ctx context.Context, i *instance) error {
 		return errors.New("the change of version was withdrawn or interrupted")
 	}
 
-	upgrades := job.request.Change == restore.Upgrade
-	if upgrades && !job.canResumeInstall() {
+	if job.request.Change == restore.Upgrade {
 		// pg_upgrade needs a primary that has shut down cleanly. It copies the files, so a failure leaves them usable.
 		if err := t.Promote(ctx, i.inst, ordinary); err != nil {
 			return err
 		}
-		if err := i.convert(ctx, job); err != nil {
+		if err := i.convertMarked(ctx, job); err != nil {
 			job.fail(err)
 			return t.Promote(ctx, i.inst, ordinary)
 		}
@@ -161,39 +170,35 @@ func (t *Type) changeVersion(ctx context.Context, i *instance) error {
 	if err := i.installVersion(ctx, job, status); err != nil {
 		return err
 	}
-	job.report(v1alpha1.RestoreApplied, status.Message)
 	return t.Promote(ctx, i.inst, goal)
 }
 
 // installVersion replaces the data of a stopped server with the staged copy of another version.
 func (i *instance) installVersion(ctx context.Context, job *restoreJob, status *v1alpha1.RestoreStatus) error {
-	replaced := kept.Request{Reason: "before the rollback of an upgrade", Hold: true}
-	successor, err := systemID(job.staged.spec.DataDirectory)
+	history, _ := readHistory(i.spec.DataDirectory)
+	i.replacedTimeline = history.Timeline
+
+	record, err := job.recordInstallation()
+	if err != nil {
+		job.fail(fmt.Errorf("recording the installation: %w", err))
+		return err
+	}
+
+	replaced := kept.Request{Reason: "before the rollback of an upgrade", Hold: true, Successor: record.Successor}
 	if job.request.Change == restore.Upgrade {
 		replaced.Reason = "before the upgrade from " + status.Message
 		replaced.Key = upgradeKey
-		replaced.Successor = successor
+	}
+	err = i.installRestore(ctx, replaced, notes{Restore: status.ID})
+
+	// A step that has returned an error may have taken effect, so the files decide.
+	if err == nil || job.isInstalled(record) {
+		job.report(v1alpha1.RestoreApplied, status.Message)
+		return job.finishInstallation(record)
 	}
 
-	if !job.installing {
-		history, _ := readHistory(i.spec.DataDirectory)
-		i.replacedTimeline = history.Timeline
-	}
-	job.installing = true
-
-	if err == nil {
-		err = i.installRestore(ctx, replaced, notes{Restore: status.ID})
-	}
-	if err != nil && !job.canResumeInstall() {
-		// A server may now run on the data, so that the staged copy would lack its commits.
-		job.fail(fmt.Errorf("installing the copy: %w; replaced data is in `quorate-agent kept list`", err))
-	}
+	// A server may now run on the former data, so that the staged copy would lack its commits.
+	err = errors.Join(fmt.Errorf("installing the copy: %w", err), job.undoInstallation(ctx, record))
+	job.fail(err)
 	return err
-}
-
-// canResumeInstall reports whether a failed installation has set the data aside, and left the staged copy whole. With
-// other volumes, some parts of that copy may have moved already.
-func (j *restoreJob) canResumeInstall() bool {
-	_, err := os.Lstat(j.live.spec.DataDirectory)
-	return j.installing && errors.Is(err, fs.ErrNotExist) && len(j.volumes) == 0
 }

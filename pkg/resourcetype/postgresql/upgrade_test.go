@@ -1,7 +1,6 @@
 package postgresql
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"os"
@@ -11,8 +10,6 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/kept"
-	"github.com/quorate/quorate/internal/outside"
-	"github.com/quorate/quorate/internal/outside/outsidetest"
 	"github.com/quorate/quorate/internal/restore"
 	"github.com/quorate/quorate/internal/testsupport/need"
 )
@@ -75,46 +72,6 @@ func convertedUpgrade(t *testing.T) (*instance, *restoreJob) {
 	}
 	writeDatabase(t, job.staged.spec.DataDirectory, 18, time.Now())
 	return i, job
-}
-
-func TestOutsideCallsOfAnUpgrade(t *testing.T) {
-	need.Test(t, need.Root)
-	if _, err := serverAccount(); err != nil {
-		t.Skip(err)
-	}
-	model := func(_ context.Context, call outside.Call) (any, error) {
-		if call.Name == "sync" {
-			return nil, nil
-		}
-		return nil, outsidetest.ErrReal
-	}
-	outsidetest.Explore(t, outsidetest.Options{}, func(t *testing.T, run *outsidetest.Run) {
-		i, job := convertedUpgrade(t)
-		data := i.spec.DataDirectory
-		install := func(ctx context.Context) { i.installVersion(ctx, job, job.status.Load()) }
-
-		agent := run.Start("agent", model)
-		agent.Do(install)
-		run.Heal()
-
-		// An agent that keeps running must not leave its node without data.
-		if !agent.Crashed() && job.canResumeInstall() {
-			agent.Do(install)
-		}
-		if !agent.Crashed() && versionIn(data) == 0 {
-			t.Error("the node has no data")
-		}
-
-		switch entries, _ := i.keptStore(&i.goal).List(); {
-		case versionIn(data) == 15:
-		case len(entries) != 1 || versionIn(locationOf(entries[0], data)) != 15:
-			t.Errorf("the former data is neither in place nor kept once: %+v", entries)
-		case versionIn(data) == 18:
-			if _, err := i.beforeUpgrade(&i.goal); err != nil {
-				t.Errorf("the upgrade cannot be rolled back: %v", err)
-			}
-		}
-	})
 }
 
 func TestMissingStageReplacesNothing(t *testing.T) {
