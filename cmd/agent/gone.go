@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/hostloss"
-	"github.com/quorate/quorate/internal/pki"
 )
 
 // adviceTimeout keeps an agent that hangs from delaying its status.
@@ -50,7 +49,7 @@ func (o *goneOptions) run(cmd *cobra.Command, runDir, reason string) error {
 	}
 
 	command := hostloss.Command{
-		Cluster: thisHost(runDir), Gone: o.nodes, Reason: reason, DryRun: o.dryRun, Timeout: o.timeout, Out: cmd.OutOrStdout(),
+		Cluster: hostloss.ThisHost(runDir), Gone: o.nodes, Reason: reason, DryRun: o.dryRun, Timeout: o.timeout, Out: cmd.OutOrStdout(),
 		Confirm: func(question string) error { return o.ask(cmd, question) },
 	}
 	err := command.Run(cmd.Context())
@@ -58,10 +57,6 @@ func (o *goneOptions) run(cmd *cobra.Command, runDir, reason string) error {
 		return err
 	}
 	return &blindError{err}
-}
-
-func thisHost(runDir string) *hostloss.Host {
-	return &hostloss.Host{RunDir: runDir, Credentials: pki.Host{Dir: pki.HostDir}}
 }
 
 func (o *goneOptions) ask(cmd *cobra.Command, question string) error {
@@ -95,7 +90,7 @@ func printMissingHosts(ctx context.Context, w io.Writer, runDir string) error {
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
 	defer cancel()
 
-	situation, next := thisHost(runDir).Advice(ctx)
+	situation, next := hostloss.ThisHost(runDir).Advice(ctx)
 	if situation == "" {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/internal/tick"
 )
 
@@ -73,7 +74,7 @@ func (c *Command) Run(ctx context.Context) error {
 		_, err := fmt.Fprintln(c.Out, "Nothing was changed.")
 		return err
 	}
-	if err := c.Confirm("Are you certain that " + p.names() + " is off, and will stay off?"); err != nil {
+	if err := c.Confirm("Are you certain that " + plural.Clause(gone, "is", "are") + " off, and will stay off?"); err != nil {
 		return RefusedError{err}
 	}
 
@@ -88,12 +89,21 @@ func (c *Command) Run(ctx context.Context) error {
 	return c.carryOut(ctx, p, reason)
 }
 
+// state observes the cluster. Both the API and an agent's copy of it can show an old view, so the check is made here.
+func (c *Command) state(ctx context.Context, probe []string) (*State, error) {
+	s, err := c.Cluster.Observe(ctx, probe)
+	if err != nil {
+		return nil, err
+	}
+	s.doubtOldView()
+	return s, nil
+}
+
 func (c *Command) plan(ctx context.Context, gone []string) (*plan, *State, error) {
-	s, err := c.Cluster.Observe(ctx, gone)
+	s, err := c.state(ctx, gone)
 	if err != nil {
 		return nil, nil, fmt.Errorf("nothing was changed: %w", err)
 	}
-	s.doubtOldView()
 	p, err := newPlan(s, gone)
 	if err != nil {
 		return nil, nil, RefusedError{fmt.Errorf("nothing was changed: %w", err)}
@@ -175,11 +185,10 @@ func (r *run) follow(ctx context.Context) error {
 
 // observe returns what to do now. A failed observation calls for no step, and is no reason to give up.
 func (r *run) observe(ctx context.Context) (round, error) {
-	s, unknown := r.Cluster.Observe(ctx, nil)
+	s, unknown := r.state(ctx, nil)
 	if unknown != nil {
 		return waitingFor(unknown.Error()), nil
 	}
-	s.doubtOldView()
 	for _, name := range r.plan.gone {
 		if evidence := s.Answers[name]; evidence != "" {
 			return round{}, fmt.Errorf("stopped, because %s is back: %s. The steps above remain in effect; check the cluster's status", name, evidence)

@@ -206,29 +206,9 @@ func compareData(a, b *v1alpha1.ResourceInstance) int {
 	}
 	return cmp.Or(
 		cmp.Compare(rank(a), rank(b)),
-		compareWAL(a.Position, b.Position),
+		replication.ComparePositions(a.Position, b.Position),
 		cmp.Compare(inSync(a), inSync(b)),
 		inSyncUntil(a).Compare(inSyncUntil(b)),
 		cmp.Compare(a.Score, b.Score),
 	)
-}
-
-// compareWAL orders two positions of PostgreSQL. It returns 0 for the positions of other types.
-func compareWAL(a, b string) int {
-	parse := func(position string) []uint64 {
-		var timeline, high, low uint64
-		if _, err := fmt.Sscanf(position, "timeline %d, WAL %X/%X", &timeline, &high, &low); err == nil {
-			return []uint64{timeline, high, low}
-		}
-		if _, err := fmt.Sscanf(position, "WAL %X/%X", &high, &low); err == nil {
-			return []uint64{high, low}
-		}
-		return nil
-	}
-
-	first, second := parse(a), parse(b)
-	if len(first) != len(second) {
-		return 0
-	}
-	return slices.Compare(first, second)
 }

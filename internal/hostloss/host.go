@@ -3,13 +3,10 @@ package hostloss
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/hostrecord"
 	"github.com/quorate/quorate/internal/hostview"
 	"github.com/quorate/quorate/internal/pki"
 	"github.com/quorate/quorate/pkg/replica"
@@ -35,6 +33,11 @@ type Host struct {
 
 	// versions are the records for which a promotion was allowed, by the identity of the resource.
 	versions map[string]string
+}
+
+// ThisHost returns the Host whose agent has its socket in runDir.
+func ThisHost(runDir string) *Host {
+	return &Host{RunDir: runDir, Credentials: pki.Host{Dir: pki.HostDir}}
 }
 
 // Survey returns what the agent observes at first hand.
@@ -87,22 +90,11 @@ func (s *State) apiHasMoved() bool {
 
 // Rebuilding reports whether `quorate control-plane rebuild` has begun and not finished on the host with these credentials.
 func Rebuilding(credentialsDir string) (bool, error) {
-	path := filepath.Join(credentialsDir, "standalone.json")
-	raw, err := os.ReadFile(path)
+	record, err := hostrecord.File.Read(hostrecord.Path(credentialsDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-
-	var member struct {
-		Unfinished string `json:"unfinished"`
-	}
-	if err == nil {
-		err = json.Unmarshal(raw, &member)
-	}
-	if err != nil {
-		return false, fmt.Errorf("reading %s: %w", path, err)
-	}
-	return member.Unfinished == "control-plane rebuild", nil
+	return record.Unfinished == hostrecord.Rebuilding, err
 }
 
 func (h *Host) act(ctx context.Context, operation string, request any) error {

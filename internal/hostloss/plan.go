@@ -182,7 +182,7 @@ func (p *plan) write(out io.Writer, s *State) error {
 
 	fmt.Fprintf(&b, "\nQuorate cannot tell a dead host from one that is cut off, so it takes your word. If %s still runs,\n"+
 		"a group can run twice: two hosts answer on one virtual IP, write to one disk, or accept writes that cannot be merged.\n"+
-		"A host that you repair later must reach the others when it boots. It then rejoins, and its data is kept.\n\n", p.names())
+		"A host that you repair later must reach the others when it boots. It then rejoins, and its data is kept.\n\n", strings.Join(p.gone, " or "))
 	_, err := io.WriteString(out, b.String())
 	return err
 }

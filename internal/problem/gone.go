@@ -10,8 +10,8 @@ func NodeList(nodes []string) string { return strings.Join(nodes, ",") }
 
 // The advice for an outage that ends when the hosts in {detail} return or are given up. The command comes last, so that it can be copied.
 const (
-	startMissing = "bring back {detail}, which loses nothing; "
-	ifGone       = "if that is impossible, make sure that {detail} stays off, then run"
+	startMissing = "bring back {hosts}, which loses nothing; "
+	ifGone       = "if that is impossible, make sure that {hostsStay} off, then run"
 	goneCommand  = ": [kubectl quorate quorum force --gone {detail}]"
 	giveUp       = startMissing + ifGone + goneCommand
 	// A host without quorum may lack the API server too, and only a standalone host has the whole command line.
@@ -38,4 +38,16 @@ func NoQuorum(silent []string) *Definition {
 		return Cluster.Find("NoQuorum")
 	}
 	return Cluster.Variant("NoQuorum", HostsMissing)
+}
+
+// Situation says that a node has no quorum, whom it does not hear, and which nodes are known to have run after it.
+func Situation(node string, silent, ranLast []string) string {
+	text := node + " has no quorum"
+	if len(silent) > 0 {
+		text += ", and gets no heartbeats from " + strings.Join(silent, ", ")
+	}
+	if len(ranLast) > 0 {
+		text += "; " + strings.Join(ranLast, ", ") + " ran last, and may have newer data"
+	}
+	return text
 }

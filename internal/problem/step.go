@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/plural"
 )
 
 // ControlPlaneLog has the output of a standalone cluster's API server and manager, on the host that runs them.
@@ -61,9 +62,11 @@ func (s Step) render(quote string) string {
 	for _, name := range s.Commands() {
 		text = strings.Replace(text, name, commands[name], 1)
 	}
+	hosts := strings.Split(s.Detail, ",") // see NodeList
 	values := strings.NewReplacer(
 		"[", quote, "]", quote, "{cluster}", s.Cluster, "{node}", s.Node, "{namespace}", s.Namespace,
 		"{group}", s.Group, "{resource}", s.Resource, "{detail}", s.Detail,
+		"{hosts}", plural.List(hosts), "{hostsStay}", plural.Clause(hosts, "stays", "stay"),
 	)
 	return values.Replace(manual.Commands(text))
 }

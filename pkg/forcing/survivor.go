@@ -2,9 +2,9 @@ package forcing
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
@@ -45,14 +45,7 @@ func Survivor(o *snapshot.Objects) *v1alpha1.Node {
 
 // Situation says whom a node without quorum misses, and which nodes ran after it.
 func Situation(o *snapshot.Objects, node *v1alpha1.Node) string {
-	text := node.Name + " has no quorum"
-	if without := SidesOf(o, node).Without; len(without) > 0 {
-		text += ", and gets no heartbeats from " + strings.Join(without, ", ")
-	}
-	if last := RanLast(o, node); len(last) > 0 {
-		text += "; " + strings.Join(last, ", ") + " ran last, and may have newer data"
-	}
-	return text
+	return problem.Situation(node.Name, SidesOf(o, node).Without, RanLast(o, node))
 }
 
 // RanLast returns the members of the last view with quorum if the node was not among them, and otherwise nil.

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/internal/printable"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/replication"
@@ -107,7 +108,8 @@ func blockedFinding(s subject, g *v1alpha1.ResourceGroup, resources []*v1alpha1.
 	f := s.shows(problem.Group.Find(c.Reason), c)
 	if len(steps) > 0 {
 		if awaited := awaitedHosts(resources); len(awaited) > 0 {
-			steps = append(steps, "if "+strings.Join(awaited, ", ")+" is lost for good and stays off, restore all groups: "+problem.GoneCommand(awaited))
+			lost := plural.Clause(awaited, "is lost for good and stays off", "are lost for good and stay off")
+			steps = append(steps, "if "+lost+", restore all groups: "+problem.GoneCommand(awaited))
 		}
 		s = s.on(names[0], "").with(printable.Line(strings.Join(steps, "; or ")))
 		f = s.has(problem.Group.Variant(c.Reason, "Choices"),

@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/internal/hostloss"
 	"github.com/quorate/quorate/internal/hostview"
-	"github.com/quorate/quorate/internal/pki"
 	"github.com/quorate/quorate/internal/problem"
 )
 
@@ -33,7 +32,7 @@ func (f *forceOptions) runGone(c *cobra.Command, survivor string) error {
 	api := &apiCluster{source: &f.Source, gone: f.gone, survivor: survivor}
 	var cluster hostloss.Cluster = api
 	if f.OnOwnHost() {
-		cluster = &ownHost{host: localHost(), api: api}
+		cluster = &ownHost{host: hostloss.ThisHost(hostview.RunDir), api: api}
 	}
 
 	command := hostloss.Command{
@@ -52,10 +51,6 @@ func (f *forceOptions) runGone(c *cobra.Command, survivor string) error {
 		return cli.BadInput(err)
 	}
 	return err
-}
-
-func localHost() *hostloss.Host {
-	return &hostloss.Host{RunDir: hostview.RunDir, Credentials: pki.Host{Dir: pki.HostDir}}
 }
 
 // ownHost is a standalone cluster as seen from one of its hosts. It uses the API while that works, because only the API reaches
@@ -119,7 +114,7 @@ func adviseOnHost(ctx context.Context, in *load.Source, out io.Writer) bool {
 	if in.Outage() == nil {
 		return false
 	}
-	survey, err := localHost().Survey(ctx, nil)
+	survey, err := hostloss.ThisHost(hostview.RunDir).Survey(ctx, nil)
 	if err != nil || survey.Quorum {
 		return false
 	}

@@ -8,56 +8,43 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net/netip"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/server"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/hostrecord"
 	"github.com/quorate/quorate/internal/nodename"
 	"github.com/quorate/quorate/internal/pki"
 	"github.com/quorate/quorate/internal/progress"
 )
 
 // member records this host's place in a cluster.
-type member struct {
-	Node string `json:"node"`
-	// Cluster and Address are those of the last init or rebuild on this host, if any.
-	Cluster string       `json:"cluster,omitempty"`
-	Address netip.Prefix `json:"address,omitzero"`
-	// Unfinished is the command that has to be repeated, if any.
-	Unfinished string `json:"unfinished,omitempty"`
-	// Source identifies what the unfinished command works from: the backup of init, or the CA of the cluster to join.
-	Source string `json:"source,omitempty"`
-	// Restored says that init has created all objects of its backup, so that a missing one has been deleted since.
-	Restored bool `json:"restored,omitempty"`
-}
+type member hostrecord.Member
 
 var (
 	credentials = pki.Host{Dir: pki.HostDir}
-	memberFile  = durable.JSON[member]{Format: 1}
-	memberPath  = filepath.Join(pki.HostDir, "standalone.json")
+	memberPath  = hostrecord.Path(pki.HostDir)
 
 	// ErrNoCluster means that this host has run neither init nor join.
 	ErrNoCluster = errors.New("this host is not in a standalone cluster: run `quorate init` or `quorate join`")
 )
 
 func readMember() (member, error) {
-	m, err := memberFile.Read(memberPath)
+	m, err := hostrecord.File.Read(memberPath)
 	if errors.Is(err, fs.ErrNotExist) {
-		return m, ErrNoCluster
+		return member{}, ErrNoCluster
 	}
-	return m, err
+	return member(m), err
 }
 
 func (m member) write() error {
 	if err := durable.MakeDir(pki.HostDir); err != nil {
 		return err
 	}
-	return memberFile.Write(memberPath, m)
+	return hostrecord.File.Write(memberPath, hostrecord.Member(m))
 }
 
 func (m member) finish() error {

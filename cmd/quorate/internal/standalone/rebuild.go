@@ -18,13 +18,14 @@ import (
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/objects"
 	"github.com/quorate/quorate/internal/backup"
 	"github.com/quorate/quorate/internal/durable"
+	"github.com/quorate/quorate/internal/hostrecord"
 	"github.com/quorate/quorate/internal/kept"
 	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 const (
-	rebuilding = "control-plane rebuild"
+	rebuilding = hostrecord.Rebuilding
 	// rebuildSource, in the data directory, passes the objects to `kubectl quorate restore`. Each attempt replaces it.
 	rebuildSource = "rebuilt-from.json"
 )

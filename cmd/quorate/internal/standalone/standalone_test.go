@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/fileformat"
+	"github.com/quorate/quorate/internal/hostrecord"
 	"github.com/quorate/quorate/internal/position"
 	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
@@ -110,7 +111,7 @@ func checkFrozen[T any](t *testing.T, name string, file durable.JSON[T], value T
 }
 
 func TestFrozenFiles(t *testing.T) {
-	checkFrozen(t, "standalone.json", memberFile, member{
+	checkFrozen(t, "standalone.json", hostrecord.File, hostrecord.Member{
 		Node: "a", Cluster: "prod", Address: host[1].prefix, Unfinished: "init", Source: "backup", Restored: true,
 	})
 	namespace := unstructured.Unstructured{}

@@ -6,12 +6,12 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/internal/hostview"
+	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/pkg/localapi"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/state"
 )
@@ -73,15 +73,14 @@ func Absence(s *state.Snapshot) (silent []string, situation string) {
 	slices.Sort(silent)
 	slices.Sort(voters)
 
-	situation = s.Settings.NodeName + " has no quorum"
+	situation = problem.Situation(s.Settings.NodeName, silent, nil)
 	if len(silent) == 0 {
 		return nil, situation
 	}
-	situation += ", and gets no heartbeats from " + strings.Join(silent, ", ")
 
 	// The votes follow the hosts that are up. A record without this host therefore shows that its voters went on after this host.
 	if handedOver && len(voters) > 0 {
-		return silent, situation + "; " + strings.Join(voters, ", ") + " ran last, and may have newer data"
+		return silent, problem.Situation(s.Settings.NodeName, silent, voters)
 	}
 	return silent, situation + ", which may still run or have newer data"
 }
