@@ -35,12 +35,10 @@ type restoreJob struct {
 	missingVolume error
 	// history is that of the live data. It is empty if the backup is of another database.
 	history timeline.History
-	// installing says that the staged copy of another version is complete, and has begun to replace the data.
-	installing bool
-	book       *notebook
-	status     atomic.Pointer[v1alpha1.RestoreStatus]
-	cancel     context.CancelFunc
-	done       chan struct{}
+	book    *notebook
+	status  atomic.Pointer[v1alpha1.RestoreStatus]
+	cancel  context.CancelFunc
+	done    chan struct{}
 }
 
 // stagedServer has its own directories and control groups, so that a restart of the live server does not affect it.

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/replication"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
@@ -95,10 +96,11 @@ func (i *instance) observe(ctx context.Context, kind dataKind) (resourcetype.Ins
 	i.starts.noteHealthy(time.Now())
 	state.Ready = kind == dataUsable || kind == dataRewound && i.clearMarks(rewoundMark) == nil
 	if i.goal.Primary == "" || !status.streaming {
-		state.Position = "WAL " + max(status.received, status.replayed).String()
-		if history, err := readHistory(i.spec.DataDirectory); err == nil {
-			state.Position = fmt.Sprintf("timeline %d, %s", history.Timeline, state.Position)
+		history, err := readHistory(i.spec.DataDirectory)
+		if err != nil {
+			history.Timeline = 0
 		}
+		state.Position = replication.WALPosition(history.Timeline, uint64(max(status.received, status.replayed)))
 	}
 	return state, status
 }
