@@ -55,6 +55,11 @@ type Unit struct {
 	// Fragment is the unit's file. User, Group and EnvironmentFiles are the settings of those names.
 	Fragment, User, Group string
 	EnvironmentFiles      []string
+	// Source is the file from which a generator has made the unit, such as an init script.
+	Source string
+	// Parts are the services that a oneshot unit starts, and that stop with it through PartOf=. Such an umbrella unit
+	// stays active whatever happens to them.
+	Parts []string
 }
 
 // State is the part of a unit that changes as it runs.
@@ -93,6 +98,8 @@ func unitOf(p map[string]any) *Unit {
 		u.OwnFiles = u.OwnFiles || len(read[[][]any](p, mounts)) > 0
 	}
 	u.Fragment = read[string](p, "FragmentPath")
+	u.Source = read[string](p, "SourcePath")
+	u.Parts = partsOf(p)
 	if !read[bool](p, "DynamicUser") { // such a user exists only while the unit runs
 		u.User = read[string](p, "User")
 		u.Group = read[string](p, "Group")

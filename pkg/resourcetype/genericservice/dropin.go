@@ -62,6 +62,9 @@ func (s *subject) dropIn() (string, error) {
 	} else { // its own start limit stays: that is how a service that keeps crashing makes its socket fail
 		b.WriteString("ConditionPathExists=" + s.permitPath(s.triggered) + "\n")
 	}
+	if s.umbrella != "" {
+		b.WriteString("ConditionPathExists=" + s.permitPath(s.umbrella) + "\n")
+	}
 	if strings.HasSuffix(s.unit, ".timer") {
 		b.WriteString(timerSettings)
 	}
@@ -200,13 +203,21 @@ func writeInUnitDir(path, content string, replace func(string, []byte, fs.FileMo
 	return write()
 }
 
+// otherUnits returns the units beside this one that have the resource's drop-in.
+func (s *subject) otherUnits() []*subject {
+	if service := s.service(s.record); service != nil {
+		return []*subject{service}
+	}
+	return s.parts()
+}
+
 // remove takes the drop-in away; what systemd has read of it stays in force until it reads the unit again.
 func (s *subject) remove() error {
 	if err := s.revokePermit(); err != nil {
 		return err
 	}
-	if service := s.service(s.record); service != nil {
-		if err := service.remove(); err != nil {
+	for _, other := range s.otherUnits() {
+		if err := other.remove(); err != nil {
 			return err
 		}
 	}

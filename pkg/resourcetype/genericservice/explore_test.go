@@ -25,6 +25,10 @@ var scenarios = map[string]func(*testing.T, *outsidetest.Run){
 	"failure":         exploreFailure,
 	"kill":            exploreKill,
 	"stuck stop":      exploreStuckStop,
+	"umbrella":        func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, umbrellaUnit, "simple")) },
+	"failed part":     exploreFailedPart,
+	"killed part":     exploreKilledPart,
+	"stray part":      exploreStrayPart,
 	"other owner":     exploreOtherOwner,
 }
 
@@ -78,6 +82,9 @@ func (h *modelHost) start() {
 	h.succeed("the start", (*Type).Online)
 	if u := h.units[h.unit]; !h.holds(func() bool { return u.Active == "active" && u.loaded != "" }) {
 		h.t.Errorf("the resource is online, but its unit is not under control: %+v", u)
+	}
+	if u := h.service(); h.unit == umbrellaUnit && !h.holds(func() bool { return u.Active == "active" && u.Restart == "no" }) {
+		h.t.Errorf("the resource is online, but its part is not under control: %+v", u)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -43,6 +44,9 @@ type guards struct {
 	// together with the agent.
 	persistent, packageFile string
 
+	// permits is the last complete result of permitsFor.
+	permits atomic.Pointer[map[string]string]
+
 	mu sync.Mutex
 	// units were guarded at the time checked.
 	units   map[string]bool
@@ -69,12 +73,13 @@ func (t *Type) PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec
 		return nil // the host has no systemd, and creating the directory would suggest otherwise
 	}
 	g.checked = time.Time{}
-	guarded, err := t.withServices(ctx, units)
+	guarded, err := t.permitsFor(ctx, units)
 	if err == nil {
+		g.permits.Store(&guarded)
 		err = t.removeGuardsExcept(guarded)
 	}
-	for unit := range guarded {
-		err = errors.Join(err, t.writeGuard(unit))
+	for unit, permit := range guarded {
+		err = errors.Join(err, t.writeGuard(unit, permit))
 	}
 	if g.unloaded {
 		if failed := t.units.Reload(ctx); failed != nil {
@@ -88,11 +93,44 @@ func (t *Type) PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec
 	return err
 }
 
-func (t *Type) removeGuardsExcept(units map[string]bool) (err error) {
+// permitsFor returns every unit to guard, with the unit whose permit lets it start. A part that a Resource names keeps
+// its own permit, because that Resource may run on another host. After an error, some services and parts are missing.
+func (t *Type) permitsFor(ctx context.Context, named map[string]bool) (map[string]string, error) {
+	permits := map[string]string{}
+	for name := range named {
+		permits[name] = name
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		u, err := t.units.Unit(ctx, name)
+		if err != nil {
+			return permits, err
+		}
+		if service := serviceOf(u); service != "" {
+			permits[service] = service
+		}
+		if isAlias := u.Name != name; isAlias {
+			continue // it never gets a permit
+		}
+
+		parts, err := u.AllParts(ctx, t.units.Unit)
+		if err != nil {
+			return permits, err
+		}
+		for _, part := range parts {
+			if permits[part.Name] == "" && nameFits(part.Name) == nil {
+				permits[part.Name] = name
+			}
+		}
+	}
+	return permits, nil
+}
+
+func (t *Type) removeGuardsExcept(units map[string]string) (err error) {
 	for _, dir := range []string{t.guards.persistent, t.dropIns} {
 		paths, _ := filepath.Glob(filepath.Join(dir, "*.d", guardName)) // the pattern is valid
 		for _, path := range paths {
-			if units[strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d")] {
+			if units[strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d")] != "" {
 				continue
 			}
 			t.guards.unloaded = true
@@ -104,18 +142,18 @@ func (t *Type) removeGuardsExcept(units map[string]bool) (err error) {
 }
 
 // writeGuard falls back to a guard that lasts until the next boot, for example if /etc is read-only.
-func (t *Type) writeGuard(unit string) error {
-	if _, err := os.Stat(t.guards.packageFile); err == nil && t.writeGuardIn(t.guards.persistent, unit) == nil {
+func (t *Type) writeGuard(unit, permit string) error {
+	if _, err := os.Stat(t.guards.packageFile); err == nil && t.writeGuardIn(t.guards.persistent, unit, permit) == nil {
 		return nil
 	}
-	if err := t.writeGuardIn(t.dropIns, unit); err != nil {
+	if err := t.writeGuardIn(t.dropIns, unit, permit); err != nil {
 		return fmt.Errorf("guarding %s: %w", unit, err)
 	}
 	return nil
 }
 
-func (t *Type) writeGuardIn(dir, unit string) error {
-	path, content := filepath.Join(dir, unit+".d", guardName), fmt.Sprintf(guardTemplate, t.permitPath(unit))
+func (t *Type) writeGuardIn(dir, unit, permit string) error {
+	path, content := filepath.Join(dir, unit+".d", guardName), fmt.Sprintf(guardTemplate, t.permitPath(permit))
 	if old, err := os.ReadFile(path); err == nil && string(old) == content {
 		return nil
 	}

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/observation"
@@ -45,11 +48,36 @@ func (t *Type) LooksAlive(ctx context.Context, inst *resourcetype.Instance) erro
 	if err != nil {
 		return err
 	}
+	return s.verdict(s.checkAll(ctx, (*subject).look))
+}
+
+// look is the quick check. Its result may be unknown.
+func (s *subject) look(ctx context.Context) error {
 	state, err := s.units.State(ctx, s.unit)
 	if err != nil {
-		return s.verdict(s.withoutSystemd(err))
+		return s.withoutSystemd(err)
 	}
-	return s.verdict(s.judge(ctx, state))
+	return s.judge(ctx, state)
+}
+
+// checkAll checks the unit and its parts, and returns the worst result. The checks run at the same time, so that the
+// waits for a busy systemd do not add up to the time after which a check counts as hung.
+func (s *subject) checkAll(ctx context.Context, check func(*subject, context.Context) error) error {
+	units := s.monitored()
+	results := make([]error, len(units))
+	var checks sync.WaitGroup
+	for i, part := range units[1:] {
+		checks.Go(func() { results[i+1] = check(part, ctx) })
+	}
+	results[0] = check(s, ctx)
+	checks.Wait()
+
+	for _, result := range results {
+		if observation.Failure(result) != nil {
+			return result
+		}
+	}
+	return errors.Join(results...)
 }
 
 // withoutSystemd judges by the unit's processes when systemd does not answer: it may be busy, or be replacing itself (daemon-reexec).
@@ -78,7 +106,7 @@ func (t *Type) IsAlive(ctx context.Context, inst *resourcetype.Instance) error {
 	if err != nil {
 		return err
 	}
-	return s.verdict(s.observe(ctx))
+	return s.verdict(s.checkAll(ctx, (*subject).observe))
 }
 
 // observe is the thorough check. Its result may be unknown.
@@ -121,7 +149,13 @@ func (t *Type) Adopt(ctx context.Context, inst *resourcetype.Instance) error {
 		inst.Log.Error(err, "Failed to update the drop-in; a host shutdown may stop the unit out of order", "unit", s.unit)
 	}
 
-	return observation.Await(ctx, func() error { return s.observe(ctx) })
+	limited, cancel := bounded(ctx)
+	defer cancel()
+	if err := s.adoptParts(limited); err != nil {
+		inst.Log.Error(err, "Failed to take over the unit's parts; its next start does that", "unit", s.unit)
+	}
+
+	return observation.Await(ctx, func() error { return s.checkAll(ctx, (*subject).observe) })
 }
 
 // Watch sees that the unit ends as soon as systemd does.
@@ -130,36 +164,49 @@ func (t *Type) Watch(ctx context.Context, inst *resourcetype.Instance) (<-chan e
 	if err != nil {
 		return nil, err
 	}
-	failed := make(chan error, 1)
-	changes, err := s.units.Changes(ctx, s.unit)
-	if err != nil {
-		inst.Log.Info("Failed to watch a unit; polling it instead", "unit", s.unit, "reason", err.Error())
-		context.AfterFunc(ctx, func() { close(failed) })
-		return failed, nil
+
+	// The first failure ends the other watches.
+	watches, ctx := errgroup.WithContext(ctx)
+	watches.Go(func() error { <-ctx.Done(); return nil })
+	for _, one := range s.monitored() {
+		changes, err := s.units.Changes(ctx, one.unit)
+		if err != nil {
+			inst.Log.Info("Failed to watch a unit; polling it instead", "unit", one.unit, "reason", err.Error())
+			break
+		}
+		watches.Go(func() error { return one.watch(ctx, changes) })
 	}
+
+	failed := make(chan error, 1)
 	go func() {
 		defer close(failed)
-		for {
-			// The first look is for what has changed before anybody watched.
-			var recheck <-chan time.Time
-			if state, err := s.units.State(ctx, s.unit); err == nil {
-				if err := s.verdict(s.judge(ctx, state)); err != nil {
-					failed <- err
-					return
-				}
-				if !settled(state) {
-					recheck = time.After(lookPause) // systemd reports neither a time limit nor the end of a package manager
-				}
-			}
-			select {
-			case <-ctx.Done():
-				return
-			case <-changes:
-			case <-recheck:
-			}
+		if err := watches.Wait(); err != nil {
+			failed <- err
 		}
 	}()
 	return failed, nil
+}
+
+// watch returns the unit's failure, or nil when ctx ends.
+func (s *subject) watch(ctx context.Context, changes <-chan struct{}) error {
+	for {
+		// The first look is for what has changed before anybody watched.
+		var recheck <-chan time.Time
+		if state, err := s.units.State(ctx, s.unit); err == nil {
+			if err := s.verdict(s.judge(ctx, state)); err != nil {
+				return err
+			}
+			if !settled(state) {
+				recheck = time.After(lookPause) // systemd reports neither a time limit nor the end of a package manager
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changes:
+		case <-recheck:
+		}
+	}
 }
 
 // why says how a unit that does not run any more ended.

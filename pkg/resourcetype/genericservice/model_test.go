@@ -21,6 +21,9 @@ import (
 // This file models systemd behind the real client, after org.freedesktop.systemd1(5) and systemd.service(5).
 
 const (
+	// umbrellaUnit starts and stops web.service, without waiting for it.
+	umbrellaUnit = "all.service"
+
 	jobTime = 2 * time.Second
 	// noticeTime is how long systemd takes to see that a unit's processes are gone.
 	noticeTime = time.Millisecond
@@ -58,7 +61,7 @@ type modelHost struct {
 // newModelHost returns a host whose resource names a unit. The service is web.service.
 func newModelHost(t *testing.T, run *outsidetest.Run, unit, serviceType string) *modelHost {
 	h := &modelHost{t: t, run: run, dir: outsidetest.TempDir(t), unit: unit, units: map[string]*modelUnit{}}
-	for _, name := range []string{"web.service", "web.timer"} {
+	for _, name := range []string{"web.service", "web.timer", umbrellaUnit} {
 		h.units[name] = &modelUnit{Unit: systemd.Unit{
 			Name: name, Load: "loaded", File: "disabled", Condition: true, State: systemd.State{Active: "inactive", Sub: "dead"},
 			Restart: "always", StartTimeout: time.Hour, StopTimeout: time.Hour,
@@ -66,6 +69,8 @@ func newModelHost(t *testing.T, run *outsidetest.Run, unit, serviceType string) 
 	}
 	h.service().Type = serviceType
 	h.units["web.timer"].Triggers = []string{"web.service"}
+	h.units[umbrellaUnit].Type = "oneshot"
+	h.units[umbrellaUnit].Parts = []string{"web.service"}
 	h.startAgent()
 	return h
 }
@@ -209,7 +214,13 @@ func (h *modelHost) systemd(operation string, u *modelUnit) any {
 		if !u.Runs() {
 			h.begin(u, jobTime)
 		}
+		if u.Parts != nil && !h.service().Runs() {
+			h.begin(h.service(), jobTime+lookPause)
+		}
 	case "stop":
+		if u.Parts != nil {
+			h.systemd(operation, h.service())
+		}
 		u.stopped = u.stopped || u.Runs()
 		if !u.processes {
 			h.stopAtOnce(u)

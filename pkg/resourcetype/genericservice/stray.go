@@ -33,10 +33,13 @@ func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (stri
 	if s.isTrigger() && owner == thisResource { // killed while systemd was busy; its drop-ins still block the service
 		return s.unit + " was left by a forced stop", nil
 	}
-	if !state.Runs() {
+	switch {
+	case state.Runs():
+		return s.unit + " was started", nil
+	case s.isTrigger():
 		return s.findStrayService(ctx)
 	}
-	return s.unit + " was started", nil
+	return s.findStrayPart(ctx)
 }
 
 // StopStray implements resourcetype.StrayFinder. If ctx ends first, systemd continues the stop, and Online waits for it.
@@ -63,6 +66,9 @@ func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error
 		return err
 	}
 	if err := s.claimService(ctx, u, &s.record); err != nil {
+		return err
+	}
+	if _, err := s.addParts(ctx, u); err != nil {
 		return err
 	}
 	return s.shutDown(ctx)

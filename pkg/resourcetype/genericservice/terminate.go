@@ -1,6 +1,7 @@
 package genericservice
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/resourcetype"
+	"github.com/quorate/quorate/pkg/systemd"
 )
 
 const (
@@ -52,20 +54,29 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 		// A unit that has failed stays loaded, with the drop-in, until somebody says that it may be forgotten. This can wait for the next start.
 		asked, cancel := bounded(ctx)
 		defer cancel()
-		_ = s.units.ResetFailed(asked, s.unit)
+		for _, one := range append(s.parts(), s) {
+			_ = s.units.ResetFailed(asked, one.unit)
+		}
 	}
 	return s.forget()
 }
 
 // end kills until nothing of the unit is left and systemd says so (told), or does not answer.
 func (s *subject) end(ctx context.Context) (told bool, err error) {
+	parts := s.parts()
 	for pause := again; ; pause = min(2*pause, rarely) {
-		if err := errors.Join(s.killServices(ctx, killProcesses), killProcesses(ctx, s.record.Cgroup)); err != nil {
+		if err := s.killAll(ctx, killProcesses); err != nil {
 			return false, fmt.Errorf("killing %s: %w", s.unit, err)
 		}
 		left, told, err := s.left(ctx)
 		if left == "" && err == nil {
 			left, told, err = s.servicesLeft(ctx)
+		}
+		// The umbrella's stop may be waiting for a part, so each part is ended whatever is left of the umbrella.
+		for i := 0; i < len(parts) && told && err == nil; i++ {
+			var ofPart string
+			ofPart, told, err = parts[i].left(ctx)
+			left = cmp.Or(ofPart, left)
 		}
 		switch {
 		case err != nil:
@@ -81,13 +92,22 @@ func (s *subject) end(ctx context.Context) (told bool, err error) {
 	}
 }
 
+// killAll applies kill to every control group of the resource.
+func (s *subject) killAll(ctx context.Context, kill func(context.Context, string) error) error {
+	err := s.killServices(ctx, kill)
+	for _, part := range s.parts() {
+		err = errors.Join(err, kill(ctx, part.record.Cgroup))
+	}
+	return errors.Join(err, kill(ctx, s.record.Cgroup))
+}
+
 // endAlone ends a unit while systemd does not answer, and may still act. Without its control group nothing more of the unit can be started:
 // systemd makes one only for a unit that starts, and the drop-in, which stays, keeps it from starting this one again. (Freezing the control group
 // would be simpler, and hang a systemd that starts something in it.)
 func (s *subject) endAlone(ctx context.Context, why string) error {
 	s.inst.Log.Info("Killing the processes of a unit without systemd", "unit", s.unit, "reason", why)
 	for {
-		err := errors.Join(s.killServices(ctx, killAndRemove), killAndRemove(ctx, s.record.Cgroup))
+		err := s.killAll(ctx, killAndRemove)
 		if err == nil {
 			break
 		}
@@ -126,8 +146,8 @@ func (s *subject) left(ctx context.Context) (what string, told bool, err error) 
 		}
 	}
 	if immuneToKill := s.isTrigger() || u.Sub == "exited"; u.Runs() && immuneToKill {
-		_ = s.units.Cancel(asked, s.unit)
-		return "systemd has yet to stop it", true, nil
+		err := s.units.Cancel(asked, s.unit)
+		return "systemd has yet to stop it", !systemd.Unanswered(err), nil
 	}
 	if u.Runs() {
 		_ = s.units.Kill(asked, s.unit, int32(unix.SIGKILL))

@@ -135,10 +135,14 @@ func (t *Type) Restarting(ctx context.Context, inst *resourcetype.Instance, sinc
 	if err != nil {
 		return false
 	}
+	return slices.ContainsFunc(s.monitored(), func(one *subject) bool { return one.restarting(ctx, since) })
+}
+
+func (s *subject) restarting(ctx context.Context, since time.Time) bool {
 	u, err := s.units.Unit(ctx, s.unit)
 	if err != nil {
 		// A restart is possible, and gets its usual time. After that, the failed probe counts without systemd.
-		return s.silences.age(s.unit) <= cmp.Or(inst.PendingTimeout, defaultTimeout)
+		return s.silences.age(s.unit) <= cmp.Or(s.inst.PendingTimeout, defaultTimeout)
 	}
 	var now unix.Timespec
 	if !settled(u.State) || unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) != nil {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -198,9 +197,6 @@ func (s *subject) servicesLeft(ctx context.Context) (what string, told bool, err
 
 // findStrayService finds a service that runs although its trigger does not.
 func (s *subject) findStrayService(ctx context.Context) (string, error) {
-	if !s.isTrigger() {
-		return "", nil
-	}
 	u, err := s.units.Unit(ctx, s.unit)
 	if err != nil {
 		return "", err
@@ -210,22 +206,4 @@ func (s *subject) findStrayService(ctx context.Context) (string, error) {
 		return "", err
 	}
 	return names[0] + " was started", nil
-}
-
-// withServices returns the units together with the services that they trigger. After an error, some are missing.
-func (t *Type) withServices(ctx context.Context, units map[string]bool) (map[string]bool, error) {
-	all := maps.Clone(units)
-	for name := range units {
-		if !typespec.IsTriggerUnit(name) {
-			continue
-		}
-		u, err := t.units.Unit(ctx, name)
-		if err != nil {
-			return all, err
-		}
-		if service := serviceOf(u); service != "" {
-			all[service] = true
-		}
-	}
-	return all, nil
 }

@@ -96,6 +96,8 @@ type record struct {
 	// Service is the service or template that a timer or socket starts. Slice is the directory of its control groups.
 	Service string `json:"service,omitempty"`
 	Slice   string `json:"slice,omitempty"`
+	// Parts are the services of an umbrella unit.
+	Parts []partRecord `json:"parts,omitempty"`
 }
 
 // subject is an instance with all that is read from it.
@@ -110,6 +112,8 @@ type subject struct {
 	hurried bool
 	// triggered is set if unit is started by the resource's timer or socket. It is that record's Service.
 	triggered string
+	// umbrella is set if unit is a part of the resource's unit, and names that unit.
+	umbrella string
 }
 
 func (t *Type) subject(inst *resourcetype.Instance) (*subject, error) {
@@ -193,6 +197,9 @@ func (s *subject) begin(ctx context.Context) error {
 		return err
 	}
 	if err := s.takeCharge(ctx, u); err != nil {
+		return err
+	}
+	if err := s.claimParts(ctx, u); err != nil {
 		return err
 	}
 	// What failed before must not count against this start. A unit that is not loaded has nothing to forget.
@@ -298,6 +305,9 @@ func (s *subject) start(ctx context.Context) error {
 	if err := started(u, result); err != nil {
 		return err
 	}
+	if err := s.awaitParts(ctx); err != nil {
+		return err
+	}
 	running, err := s.recordOf(u)
 	if err != nil {
 		return err
@@ -376,53 +386,6 @@ func (s *subject) follow(ctx context.Context, what string, allowed func(*systemd
 		}
 	}()
 	return cancel
-}
-
-// Offline has systemd stop the unit, kills what a stop leaves behind, and takes the drop-in away.
-func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
-	s, err := t.subject(inst)
-	if err != nil || !s.record.Begun {
-		return err
-	}
-	if err := s.shutDown(ctx); err != nil {
-		return err
-	}
-	return s.forget()
-}
-
-// shutDown stops the unit and what it has triggered, and removes the drop-ins.
-func (s *subject) shutDown(ctx context.Context) error {
-	if err := s.revokePermit(); err != nil {
-		return err
-	}
-	if err := s.stop(ctx); err != nil {
-		return err
-	}
-	if err := s.stopServices(ctx, s.record); err != nil {
-		return err
-	}
-	if _, err := s.end(ctx); err != nil {
-		return err
-	}
-	if service := s.service(s.record); service != nil {
-		if err := service.release(ctx); err != nil {
-			return err
-		}
-	}
-	return s.release(ctx)
-}
-
-// stop asks systemd to stop the unit, or joins the stop that is under way, and waits for it.
-func (s *subject) stop(ctx context.Context) error {
-	defer s.follow(ctx, "stops", func(u *systemd.Unit) time.Duration { return u.StopTimeout })()
-	_, err := patiently(ctx, s.units.Stop, s.unit)
-	return err
-}
-
-// forget notes that nothing of the instance is left.
-func (s *subject) forget() error {
-	s.record = record{}
-	return s.inst.Save(s.record)
 }
 
 // interface guards.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -69,7 +70,7 @@ func TestLife(t *testing.T) {
 	typ, inst := f.typ(), instance(t, "web.service")
 	var first record
 	inst.SaveData = func(v any) error {
-		if first == (record{}) {
+		if reflect.ValueOf(first).IsZero() {
 			first = v.(record)
 			if f.starts > 0 || f.reloads > 0 {
 				t.Error("the record came after the act (O8)")

@@ -96,4 +96,17 @@ func TestPostgreSQL(t *testing.T) {
 	}
 	s.awaitServed(c)
 	s.survivesAdministration(c)
+
+	// Debian's umbrella unit runs /bin/true. Without a probe, only systemd can show what happens to its server.
+	c.Patch(c.Resource(s.name), `{"spec": {"health": null, "genericService": {"unit": "postgresql.service"}}}`)
+	for _, host := range c.Hosts {
+		c.Host(host).Eventually(`systemctl cat "$1" | grep /postgresql.service.d/quorate-runs-it`, s.unit)
+	}
+	c.Host(c.Owner(s.name)).Eventually(`grep /postgresql.service.d/ "/run/systemd/system/$1.d/zz-quorate.conf"`, s.unit)
+	s.awaitServed(c)
+	s.inPlace(c, "reinstallation under the umbrella", 0, s.reinstall)
+	s.inPlace(c, "restart of the umbrella", 0, func(c *e2etest.Test, _, _ string) { c.RunOnAll("systemctl restart postgresql") })
+	s.inPlace(c, "crash under the umbrella", 1, func(c *e2etest.Test, owner, _ string) {
+		c.Host(owner).Run(`systemctl kill --signal=KILL "$1"`, s.unit)
+	})
 }
