@@ -34,16 +34,11 @@ func itemsOf(ctx context.Context, r *v1alpha1.Resource, units Units, s *survey) 
 		if claim.Use != typespec.Unit {
 			continue
 		}
-		limited, cancel := context.WithTimeout(ctx, interval)
-		u, err := units.Unit(limited, claim.Path)
-		cancel()
-		if err != nil || u.Load != "loaded" {
+		ofService := serviceItems(ctx, r, claim.Path, units, s)
+		if ofService == nil {
 			return nil // the resource type reports that
 		}
-		dropIns := slices.DeleteFunc(withoutVolatile(u.DropIns), isGuard)
-		s.addUnit("unit "+claim.Path, append([]string{u.Fragment}, dropIns...))
-		items = append(items, "unit "+claim.Path)
-		items = append(items, unitItems(u)...)
+		items = append(items, ofService...)
 	}
 	if r.Spec.DesiredState == v1alpha1.DesiredOffline {
 		// `create service` compares the users before it starts the service. No difference is a problem yet.
@@ -57,6 +52,48 @@ func itemsOf(ctx context.Context, r *v1alpha1.Resource, units Units, s *survey) 
 		s.add(items[i])
 	}
 	return items
+}
+
+// serviceItems returns the items of a unit and its parts, or nil if systemd cannot describe them.
+func serviceItems(ctx context.Context, r *v1alpha1.Resource, name string, units Units, s *survey) []string {
+	ctx, cancel := context.WithTimeout(ctx, interval)
+	defer cancel()
+	u, err := units.Unit(ctx, name)
+	if err != nil || u.Load != "loaded" {
+		return nil
+	}
+	parts, err := u.AllParts(ctx, units.Unit)
+	if err != nil {
+		return nil
+	}
+
+	items := surveyUnit(name, u, s)
+	var names []string
+	for _, part := range parts {
+		names = append(names, part.Name)
+		items = append(items, surveyUnit(part.Name, part, s)...)
+	}
+
+	// The parts may follow from files in a checkpoint, which a standby gets only when it starts the resource.
+	if u.Type == "oneshot" && len(r.Spec.Checkpoints) == 0 {
+		item := "parts of " + name
+		s.record(item, func() (string, error) { return strings.Join(names, " "), nil })
+		items = append(items, item)
+	}
+	return items
+}
+
+// surveyUnit records a unit's own files, and returns its items.
+func surveyUnit(name string, u *systemd.Unit, s *survey) []string {
+	// A generator's output changes when the unit is enabled or disabled, so the hosts compare its source.
+	file := u.Fragment
+	if u.File == "generated" {
+		file = cmp.Or(u.Source, file)
+	}
+
+	dropIns := slices.DeleteFunc(withoutVolatile(u.DropIns), isGuard)
+	s.addUnit("unit "+name, append([]string{file}, dropIns...))
+	return append([]string{"unit " + name}, unitItems(u)...)
 }
 
 func unitItems(u *systemd.Unit) []string {
