@@ -42,8 +42,8 @@ case "${1:-}" in
   recipes)
     name=stock-host-recipes
     kept=(mariadb-server redis-server haproxy mosquitto tgt)
-    packages+=("${kept[@]}" mosquitto-clients libiscsi-bin acl)
-    disabled+=(mariadb redis-server haproxy mosquitto tgt)
+    packages+=("${kept[@]}" mosquitto-clients libiscsi-bin acl postfix)
+    disabled+=(postfix mariadb redis-server haproxy mosquitto tgt)
     ;;
   machines)
     name=stock-host-machines

@@ -59,13 +59,19 @@ func (l linux) unitState(ctx context.Context, unit string) (unitState, error) {
 	return state, nil
 }
 
+func (linux) property(ctx context.Context, unit, names string) (string, error) {
+	args := []string{"show", "--value", "--property=" + names, "--", unit}
+	text, err := proc.Output(ctx, proc.Command{Path: "systemctl", Args: args})
+	return strings.TrimSpace(text), err
+}
+
 func (l linux) stop(ctx context.Context, unit string) error {
-	show := proc.Command{Path: "systemctl", Args: []string{"show", "--value", "--property=Triggers", "--", unit}}
-	triggered, err := proc.Output(ctx, show)
+	// systemctl waits only for the units that it is given, although those that are PartOf the unit stop with it.
+	others, err := l.property(ctx, unit, "Triggers,ConsistsOf")
 	if err != nil {
 		return err
 	}
-	return l.systemctl(ctx, append([]string{"stop", "--", unit}, strings.Fields(triggered)...)...)
+	return l.systemctl(ctx, append([]string{"stop", "--", unit}, strings.Fields(others)...)...)
 }
 
 func (linux) probe(ctx context.Context, p *v1alpha1.Probe) error {

@@ -82,7 +82,9 @@ type host interface {
 	setAside(path, owner, key string) error
 	isSetAside(path, key string) (bool, error)
 	probe(ctx context.Context, p *v1alpha1.Probe) error
-	// stop stops a unit, and what it has started if it is a timer or socket.
+	// property returns the values of a unit's properties, whose names are separated by commas.
+	property(ctx context.Context, unit, names string) (string, error)
+	// stop stops a unit with its parts, and what it has started if it is a timer or socket.
 	stop(ctx context.Context, unit string) error
 	isMounted(path string) bool
 	unitState(ctx context.Context, unit string) (unitState, error)
@@ -143,13 +145,25 @@ func Plan(ctx context.Context, o *snapshot.Objects, created []client.Object, com
 	if os.Geteuid() != 0 {
 		return nil, errors.New("the service has files on this host that only root can take over: use sudo")
 	}
-	if err := a.host.systemctl(ctx, "cat", "--", a.Unit); err != nil {
-		return nil, fmt.Errorf("flag --unit: %s is not installed on this host: %w", a.Unit, err)
+	if err := a.checkUnit(ctx); err != nil {
+		return nil, fmt.Errorf("flag --unit: %w", err)
 	}
 	a.group = snapshot.Key(g)
 	a.Preferred = g.Spec.PreferredOwners
 	g.Spec.PreferredOwners = []string{a.Node}
 	return a, nil
+}
+
+// checkUnit refuses an alias, because disabling the unit would delete that name, and nothing could start it again.
+func (a *Adoption) checkUnit(ctx context.Context) error {
+	if err := a.host.systemctl(ctx, "cat", "--", a.Unit); err != nil {
+		return fmt.Errorf("%s is not installed on this host: %w", a.Unit, err)
+	}
+	name, err := a.host.property(ctx, a.Unit, "Id")
+	if err == nil && name != a.Unit {
+		return fmt.Errorf("%s is an alias: use --unit %s", a.Unit, name)
+	}
+	return err
 }
 
 // survey notes what this host has for a resource.

@@ -167,7 +167,11 @@ func (a *Adoption) moveData(ctx context.Context) error {
 	}
 	a.say("Returning %s to its original data.", a.Unit)
 	for _, verb := range undo {
-		err = errors.Join(err, a.host.systemctl(context.WithoutCancel(ctx), verb, "--", a.Unit))
+		if failed := a.host.systemctl(context.WithoutCancel(ctx), verb, "--", a.Unit); failed != nil {
+			consequence := map[string]string{"enable": "will not start at boot", "start": "is down"}[verb]
+			a.say("%s %s: run `systemctl %s %s`.", a.Unit, consequence, verb, a.Unit)
+			err = errors.Join(err, failed)
+		}
 	}
 	return err
 }
