@@ -98,6 +98,7 @@ func TestPostgreSQL(t *testing.T) {
 	s.survivesAdministration(c)
 
 	// Debian's umbrella unit runs /bin/true. Without a probe, only systemd can show what happens to its server.
+	c.Host(s.standby(c)).Run("systemctl stop postgresql") // after an edit, an active unit would count as the host's own
 	c.Patch(c.Resource(s.name), `{"spec": {"health": null, "genericService": {"unit": "postgresql.service"}}}`)
 	for _, host := range c.Hosts {
 		c.Host(host).Eventually(`systemctl cat "$1" | grep /postgresql.service.d/quorate-runs-it`, s.unit)
