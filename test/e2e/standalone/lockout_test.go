@@ -63,6 +63,7 @@ func TestHostLockoutPinned(t *testing.T) {
 	t.Log("it is retried past the restart threshold, and cannot be taken offline meanwhile")
 	p.a.Run("mv /usr/lib/quorate/etcd /usr/lib/quorate/away; kill -9 $(pgrep -x etcd)")
 	p.a.Eventually("test $(grep -c 'etcd failed' /run/quorate/logs/*server.log) -gt 4")
+	p.b.Eventually(`grep -q '"journal":' /run/quorate/status.json`) // five restarts can end before the agents miss the API
 	p.refuses(p.b, "quorate-agent offline rg/control-plane", "cannot be taken offline")
 	p.a.Run("mv /usr/lib/quorate/away /usr/lib/quorate/etcd")
 	p.awaitReady("control-plane", "node-a")
