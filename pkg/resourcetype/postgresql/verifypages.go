@@ -68,7 +68,7 @@ func readerOf(locate func(name string) string) pageReader {
 			all = append(all, m)
 			total += len(m)
 		}
-		return all, nil
+		return all, nil //nolint:nilerr // the next call begins with the unreadable extent, and returns its error
 	}
 }
 
