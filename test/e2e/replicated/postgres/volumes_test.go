@@ -51,6 +51,8 @@ func TestVolumesAndKeptData(t *testing.T) {
 	s.sql(s.primary, "TRUNCATE entries")
 	whileOffline(`quorate-agent kept restore $(ls "$data.quorate/kept" | tail -n 1)`, host)
 	s.unfit(host, v1alpha1.InstanceReasonDiverged)
+	// A consent names one version of the record, so it must follow the primary's change of that record.
+	s.instance(host, "out of sync", func(i v1alpha1.InstanceStatus) bool { return !i.InSync })
 	t.Log(s.quorate("promote", pg.Resource, "--node", host, "--accept-data-loss"))
 	s.Must(s.report().Err())
 }
