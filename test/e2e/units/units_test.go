@@ -107,7 +107,8 @@ func TestPostgreSQL(t *testing.T) {
 	s.awaitServed(c)
 	s.inPlace(c, "reinstallation under the umbrella", 0, s.reinstall)
 	s.inPlace(c, "restart of the umbrella", 0, func(c *e2etest.Test, _, _ string) { c.RunOnAll("systemctl restart postgresql") })
-	s.inPlace(c, "crash under the umbrella", 1, func(c *e2etest.Test, owner, _ string) {
-		c.Host(owner).Run(`systemctl kill --signal=KILL "$1"`, s.unit)
+	c.Step("crash under the umbrella", func(c *e2etest.Test) {
+		c.Host(c.Owner(s.name)).Run(`systemctl kill --signal=KILL "$1"`, s.unit)
+		s.awaitServed(c) // on either host, because the broken configuration has used up the restarts
 	})
 }
