@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/internal/arbiter"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/status"
 	"github.com/quorate/quorate/pkg/validation"
 )
 
@@ -136,19 +137,21 @@ func (p *arbiterPlan) progress(o *snapshot.Objects, elapsed time.Duration) (text
 	if o.Quorum == nil || o.Quorum.Status.Witness == nil || o.Quorum.Status.ObservedGeneration < p.after.Generation {
 		return waiting, false
 	}
-	status, interval := o.Quorum.Status.Witness, p.witness().Interval.Duration
+	// The manager writes the status a moment after the reporter has published a new record.
+	statusIsCurrent := o.Quorum.Status.Witness.Votes == status.CountVotes(o).WitnessCounts
+	witness, interval := o.Quorum.Status.Witness, p.witness().Interval.Duration
 	record, namesWitness := voteRecord(o)
 	// Until the vote record changes, the status describes the previous witness.
 	recorded := namesWitness && (record > p.record || interval == p.currentInterval())
 	switch {
 	case elapsed < 3*interval+reportDelay:
 		return waiting, false
-	case status.Message != "":
-		return status.Message, false
-	case !recorded || status.State != v1alpha1.WitnessHeld:
+	case witness.Message != "":
+		return witness.Message, false
+	case !recorded || !statusIsCurrent || witness.State != v1alpha1.WitnessHeld:
 		return waiting, false
-	case !status.Votes:
-		return "held by " + status.Holder + "; it votes when the number of voting nodes is even", true
+	case !witness.Votes:
+		return "held by " + witness.Holder + "; it votes when the number of voting nodes is even", true
 	}
-	return "held by " + status.Holder + ", and has a vote", true
+	return "held by " + witness.Holder + ", and has a vote", true
 }
