@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -70,7 +71,7 @@ func (f *keptFlags) entries(cmd *cobra.Command) ([]keptEntry, error) {
 			all = append(all, keptEntry{entry, store})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b keptEntry) int { return a.Created.Compare(b.Created) })
+	sort.SliceStable(all, func(i, j int) bool { return all[i].Created.Before(all[j].Created) })
 	return all, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -115,7 +116,7 @@ func (s Store) all() ([]Entry, error) {
 			entries = append(entries, s.read(dir.Name()))
 		}
 	}
-	slices.SortStableFunc(entries, func(a, b Entry) int { return a.Created.Compare(b.Created) })
+	sort.SliceStable(entries, func(i, j int) bool { return entries[i].Created.Before(entries[j].Created) })
 	return entries, err
 }
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
+	"sort"
 	"time"
 
 	"github.com/moby/sys/mountinfo"
@@ -80,7 +80,7 @@ func (l *Looker) Look(ctx context.Context, now time.Time) ([]Disk, error) {
 		disks = append(disks, k.disk)
 	}
 	l.known = seen
-	slices.SortFunc(disks, func(a, b Disk) int { return strings.Compare(a.Device, b.Device) })
+	sort.Slice(disks, func(i, j int) bool { return disks[i].Device < disks[j].Device })
 	return disks, nil
 }
 

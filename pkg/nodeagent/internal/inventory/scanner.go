@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -189,7 +190,7 @@ func (s *Scanner) scanInterfaces() {
 		entry.State = s.carrierState(network, found && i.Flags&net.FlagUp != 0 && i.Flags&net.FlagRunning != 0)
 		list = append(list, entry)
 	}
-	slices.SortFunc(list, func(a, b v1alpha1.AgentInterface) int { return cmp.Compare(a.Network, b.Network) })
+	sort.Slice(list, func(i, j int) bool { return list[i].Network < list[j].Network })
 	s.mu.Lock()
 	same := slices.Equal(s.interfaces, list)
 	s.interfaces = list

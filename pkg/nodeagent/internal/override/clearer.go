@@ -1,13 +1,13 @@
 package override
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -287,6 +287,6 @@ func (c *Clearer) Report() []v1alpha1.AgentClearing {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	list := slices.Collect(maps.Values(c.done))
-	slices.SortFunc(list, func(a, b v1alpha1.AgentClearing) int { return cmp.Compare(a.UID, b.UID) })
+	sort.Slice(list, func(i, j int) bool { return list[i].UID < list[j].UID })
 	return list
 }
