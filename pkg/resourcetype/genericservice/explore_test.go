@@ -17,19 +17,21 @@ import (
 // These tests run the type and the systemd client against a model of systemd, with each outside call going wrong in turn.
 
 var scenarios = map[string]func(*testing.T, *outsidetest.Run){
-	"service":         func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, "web.service", "simple")) },
-	"oneshot":         func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, "web.service", "oneshot")) },
-	"timer":           func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, "web.timer", "simple")) },
-	"resumed start":   exploreResumedStart,
-	"restart by hand": exploreRestartByHand,
-	"failure":         exploreFailure,
-	"kill":            exploreKill,
-	"stuck stop":      exploreStuckStop,
-	"umbrella":        func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, umbrellaUnit, "simple")) },
-	"failed part":     exploreFailedPart,
-	"killed part":     exploreKilledPart,
-	"stray part":      exploreStrayPart,
-	"other owner":     exploreOtherOwner,
+	"service":          func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, "web.service", "simple")) },
+	"oneshot":          func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, "web.service", "oneshot")) },
+	"timer":            func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, "web.timer", "simple")) },
+	"resumed start":    exploreResumedStart,
+	"restart by hand":  exploreRestartByHand,
+	"failure":          exploreFailure,
+	"kill":             exploreKill,
+	"stuck stop":       exploreStuckStop,
+	"umbrella":         func(t *testing.T, run *outsidetest.Run) { exploreLife(newModelHost(t, run, umbrellaUnit, "simple")) },
+	"failed part":      exploreFailedPart,
+	"killed part":      exploreKilledPart,
+	"stray part":       exploreStrayPart,
+	"edit to umbrella": exploreEditToUmbrella,
+	"foreign part":     exploreForeignPart,
+	"other owner":      exploreOtherOwner,
 }
 
 func TestSomeOutsideFaults(t *testing.T) { explore(t, 7) }

@@ -1,6 +1,7 @@
 package genericservice
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,8 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/outside"
+	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/systemd"
 )
 
@@ -44,7 +47,7 @@ type guards struct {
 	// together with the agent.
 	persistent, packageFile string
 
-	// permits is the last complete result of permitsFor.
+	// permits is the result of permitsFor from which the guards were last written.
 	permits atomic.Pointer[map[string]string]
 
 	mu sync.Mutex
@@ -75,7 +78,6 @@ func (t *Type) PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec
 	g.checked = time.Time{}
 	guarded, err := t.permitsFor(ctx, units)
 	if err == nil {
-		g.permits.Store(&guarded)
 		err = t.removeGuardsExcept(guarded)
 	}
 	for unit, permit := range guarded {
@@ -89,6 +91,7 @@ func (t *Type) PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec
 	}
 	if err == nil {
 		g.units, g.checked = units, time.Now()
+		g.permits.Store(&guarded)
 	}
 	return err
 }
@@ -162,6 +165,34 @@ func (t *Type) writeGuardIn(dir, unit, permit string) error {
 	}
 	t.guards.unloaded = true
 	return nil
+}
+
+// needsOtherPermit reports whether the unit's guard requires a permit that this resource does not grant.
+//
+// After an edit from an umbrella to one of its parts, or back, the guard is from the former spec until the next call of
+// PreventStrays. Unless the guards are known to include the present spec, it therefore waits for that call.
+func (s *subject) needsOtherPermit(ctx context.Context, u *systemd.Unit) (bool, error) {
+	at := slices.IndexFunc(u.DropIns, func(path string) bool { return filepath.Base(path) == guardName })
+	if at < 0 {
+		return false, nil
+	}
+
+	named := cmp.Or(s.umbrella, s.unit)
+	for limit := time.Now().Add(2 * timing.StrayInterval); ; {
+		permits := s.guards.permits.Load()
+		guard, err := outside.ReadFile(u.DropIns[at])
+		switch {
+		case errors.Is(err, fs.ErrNotExist), strings.Contains(string(guard), s.permitPath(named)):
+			return false, nil
+		case err != nil:
+			return false, err
+		case permits != nil && (*permits)[named] == named, time.Now().After(limit):
+			return true, nil
+		}
+		if err := tick.Sleep(ctx, lookPause); err != nil {
+			return false, err
+		}
+	}
 }
 
 // isGuarded reports whether systemd has loaded the unit's guard.

@@ -207,7 +207,10 @@ func (h *modelHost) systemd(operation string, u *modelUnit) any {
 	case "unit":
 		_, content := h.dropIn(u)
 		u.Stale = content != u.loaded
-		return new(u.Unit)
+		described := u.Unit
+		guards, _ := filepath.Glob(filepath.Join(h.dropIns(), u.Name+".d", guardName))
+		described.DropIns = append(guards, u.DropIns...)
+		return &described
 	case "state":
 		return u.State
 	case "start":

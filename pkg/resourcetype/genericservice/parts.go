@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/outside"
@@ -79,7 +77,7 @@ func (s *subject) addParts(ctx context.Context, umbrella *systemd.Unit) ([]*syst
 			continue
 		}
 		part := s.part(partRecord{Unit: u.Name})
-		foreign, err := part.isForeign(u)
+		foreign, err := part.isForeign(ctx, u)
 		if err != nil {
 			return nil, err
 		}
@@ -98,20 +96,11 @@ func (s *subject) addParts(ctx context.Context, umbrella *systemd.Unit) ([]*syst
 }
 
 // isForeign reports whether a part has another owner. If that is a Resource on another host, only its guard shows it.
-func (s *subject) isForeign(u *systemd.Unit) (bool, error) {
+func (s *subject) isForeign(ctx context.Context, u *systemd.Unit) (bool, error) {
 	if owner, err := s.otherOwner(u); owner != "" || err != nil || nameFits(u.Name) != nil {
 		return true, err
 	}
-	for _, path := range u.DropIns {
-		if filepath.Base(path) != guardName {
-			continue
-		}
-		guard, err := outside.ReadFile(path)
-		if !errors.Is(err, fs.ErrNotExist) {
-			return !strings.Contains(string(guard), s.permitPath(s.umbrella)), err
-		}
-	}
-	return false, nil
+	return s.needsOtherPermit(ctx, u)
 }
 
 // claimParts records the parts before a start, ends any that already run, and gives each its drop-in.

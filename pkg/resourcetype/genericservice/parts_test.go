@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/outside/outsidetest"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/resourcetype"
 )
 
@@ -97,5 +98,27 @@ func exploreStrayPart(t *testing.T, run *outsidetest.Run) {
 	h.wantGone()
 	if h.onlyObservationsFail() && h.holds(func() bool { return h.service().killed }) {
 		t.Error("the part was killed instead of being stopped")
+	}
+}
+
+// The Resource has named the part until a moment ago, and the agent removes that guard only at its next pass.
+func exploreEditToUmbrella(t *testing.T, run *outsidetest.Run) {
+	h := newModelHost(t, run, umbrellaUnit, "simple")
+	run.Prepare(func() { h.guard("web.service") })
+	nextPass := time.AfterFunc(timing.StrayInterval, func() { _ = os.Remove(filepath.Join(h.dropIns(), "web.service.d", guardName)) })
+	defer nextPass.Stop()
+
+	h.start()
+}
+
+// Another Resource names the part, and may run it on another host.
+func exploreForeignPart(t *testing.T, run *outsidetest.Run) {
+	h := newModelHost(t, run, umbrellaUnit, "simple")
+	run.Prepare(func() { h.guard(umbrellaUnit, "web.service") })
+
+	h.succeed("the start", (*Type).Online)
+
+	if _, content := h.dropIn(h.service()); content != "" {
+		t.Errorf("the umbrella has taken another Resource's unit:\n%s", content)
 	}
 }

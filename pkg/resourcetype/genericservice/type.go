@@ -190,6 +190,7 @@ func (s *subject) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	_, _ = s.needsOtherPermit(ctx, u) // only its wait matters: the start reports a guard that still blocks it
 	if err := s.claim(ctx, u); err != nil {
 		return err
 	}
