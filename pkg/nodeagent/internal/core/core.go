@@ -91,7 +91,7 @@ func (c *Core) buildPublisher() {
 	}
 	c.Publisher = newPublisher(publish.Config{
 		Log: cfg.Log.WithName("publisher"), NodeName: cfg.NodeName, Boot: cfg.Boot, API: c.State, Writer: cfg.Writer,
-		Source: statusSource{c}, RollCallEnded: statusSource{c}.RollCallEnded,
+		Source: statusSource{c}, RollCallEnded: statusSource{c}.RollCallEnded, Started: cfg.Clock.Now(),
 		Throttle: host.Throttle, Metrics: host.Metrics, Checkpoint: host.Checkpoint,
 	})
 	c.Reporter = publish.NewReporter(publish.ReporterConfig{

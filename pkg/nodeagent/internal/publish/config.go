@@ -20,10 +20,12 @@ type Config struct {
 	Log      logr.Logger
 	NodeName string
 	// Boot is the wall-clock time at boot, from which the times in reports count.
-	Boot   time.Time
-	API    clusterstate.API
-	Writer Writer
-	Source Source
+	Boot time.Time
+	// Started is the time since boot at which this agent started.
+	Started time.Duration
+	API     clusterstate.API
+	Writer  Writer
+	Source  Source
 	// Checkpoint returns the status of a resource's checkpoints, or nil to keep the published one. It is optional.
 	Checkpoint func(uid string) *v1alpha1.CheckpointStatus
 	// RollCallEnded reports whether every node that may hold a resource has answered the current roll call.

@@ -26,7 +26,7 @@ func (p *Publisher) JournalReport(o *Observation, before map[string]v1alpha1.Res
 			if applied, known := p.cfg.Source.Applied(report.Group.UID); known && applied.Generations[resource.UID] != 0 {
 				generation = applied.Generations[resource.UID]
 			}
-			status := ResourceStatus(resource, report.Group.Name, p.cfg.NodeName, epoch, generation, p.cfg.Boot, &said)
+			status := p.statusOf(resource, report.Group.Name, epoch, generation, said)
 			before[resource.UID] = status
 			status.Checkpoint = p.waitingCheckpoint(resource.UID)
 			r.Resources = append(r.Resources, autonomy.ResourceReport{UID: resource.UID, Status: status})

@@ -102,7 +102,7 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 		before = &last.status
 	}
 	epoch := p.StatusEpoch(&report, before)
-	status := ResourceStatus(&report.Resources[at], report.Group.Name, p.cfg.NodeName, epoch, p.specOf(&report, object, &shown), p.cfg.Boot, before)
+	status := p.statusOf(&report.Resources[at], report.Group.Name, epoch, p.specOf(&report, object, &shown), *before)
 	if !mayReplace(object, &status, report.Running != 0) {
 		return nil
 	}
@@ -111,6 +111,17 @@ func (p *Publisher) writeResource(ctx context.Context, key kube.Key) error {
 	status.Provisioned = provisioned(w, object, before, &status)
 	p.addBalancer(&status, object.Identity(), before, shared)
 	return p.writeIfChanged(ctx, object, key, before, status, shared)
+}
+
+// statusOf is ResourceStatus for this agent. Only a start under an earlier agent may keep a published time that is
+// nearly the same. Otherwise two quick starts would look like one, and no host would guard the unit of the second.
+func (p *Publisher) statusOf(
+	r *lifecycle.ResourceReport, group string, epoch model.Epoch, generation int64, before v1alpha1.ResourceStatus,
+) v1alpha1.ResourceStatus {
+	if r.OnlineSince > p.cfg.Started {
+		before.OnlineSince = nil
+	}
+	return ResourceStatus(r, group, p.cfg.NodeName, epoch, generation, p.cfg.Boot, &before)
 }
 
 // StatusEpoch returns the epoch at which this node may write the status of the group's resources: the running epoch, or else

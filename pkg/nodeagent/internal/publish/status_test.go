@@ -142,6 +142,24 @@ func TestResourceStatus(t *testing.T) {
 	}
 }
 
+func TestQuickRestartIsANewStart(t *testing.T) {
+	boot := time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)
+	p := New(Config{NodeName: "node-a", Boot: boot, Started: time.Second})
+	r := &lifecycle.ResourceReport{State: model.ResourceOnline, OnlineSince: time.Minute}
+	first := p.statusOf(r, "web", 5, 1, v1alpha1.ResourceStatus{})
+
+	r.OnlineSince += time.Second
+	second := p.statusOf(r, "web", 5, 2, first)
+	if got := second.OnlineSince.Sub(first.OnlineSince.Time); got != time.Second {
+		t.Errorf("the second start is shown %s after the first, want 1s", got)
+	}
+
+	next := New(Config{NodeName: "node-a", Boot: boot.Add(time.Second), Started: time.Hour})
+	if adopted := next.statusOf(r, "web", 5, 2, second); !adopted.OnlineSince.Equal(second.OnlineSince) {
+		t.Error("an agent's restart looks like a start of the resource")
+	}
+}
+
 // TestEpochOf: nobody speaks of a resource at an epoch that is not his (S5).
 func TestEpochOf(t *testing.T) {
 	p := New(Config{NodeName: "node-a"})
