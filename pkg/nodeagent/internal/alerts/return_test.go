@@ -8,6 +8,10 @@ import (
 // The sender must not change at the moment at which it reports a host's return, or both hosts may report it. Which of
 // two simultaneous timers fires first is random, so the test repeats the return.
 func TestSenderReportsAReturnBeforeItHandsOver(t *testing.T) {
+	if warmUp <= recoveryDelay+gather {
+		t.Fatalf("a host takes over after %s, but its return is reported for up to %s", warmUp, recoveryDelay+gather)
+	}
+
 	for range 12 {
 		inWorld(t, func(w *world) {
 			w.kill(1)
