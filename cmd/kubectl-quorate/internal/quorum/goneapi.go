@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
@@ -17,7 +18,9 @@ import (
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/cli"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/load"
 	"github.com/quorate/quorate/cmd/kubectl-quorate/internal/operation"
+	"github.com/quorate/quorate/controllers/inventory"
 	"github.com/quorate/quorate/internal/hostloss"
+	"github.com/quorate/quorate/internal/tick"
 	"github.com/quorate/quorate/pkg/forcing"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/snapshot"
@@ -37,9 +40,7 @@ type apiCluster struct {
 
 // Observe implements hostloss.Cluster. It probes nothing, because this machine may not share a network with the hosts.
 func (a *apiCluster) Observe(ctx context.Context, _ []string) (*hostloss.State, error) {
-	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
-	defer cancel()
-	o, err := a.source.ReadLive(ctx)
+	o, err := a.read(ctx)
 	if err != nil {
 		return nil, withAgentHint(err, a.gone)
 	}
@@ -65,6 +66,21 @@ func (a *apiCluster) Observe(ctx context.Context, _ []string) (*hostloss.State, 
 	}
 	a.last = s
 	return s, nil
+}
+
+// read returns the objects. The manager trusts the last view for some seconds after a host has reported the loss of its
+// peers, and status may already advise this command. The first read therefore waits for the manager's verdict.
+func (a *apiCluster) read(ctx context.Context) (*snapshot.Objects, error) {
+	for limit := time.Now().Add(inventory.MaxSilence); ; {
+		limited, cancel := context.WithTimeout(ctx, observeTimeout)
+		o, err := a.source.ReadLive(limited)
+		cancel()
+
+		disputed := err == nil && o.View() != nil && forcing.Survivor(o) != nil
+		if !disputed || a.last != nil || time.Now().After(limit) || tick.Sleep(ctx, time.Second) != nil {
+			return o, err
+		}
+	}
 }
 
 // noteMembers records the nodes that are in the view, or that a member hears.
