@@ -32,6 +32,18 @@ func (k *Kernel) Stage(ip netip.Addr) {
 	}
 }
 
+// Staged reports whether Add would let an address pass at once. It does not wait for a transaction that is under way.
+func (k *Kernel) Staged(ip netip.Addr) bool {
+	ip = ip.Unmap().WithZone("")
+	if !k.turn.TryLock() {
+		return false
+	}
+	defer k.turn.Unlock()
+
+	s := k.spares[ip]
+	return s != nil && s.staged && k.State(ip) == Leased
+}
+
 // Retire is Remove for an address that has left its interface in a planned stop. It returns before the transaction.
 func (k *Kernel) Retire(ip netip.Addr) error {
 	ip = ip.Unmap().WithZone("")

@@ -157,6 +157,19 @@ func (x *exclusions) remove(e *exclusion) {
 	close(e.done)
 }
 
+// cover reports whether a call excludes the start of inst.
+func (x *exclusions) cover(inst *resourcetype.Instance) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+
+	for e := range x.active {
+		if e.covers(inst.Resource.UID, inst.Spec) {
+			return true
+		}
+	}
+	return false
+}
+
 // preempt cancels the calls that exclude the start of inst, and waits for them. A call that stops something must have returned,
 // or it could stop what is started next. A call that changes nothing is left behind if it hangs.
 func (x *exclusions) preempt(ctx context.Context, inst *resourcetype.Instance) error {

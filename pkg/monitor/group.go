@@ -228,6 +228,9 @@ func (g *group) step(inputs ...lifecycle.Input) {
 			g.renewRecord(a.UID, a.Op)
 		}
 	}
+	for _, a := range actions {
+		g.startEarly(a)
+	}
 	err := g.persist()
 	if err != nil {
 		g.monitor.opts.Log.Error(err, "Failed to write the run state; no resources of the group will be started", "group", g.id.String())

@@ -18,20 +18,21 @@ const isolationInterval = time.Second
 
 // isolation is the question whether the network that a resource serves on is lost here; nil when there is nothing to ask.
 func (g *group) isolation(typeName string, spec json.RawMessage) func() error {
-	ask := g.monitor.opts.Isolated
-	t, err := g.monitor.opts.Types.Get(typeName)
-	if ask == nil || err != nil {
-		return nil
-	}
+	t, _ := g.monitor.opts.Types.Get(typeName) // an unknown type is nil
+	return g.monitor.isolation(t, spec, g.id)
+}
+
+func (m *Monitor) isolation(t resourcetype.Type, spec json.RawMessage, group resourcetype.Identity) func() error {
+	ask := m.opts.Isolated
 	networked, ok := t.(resourcetype.Networked)
-	if !ok {
+	if ask == nil || !ok {
 		return nil
 	}
 	network := networked.ClientNetwork(spec)
 	if network == "" {
 		return nil
 	}
-	return func() error { return ask(network, g.id) }
+	return func() error { return ask(network, group) }
 }
 
 // lostNetwork is the network that a resource has failed for; empty when it has failed by itself.

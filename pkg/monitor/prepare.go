@@ -3,6 +3,7 @@ package monitor
 import (
 	"encoding/json"
 
+	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/runstate"
 )
 
@@ -25,8 +26,14 @@ func (m *Monitor) Prepare(d GroupDesired) {
 		if p, ok := t.(preparer); ok && r.Online {
 			p.Prepare()
 		}
-		if s, ok := t.(stager); ok && r.Online {
+		if s, ok := t.(stager); ok && r.Online && m.reachesClients(t, r.Spec, d.Group) {
 			s.Stage(r.Spec)
 		}
 	}
+}
+
+// reachesClients is false if a start would be refused because this host is cut off from the resource's network.
+func (m *Monitor) reachesClients(t resourcetype.Type, spec json.RawMessage, group resourcetype.Identity) bool {
+	isolated := m.isolation(t, spec, group)
+	return isolated == nil || isolated() == nil
 }

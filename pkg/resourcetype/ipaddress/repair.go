@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -36,6 +37,8 @@ type held struct {
 	restored time.Time
 	// awaitLeftovers waits until the closed sockets of an earlier stay are destroyed; nil for an adopted address.
 	awaitLeftovers func()
+	// early is true from StartEarly until the Online that follows it.
+	early atomic.Bool
 }
 
 // OnRepair sets the function that is told of each restored address or route. Call it before any other method.

@@ -30,7 +30,9 @@ const serveWait = 2 * time.Second
 
 // Type is the resource type IPAddress.
 type Type struct {
-	guard  addressguard.Guard
+	guard addressguard.Guard
+	// mover is the same guard, or nil if it cannot prepare moves.
+	mover  movingGuard
 	timing Timing
 	hub    hub
 	recent recent
@@ -59,6 +61,7 @@ func New(guard addressguard.Guard) *Type {
 		guard: guard, timing: DefaultTiming(), announcers: map[string]context.CancelFunc{}, held: map[string]*held{}, onRepair: func(string) {},
 		stays: map[netip.Addr]stay{}, onConflicts: func([]ConflictError) {}, misaligned: make(chan struct{}, 1),
 	}
+	t.mover, _ = guard.(movingGuard)
 	t.recent.virtual = t.guarded
 	t.hub.onSubscribe = t.maintain
 	return t
@@ -124,6 +127,9 @@ func (t *Type) ClientNetwork(spec json.RawMessage) string {
 
 // Online adds the address, under guard, if no other machine has it.
 func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
+	if h := t.heldBy(inst); h != nil && h.early.Swap(false) {
+		return nil
+	}
 	network, want, err := params(inst.Spec)
 	if err != nil {
 		return fmt.Errorf("%s: %w", inst.Resource, err)
@@ -162,24 +168,6 @@ func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
 	}
 	t.hold(inst, h)
 	return nil
-}
-
-// Prepare shortens a call of Online that follows within half a second. It changes nothing that the network can see.
-func (t *Type) Prepare() {
-	t.closed.Scan()
-	if guard, ok := t.guard.(*addressguard.Kernel); ok {
-		guard.Prepare()
-	}
-	_, _ = t.recent.within(placesFor) // Online reports the errors
-	_, _ = ownVoice()
-}
-
-// Stage puts the address of a spec under guard before its Online.
-func (t *Type) Stage(spec json.RawMessage) {
-	guard, inKernel := t.guard.(*addressguard.Kernel)
-	if _, address, err := params(spec); err == nil && inKernel && !IsLocal(address.Addr()) {
-		guard.Stage(address.Addr())
-	}
 }
 
 // prepareAnnouncer checks that no other machine has the address. It returns nil for an interface without a link layer.
@@ -295,24 +283,6 @@ func (t *Type) stopAnnouncing(inst *resourcetype.Instance) {
 		cancel()
 		delete(t.announcers, inst.Resource.UID)
 	}
-}
-
-// Quieten keeps an online address from refusing connections for addressguard.QuietFor.
-func (t *Type) Quieten(inst *resourcetype.Instance) error {
-	guard, inKernel := t.guard.(*addressguard.Kernel)
-	var r record
-	if found, err := inst.LoadData(&r); err != nil || !found || !inKernel {
-		return err
-	}
-	return guard.Quieten(r.Address.Addr())
-}
-
-// Offline removes the address, then its guard.
-func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
-	if guard, inKernel := t.guard.(*addressguard.Kernel); inKernel {
-		return t.takeDown(inst, guard.Retire)
-	}
-	return t.Terminate(ctx, inst)
 }
 
 // Terminate removes the address that the record names, wherever it is on this host, then its guard.
