@@ -27,12 +27,16 @@ type Options struct {
 	Repetitions int
 	// Idle and Load are the lengths of those measurements. Zero skips one.
 	Idle, Load time.Duration
+	// IdleCore reserves a core for the client and the servers of the workload "address".
+	IdleCore bool
 	// Logs is a directory that receives the logs of every lab, or empty.
 	Logs string
 	// Chart is a file that receives a chart of the medians, or empty.
 	Chart         string
 	Out, Progress io.Writer
 	tuned         heartbeat
+	// onIdleCore is the command that runs a program on the reserved core, or empty.
+	onIdleCore string
 }
 
 // Command is `quorate-lab bench peers`.
@@ -55,6 +59,7 @@ func Command() *cobra.Command {
 	flags.IntVar(&o.Repetitions, "repetitions", -1, "host deaths and planned moves per product and workload; -1 selects 3 to 20, by product")
 	flags.DurationVar(&o.Idle, "idle", 10*time.Second, "length of each measurement of idle cost; 0 skips them")
 	flags.DurationVar(&o.Load, "load", 10*time.Minute, "length of the test for false failovers under full CPU load; 0 skips it")
+	flags.BoolVar(&o.IdleCore, "idle-core", false, "keep the products off one core, which then runs only the client and the address's servers")
 	flags.StringVar(&o.Logs, "logs", "", "directory that receives the logs of every lab")
 	flags.StringVar(&o.Chart, "chart", "", "SVG file that receives a chart of the medians")
 	flags.DurationVar(&o.tuned.Interval, "tuned-interval", tunedInterval, "heartbeat.interval of "+quorateTuned)
@@ -91,6 +96,11 @@ func (o Options) run(ctx context.Context) error {
 	configs, selected, err := o.selection()
 	if err != nil {
 		return err
+	}
+	if o.IdleCore {
+		if o.onIdleCore, err = reserveCore(ctx); err != nil {
+			return err
+		}
 	}
 	began, r := time.Now(), newResults(configs, o.Load)
 	for _, config := range configs {
