@@ -2,6 +2,7 @@ package autonomy
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/membership"
@@ -35,6 +36,10 @@ func (m *Machine) Wait() membership.Wait {
 	}
 	return w
 }
+
+// Pausing reports whether this node has ended a session, and deliberately opens no other yet. It stays true for one more
+// write, so that the members can see the next session begin.
+func (m *Machine) Pausing(now time.Duration) bool { return now < m.resumed }
 
 // MemberReports returns the last report of each member of the session that this node leads.
 func (m *Machine) MemberReports() map[model.NodeID]*Report {

@@ -148,6 +148,7 @@ func (m *Machine) pump(now time.Duration) {
 		// never get its turn (J13).
 		leaving := writesToLeave * m.cfg.WriteTime
 		m.lead, m.quiet, m.reached = nil, now+pause+leaving, now
+		m.resumed = m.quiet + m.cfg.WriteTime
 		if m.needs.backoff > 0 {
 			m.needs.notBefore += leaving
 		}

@@ -97,6 +97,8 @@ type Machine struct {
 	// inView is when this node was last in a view; 0 for never.
 	inView time.Duration
 	quiet  time.Duration
+	// resumed is when Pausing ends.
+	resumed time.Duration
 	// before is the last view that this node has acted in, haste until when it waits for a session because the next has lost many groups; 0 for none.
 	before *membership.View
 	haste  time.Duration

@@ -39,6 +39,10 @@ func (j *Journal) reportWait(ctx context.Context, s *state.Snapshot) {
 		w = membership.Wait{Stranded: j.loop.helpful == selfLeaves}
 	}
 	w.Patience += j.loop.slowest.extraPatience(j.loop.writeTime, j.cfg.Clock.Now())
+
+	// A member that has not seen the slow disks, as after its reboot, takes the pause between two sessions for a hang.
+	able := !w.Stranded && !slices.Contains(w.For, s.Self.ID)
+	w.Indispensable = able && j.loop.machine.Pausing(j.cfg.Clock.Now())
 	j.cfg.OnWait.Report("journal", w)
 }
 
