@@ -57,6 +57,7 @@ func TestVerdicts(t *testing.T) {
 		"unexpected skips":    {row: "sample | + TestNo.* | short go_test", totals: "1 passed, 2 failed", says: "sub: unexpected skip: no root"},
 		"long skip":           {row: "sample | + TestLong | go_test", totals: "0 passed, 1 failed", says: "unexpected skip"},
 		"renamed subtest":     {row: "sample | + TestPass /other | go_test", totals: "1 passed, 1 failed", says: "no subtest that matches /other"},
+		"several subtests":    {row: "sample | + TestPass /other|sub | go_test", totals: "2 passed, 0 failed"},
 		"early TestMain":      {row: "sample | + TestPass | MAIN=early go_test", totals: "0 passed, 1 failed", says: "did not run"},
 		"failed teardown":     {row: "sample | + TestPass | MAIN=teardown go_test", totals: "0 passed, 1 failed", says: "clean-up failed"},
 		"failed command":      {row: "sample | + TestPass | go_test; false", totals: "0 passed, 1 failed", says: "the command"},

@@ -76,7 +76,7 @@ func (r *runner) prepare(j *job) (*attempt, error) {
 	for _, u := range j.units {
 		if tests := r.pending(u); len(tests) > 0 {
 			a.asked[u] = tests
-			pattern := "^(" + strings.Join(tests, "|") + ")$" + u.subtests
+			pattern := "^(" + strings.Join(tests, "|") + ")$" + u.subtestPattern()
 			err = errors.Join(err, writeFile(filepath.Join(a.dir, u.pkg, "tests"), []byte(pattern)))
 		}
 	}

@@ -243,6 +243,14 @@ func narrow(units []*unit, packages []string, filter string) ([]*unit, error) {
 	}), nil
 }
 
+// subtestPattern encloses each level's expression. go test would take what follows a bare | for a top-level test.
+func (u *unit) subtestPattern() string {
+	if u.subtests == "" {
+		return ""
+	}
+	return "/(" + strings.ReplaceAll(u.subtests[1:], "/", ")/(") + ")"
+}
+
 func (u *unit) selectedBy(selection string) bool {
 	if selection == u.tier || slices.Contains(u.names, selection) {
 		return true
