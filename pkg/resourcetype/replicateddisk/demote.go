@@ -109,7 +109,11 @@ func (d *disk) endRole(ctx context.Context, p patience) error {
 	closed := func() bool {
 		lingers := d.spec.MountPath != "" && d.place().Lingers()
 		stamps := d.spec.ReserveLastMiB && d.stampRunning.Load()
-		return !d.killRawWriters() && !lingers && !stamps
+
+		// ext4 disappears from sysfs before its last writes, and keeps the device open until they end.
+		s, err := d.device.Status()
+		writesBack := err == nil && waitsForDisk(s)
+		return !d.killRawWriters() && !lingers && !stamps && !writesBack
 	}
 	idle := !d.frozen() && d.await(ctx, hurried.shutdown, waitsForDisk, closed)
 	if idle && d.closeGates(ctx) == nil && d.tryDemote(ctx, p.attempts) {
