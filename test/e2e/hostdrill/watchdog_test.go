@@ -39,9 +39,13 @@ spec:
   votes: 0
   addresses: [{network: hb, address: 10.77.1.24}, {network: lan, address: 10.77.2.24}]`
 
-	// bootScript has the settings that test/e2e/replicated/drbd explains.
+	loadTimer = "modprobe i6300esb"
+	// loadBMC links the driver's only device to the name in slowCluster.
+	loadBMC = "modprobe ipmi_si; modprobe ipmi_watchdog; ln -s watchdog /dev/watchdog0"
+
+	// bootScript takes the command that loads the watchdog. It has the settings that test/e2e/replicated/drbd explains.
 	bootScript = `hostname guest
-modprobe i6300esb
+%s
 mkdir -p /var/lib/quorate /run/quorate
 mount /dev/vdc /var/lib/quorate
 echo 1000000 >/proc/$$/timerslack_ns
@@ -56,8 +60,8 @@ while :; do
 done`
 )
 
-// TestWatchdogs drills an emulated host with QEMU's i6300esb. The host joins a cluster of the lab's form of installation, but
-// its own agent is the plain program.
+// TestWatchdogs drills an emulated host with QEMU's BMC, and then with its i6300esb. The host joins a cluster of the lab's form
+// of installation, but its own agent is the plain program.
 func TestWatchdogs(t *testing.T) {
 	suite := e2etest.Suite{
 		Options: lab.Options{Name: "watchdogs", Hosts: 2}, SampleFiles: []string{"two-node/00-cluster.yaml", "two-node/10-nodes.yaml"},
@@ -78,14 +82,15 @@ func TestWatchdogs(t *testing.T) {
 	boots := bootGuest(c)
 
 	for _, tc := range []struct {
-		name, verdict string
+		name, device, verdict string
 		code          int
 		// boots counts the guest's boots after the drill.
 		boots int32
 	}{
-		{"sound", "Passed: the watchdog reset the host", exitIncomplete, 2},
-		{"late", "Failed: the watchdog is late", exitFailed, 3},
-		{"dead", "Failed: the watchdog is dead", exitFailed, 3},
+		{"sound BMC", "IPMI", "Passed: the watchdog reset the host", exitIncomplete, 2},
+		{"sound", "i6300ESB timer", "Passed: the watchdog reset the host", exitIncomplete, 3},
+		{"late", "i6300ESB timer", "Failed: the watchdog is late", exitFailed, 4},
+		{"dead", "i6300ESB timer", "Failed: the watchdog is dead", exitFailed, 4},
 	} {
 		c.Step(tc.name, func(c *e2etest.Test) {
 			c.AwaitNode(guest, "has an armed watchdog", func(n *v1alpha1.Node) bool {
@@ -95,7 +100,7 @@ func TestWatchdogs(t *testing.T) {
 
 			r := drill(c, "node/"+guest, "--yes", notReady)
 			r.want(c, tc.code, map[string]string{"watchdog": tc.verdict, "disk": "Skipped: --storage", "fencing": "Skipped: no fencing levels"})
-			if host := r.Result.Host; host.Watchdog != "i6300ESB timer" || host.Model == "" || host.Firmware == "" {
+			if host := r.Result.Host; host.Watchdog != tc.device || host.Model == "" || host.Firmware == "" {
 				c.Errorf("the report describes the host as %+v", host)
 			}
 			wantRestored(c, guest)
@@ -109,8 +114,8 @@ func TestWatchdogs(t *testing.T) {
 	}
 }
 
-// bootGuest runs the guest until the test ends, and returns the number of its boots. Its watchdog is sound in the first boot,
-// late in the second and dead in the third.
+// bootGuest runs the guest until the test ends, and returns the number of its boots. The BMC is its watchdog in the first
+// boot. The i6300esb is sound in the second, late in the third and dead in the fourth.
 func bootGuest(c *e2etest.Test) *atomic.Int32 {
 	spec := guestSpec(c)
 	boots := &atomic.Int32{}
@@ -122,12 +127,16 @@ func bootGuest(c *e2etest.Test) *atomic.Int32 {
 	})
 
 	running.Go(func() {
-		for ctx.Err() == nil && boots.Load() < 3 {
+		for ctx.Err() == nil && boots.Load() < 4 {
 			power, reset := context.WithCancel(ctx)
 			switch boots.Add(1) {
+			case 1:
+				spec.BMC, spec.Script = true, fmt.Sprintf(bootScript, loadBMC)
 			case 2:
-				spec.OnWatchdog = func() { time.AfterFunc(lateBy, reset) }
+				spec.BMC, spec.WatchdogDevice, spec.Script = false, true, fmt.Sprintf(bootScript, loadTimer)
 			case 3:
+				spec.OnWatchdog = func() { time.AfterFunc(lateBy, reset) }
+			case 4:
 				spec.OnWatchdog = func() {}
 			}
 			result, err := machine.Run(power, spec)
@@ -157,7 +166,7 @@ func guestSpec(c *e2etest.Test) machine.Spec {
 	c.Must(exec.CommandContext(c.Ctx, "mkfs.ext4", "-q", state, "64M").Run())
 
 	spec := machine.Spec{
-		Dir: dir, Script: bootScript, Output: log, Limit: time.Hour, WatchdogDevice: true, Disks: []string{state},
+		Dir: dir, Output: log, Limit: time.Hour, Disks: []string{state},
 		Files: map[string]string{"quorate-agent": filepath.Join(bin, "quorate-agent"), "kubeconfig": kubeconfig},
 	}
 	for i, network := range []string{"hb", "lan", "mgmt"} {
