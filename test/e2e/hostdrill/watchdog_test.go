@@ -83,7 +83,7 @@ func TestWatchdogs(t *testing.T) {
 
 	for _, tc := range []struct {
 		name, device, verdict string
-		code          int
+		code                  int
 		// boots counts the guest's boots after the drill.
 		boots int32
 	}{
