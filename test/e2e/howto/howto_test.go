@@ -105,7 +105,8 @@ func checkWizards(r *reader) {
 	for _, path := range paths {
 		text := strings.NewReplacer(r.values...).Replace(r.ReadFile(path))
 		for _, step := range tutorial.Steps(text) {
-			if !strings.HasPrefix(step.Command, "quorate create ") {
+			// The second guest on a file system needs the first one's running group. TestImagesShareAFileSystem has both.
+			if !strings.HasPrefix(step.Command, "quorate create ") || strings.Contains(step.Command, "--adopt crm") {
 				continue
 			}
 			checked++
