@@ -10,6 +10,8 @@ const (
 	MaxFlapWait = 64 * time.Second
 	// ReachConfirm is how long a network must be silent before it is Isolated.
 	ReachConfirm = 3 * time.Second
+	// CheckpointReportDelay is how long a save or a start waits before the Resource's status says so.
+	CheckpointReportDelay = 3 * time.Second
 	// ReachAgree is how long a network must be Isolated, while another node reaches it, before resources fail.
 	ReachAgree = 2 * time.Second
 	// GatewayGrace is how long the gateways may be silent before that is a problem.

@@ -9,6 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/tick"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/test/lab"
 	"github.com/quorate/quorate/test/observe"
 )
@@ -55,8 +57,30 @@ func (c *Cluster) Settle(ctx context.Context) (string, error) {
 	if err := observe.Wait(ctx, patience, "the cluster is redundant", c.redundant); err != nil {
 		return "", err
 	}
+	if err := c.awaitCheckpoints(ctx); err != nil {
+		return "", err
+	}
 	_, err = c.Writer.Await(ctx, time.Now())
 	return host, err
+}
+
+// awaitCheckpoints waits until a host that has just returned has every checkpoint. Until then, it would rightly refuse to
+// take over. The status reports a missing copy only after a delay, so an earlier Saved proves nothing.
+func (c *Cluster) awaitCheckpoints(ctx context.Context) error {
+	if err := tick.Sleep(ctx, timing.CheckpointReportDelay+time.Second); err != nil {
+		return err
+	}
+
+	return observe.Wait(ctx, patience, "all checkpoints are saved", func(ctx context.Context) (bool, string, error) {
+		var resources v1alpha1.ResourceList
+		err := c.API.List(ctx, &resources)
+		for _, r := range resources.Items {
+			if checkpoint := r.Status.Checkpoint; checkpoint != nil && checkpoint.State == v1alpha1.CheckpointPending {
+				return false, r.Name + ": " + checkpoint.Message, nil
+			}
+		}
+		return err == nil, "", err
+	})
 }
 
 func (c *Cluster) owner(ctx context.Context, namespace, name string) (string, error) {

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/problem"
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/kube"
 	"github.com/quorate/quorate/pkg/model"
 	"github.com/quorate/quorate/pkg/nodeagent/internal/checkpoint/archive"
@@ -25,7 +26,7 @@ import (
 
 const (
 	// reportAfter is how long a save or a start must wait before the status says so.
-	reportAfter = 3 * time.Second
+	reportAfter = timing.CheckpointReportDelay
 	// refreshInterval limits how often a new save alone changes the status.
 	refreshInterval = time.Minute
 )
