@@ -10,8 +10,6 @@ const (
 	MaxFlapWait = 64 * time.Second
 	// ReachConfirm is how long a network must be silent before it is Isolated.
 	ReachConfirm = 3 * time.Second
-	// CheckpointReportDelay is how long a save or a start waits before the Resource's status says so.
-	CheckpointReportDelay = 3 * time.Second
 	// ReachAgree is how long a network must be Isolated, while another node reaches it, before resources fail.
 	ReachAgree = 2 * time.Second
 	// GatewayGrace is how long the gateways may be silent before that is a problem.
@@ -49,3 +47,6 @@ const (
 	// ValidationSteady is how long those facts must stay the same before the manager validates the cluster.
 	ValidationSteady = 15 * time.Second
 )
+
+// CheckpointReportDelay is how long a checkpoint's save or restore waits before the Resource's status says so.
+const CheckpointReportDelay = 3 * time.Second
