@@ -92,11 +92,6 @@ type Probe struct {
 
 // Probe starts to ask a URL from the client host every few milliseconds. Stop it to get the report.
 func (l *Lab) Probe(ctx context.Context, o ProbeOptions) (*Probe, error) {
-	return l.ProbeThrough(ctx, "", o)
-}
-
-// ProbeThrough is Probe under another command, such as taskset with its arguments.
-func (l *Lab) ProbeThrough(ctx context.Context, wrapper string, o ProbeOptions) (*Probe, error) {
 	h, err := l.enter(Client)
 	if err != nil {
 		return nil, err
@@ -116,7 +111,7 @@ func (l *Lab) ProbeThrough(ctx context.Context, wrapper string, o ProbeOptions) 
 	defer stdin.Close()
 	read, write := io.Pipe()
 	var problems bytes.Buffer
-	cmd, err := h.Start(ctx, Streams{In: stdin, Out: write, Err: &problems}, append(strings.Fields(wrapper), args...)...)
+	cmd, err := h.Start(ctx, Streams{In: stdin, Out: write, Err: &problems}, args...)
 	if err != nil {
 		keepOpen.Close()
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/form"
 	"github.com/quorate/quorate/test/internal/inbox"
@@ -153,6 +154,7 @@ func failsBackInWindow(r *reader) {
 
 func deleteGroup(r *reader) {
 	r.run("quorate create virtual-server intranet --address 10.77.2.150 --yes")
+	time.Sleep(timing.DeletionsGap) // an earlier page has deleted a group too
 	r.run("quorate delete rg/intranet --cascade --yes")
 	r.await("quorate-agent backup --previous | grep -q intranet")
 }

@@ -21,7 +21,7 @@ const (
 	// created again.
 	PreviousSuffix = ".previous"
 	// deletionsGap is the pause after which a deletion no longer belongs to those before it.
-	deletionsGap = time.Minute
+	deletionsGap = timing.DeletionsGap
 )
 
 // keepReplacedCopy keeps the file under another name if next is from a new Cluster object. When no group runs, the manager takes the

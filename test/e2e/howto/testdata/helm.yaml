@@ -11,7 +11,7 @@ spec:
   - name: workloads
     namespaces: [default]
     types: ["*"]
-    devices: ["/dev/disk/*/*"]
+    devices: ["/dev/disk/*/*", "/dev/vg0/*"]
     mountRoots: [/srv/quorate]
     checkpointRoots: [/etc]
     requiredMountOptions: [nosuid, nodev]
