@@ -20,12 +20,12 @@ type cluster struct {
 	configuration configuration
 	workload      workload
 	lab           *lab.Lab
-	onIdleCore    string
+	idleCore      string
 }
 
 // startCluster returns when the victim runs the workload. After an error, nothing is left running.
 func (o Options) startCluster(ctx context.Context, config configuration, w workload) (*cluster, error) {
-	c := &cluster{product: config.create(w), configuration: config, workload: w, onIdleCore: o.onIdleCore}
+	c := &cluster{product: config.create(w), configuration: config, workload: w, idleCore: o.idleCore}
 	dir, err := os.MkdirTemp("", "quorate-bench-")
 	if err != nil {
 		return nil, err
@@ -79,19 +79,19 @@ func (c *cluster) startServer(ctx context.Context, host string) error {
 	if c.workload != addressOnly {
 		return nil
 	}
-	_, err := c.lab.Exec(ctx, host, "sh", "-c", "setsid "+c.onIdleCore+" quorate-visits --listen :80 --file /run/visits >/dev/null 2>&1 </dev/null &")
+	_, err := c.lab.Exec(ctx, host, "sh", "-c", "setsid "+c.onIdleCore()+" quorate-visits --listen :80 --file /run/visits >/dev/null 2>&1 </dev/null &")
 	return err
 }
 
 // startClient starts the lab's probe, which opens a new connection at each interval, and waits for its first answer.
 func (c *cluster) startClient(ctx context.Context, interval time.Duration) (*lab.Probe, error) {
-	client, err := c.lab.ProbeThrough(ctx, c.onIdleCore, lab.ProbeOptions{URL: "http://" + virtualIP + "/", Interval: interval})
+	client, err := c.lab.Probe(ctx, lab.ProbeOptions{URL: "http://" + virtualIP + "/", Interval: interval})
 	if err != nil {
 		return nil, err
 	}
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if err := client.Answered(waiting); err != nil {
+	if err := errors.Join(client.Answered(waiting), c.moveClientToIdleCore(ctx)); err != nil {
 		_, stopErr := client.Stop()
 		return nil, errors.Join(err, stopErr)
 	}

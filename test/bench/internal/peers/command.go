@@ -35,8 +35,8 @@ type Options struct {
 	Chart         string
 	Out, Progress io.Writer
 	tuned         heartbeat
-	// onIdleCore is the command that runs a program on the reserved core, or empty.
-	onIdleCore string
+	// idleCore is the number of the reserved core, or empty.
+	idleCore string
 }
 
 // Command is `quorate-lab bench peers`.
@@ -98,7 +98,7 @@ func (o Options) run(ctx context.Context) error {
 		return err
 	}
 	if o.IdleCore {
-		if o.onIdleCore, err = reserveCore(ctx); err != nil {
+		if o.idleCore, err = reserveCore(ctx); err != nil {
 			return err
 		}
 	}

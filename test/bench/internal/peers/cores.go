@@ -8,10 +8,13 @@ import (
 	"os/exec"
 	"runtime"
 	"strconv"
+
+	"github.com/quorate/quorate/test/lab"
+	"github.com/quorate/quorate/test/lab/probe"
 )
 
-// reserveCore keeps this process and its later children off the last core. It returns the command that runs a program
-// there. All hosts of a lab share the machine, so the client would otherwise also measure its own wait for a core.
+// reserveCore keeps this process and its later children off the last core. It returns the number of that core.
+// All hosts of a lab share the machine, so the client would otherwise also measure its own wait for a core.
 func reserveCore(ctx context.Context) (string, error) {
 	last := runtime.NumCPU() - 1
 	if last == 0 {
@@ -23,5 +26,23 @@ func reserveCore(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("flag --idle-core: taskset: %w: %s", err, out)
 	}
-	return fmt.Sprint("taskset --cpu-list ", last), nil
+	return strconv.Itoa(last), nil
+}
+
+// onIdleCore returns the command that runs a program on the reserved core, if there is one.
+func (c *cluster) onIdleCore() string {
+	if c.idleCore == "" {
+		return ""
+	}
+	return "taskset --cpu-list " + c.idleCore
+}
+
+func (c *cluster) moveClientToIdleCore(ctx context.Context) error {
+	if c.idleCore == "" {
+		return nil
+	}
+
+	script := `taskset --all-tasks --pid --cpu-list "$1" "$(pgrep -f "^quorate-lab $2 ")"`
+	_, err := c.lab.Exec(ctx, lab.Client, "sh", "-ec", script, "sh", c.idleCore, probe.Command)
+	return err
 }
