@@ -357,16 +357,15 @@ func TestRecoveryOfSlowDisksExcludesNobody(t *testing.T) {
 // The disks recover while the coordinator pauses between two sessions. A single run would miss that pause after any change
 // of timing, so the test varies how slow the disks are and when they recover.
 func TestPauseOfTheCoordinatorIsNoHang(t *testing.T) {
-	const ms = time.Millisecond
+	ms := func(count int) time.Duration { return time.Duration(count) * time.Millisecond }
 	for i := range 30 {
-		step := time.Duration(i)
 		run := Run{Seed: 95000803, Freeze: true, Faults: []Fault{
-			{At: 6000 * ms, Kind: "pin", Node: 58, Other: 35},
-			{At: 8400*ms + step*20*ms, Kind: "controlplane", Node: 44, Other: 12, For: 4500 * ms, Amount: 1},
-			{At: 9000 * ms, Kind: "apidown", For: 4350 * ms},
-			{At: 12125 * ms, Kind: "slowall", For: 14000*ms + step*190*ms, Amount: 3500 + i%10*100},
-			{At: 15700*ms + step%7*100*ms, Kind: "controlplane", Node: 24, Other: 10, For: 5400 * ms, Amount: 1},
-			{At: 32000 * ms, Kind: "backup"},
+			{At: ms(6000), Kind: "pin", Node: 58, Other: 35},
+			{At: ms(8400 + i*20), Kind: "controlplane", Node: 44, Other: 12, For: ms(4500), Amount: 1},
+			{At: ms(9000), Kind: "apidown", For: ms(4350)},
+			{At: ms(12125), Kind: "slowall", For: ms(14000 + i*190), Amount: 3500 + i%10*100},
+			{At: ms(15700 + i%7*100), Kind: "controlplane", Node: 24, Other: 10, For: ms(5400), Amount: 1},
+			{At: ms(32000), Kind: "backup"},
 		}}
 		if out := run.withoutHints().Do(); out.Err != nil {
 			t.Errorf("with %v: %v", run.Faults, out.Err)
