@@ -19,6 +19,7 @@ func TestWizardDatabaseSurvivesARoll(t *testing.T) {
 	wizard := strings.Fields("quorate create postgresql bookings --pg-version 15 --address 10.77.2.124")
 	follow(c, c.Kubectl(append(wizard, "--dry-run")...))
 	_, usage, _ := strings.Cut(c.Kubectl(wizard...), "and connect:")
+	usage, _, _ = strings.Cut(usage, "\nA drill")
 	c.Defer(func(c *e2etest.Test) { c.Kubectl("quorate", "delete", "rg/bookings", "--cascade", "--yes") })
 	_, login, _ := strings.Cut(strings.TrimSpace(usage), "\n")
 	psql := "PGCONNECT_TIMEOUT=3 PGPASSWORD=" + follow(c, usage) + login + ` -Atc "$1"`
