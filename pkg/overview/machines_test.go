@@ -30,7 +30,7 @@ func TestLostHostKeepsItsOverlayInSight(t *testing.T) {
 	}
 }
 
-func TestGuestThatStaysOffIsANotice(t *testing.T) {
+func TestMachineThatStaysOffIsANotice(t *testing.T) {
 	o := large(2, 1)
 	condition(&o.Groups[0].Status.Conditions, v1alpha1.ConditionReady, metav1.ConditionFalse, string(v1alpha1.GroupPartialOnline))
 	o.Groups[0].Status.State = v1alpha1.GroupPartialOnline
