@@ -60,7 +60,7 @@ func saveSnapshot(c *e2etest.Test) string {
 func restoreSnapshot(c *e2etest.Test, file string) {
 	c.Helper()
 	dir := filepath.Join(c.TempDir(), "etcd")
-	out, err := exec.CommandContext(c.Ctx, filepath.Join(os.Getenv("QUORATE_BIN"), "controlplane", "etcdutl"), "snapshot", "restore", file,
+	out, err := exec.CommandContext(c.Ctx, filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "etcdutl"), "snapshot", "restore", file,
 		"--data-dir", dir, "--initial-cluster", "default="+etcdPeerURL, "--initial-advertise-peer-urls", etcdPeerURL,
 		"--bump-revision", "1000000000", "--mark-compacted").CombinedOutput()
 	if err != nil {
