@@ -19,3 +19,15 @@ func TestLossOfADivergedCopyNamesNoTime(t *testing.T) {
 		t.Errorf("the promotion %s", loss)
 	}
 }
+
+func TestDamagedCopyIsNotSaidToHaveEveryWrite(t *testing.T) {
+	var damaged v1alpha1.ResourceInstance
+	damaged.Node = "node-b"
+	damaged.RecordVersion = "1.1"
+	damaged.Role = v1alpha1.RoleReplica
+	damaged.InSync = true
+	damaged.Reason = reasonDataDamaged
+	if advice := Sentence(Set{damaged}.Choices()); !strings.Contains(advice, "may lose acknowledged writes") {
+		t.Errorf("the advice is: %s", advice)
+	}
+}

@@ -128,6 +128,7 @@ type memory struct {
 	restoring     *restoreJob
 	guarded       bool
 	stray         strayMemory
+	refetch       refetchMemory
 }
 
 func parseSpec(raw json.RawMessage) (*v1alpha1.PostgreSQL, error) {

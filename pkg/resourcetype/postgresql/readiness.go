@@ -88,9 +88,6 @@ func (i *instance) reportStandbyReadiness(state *resourcetype.InstanceState, pri
 		state.Score--
 		state.Ready = state.Ready && !primaryServes
 	}
-	if primaryServes && state.Reason == "" {
-		i.reportDeletedWAL(state, status.received)
-	}
 	if status.paused {
 		i.reportPausedReplay(state)
 	}

@@ -32,6 +32,7 @@ func (t *Type) Reconcile(ctx context.Context, inst *resourcetype.Instance, goal 
 		i.watchStandby(ctx, &state)
 		i.reportBlockedRepair(&state)
 		i.reportDamage(&state)
+		i.reportDeletedWAL(&state)
 		i.reportReadiness(&state)
 		i.reportVersion()
 		i.explain(&state)

@@ -229,7 +229,7 @@ func (i *instance) maintainStandby(ctx context.Context, status standbyStatus) er
 	restart := i.goal.Primary != "" && i.pendingRestart(query) != ""
 	restart = i.needsOtherLimits(ctx, status) || restart
 	if !restart || !i.mayRestart(ctx) {
-		return errors.Join(i.releaseUnlogged(), i.followAccess(query))
+		return errors.Join(i.releaseUnlogged(), i.followAccess(query), i.refetchWAL(ctx, status.received))
 	}
 	i.inst.Log.Info("Restarting the standby to apply parameters", "resource", i.inst.Resource.String())
 	defer i.goal.Wake()
@@ -260,6 +260,11 @@ func (i *instance) detach(ctx context.Context) error {
 	if err := i.follow(upstream{}); err != nil {
 		return err
 	}
+	return i.endReceiver(ctx)
+}
+
+// endReceiver returns once the present WAL receiver has exited. A standby that has a primary starts a new one.
+func (i *instance) endReceiver(ctx context.Context) error {
 	pid, _ := i.auxiliary("walreceiver")
 	receiver, err := i.openIn(serverCgroup, pid)
 	if receiver == nil {

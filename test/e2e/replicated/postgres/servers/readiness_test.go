@@ -152,26 +152,52 @@ func TestWithdrawnParameterNeedsNoRestart(t *testing.T) {
 	a.await("no report", func(s resourcetype.InstanceState) bool { return s.Reason == "" })
 }
 
-func TestStandbyWithDeletedWALIsUnfit(t *testing.T) {
+func TestStandbyFetchesDeletedWALAgain(t *testing.T) {
 	for name, deletion := range map[string]string{
-		"all segments":        `rm "$data"/pg_wal/0000????????????????????`,
+		"all files":           `rm "$data"/pg_wal/0000*`,
+		"the history":         `rm "$data"/pg_wal/*.history`,
 		"the current segment": `rm "$data"/pg_wal/CURRENT`,
+		"an earlier segment":  `rm "$data"/pg_wal/EARLIER`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, b := newCreatedPair(t)
-			a.exec("SELECT pg_switch_wal()")
+			const segment = "SELECT pg_walfile_name(pg_current_wal_lsn())"
 			a.insert("1")
-			b.awaitRows("1")
-			b.sh(strings.ReplaceAll(deletion, "CURRENT", a.exec("SELECT pg_walfile_name(pg_current_wal_lsn())")))
+			earlier := a.exec(segment)
+			a.exec("SELECT pg_switch_wal()")
+			a.insert("2")
+			b.awaitRows("1 2")
+			b.sh(strings.NewReplacer("CURRENT", a.exec(segment), "EARLIER", earlier).Replace(deletion))
+			a.insert("3")
 
-			state := b.awaitReport("DataDamaged", "could neither restart nor take over")
-			if state.Ready {
+			if b.awaitReport("DataDamaged", "could neither restart nor take over").Ready {
 				t.Error("the standby counts as fit")
 			}
-
-			b.set(func() { b.goal.Discard = state.DataID })
+			b.awaitShell(`test -e "$data"/pg_wal/` + earlier)
 			b.await("a sound copy", func(s resourcetype.InstanceState) bool { return s.Ready && s.Reason == "" })
-			b.awaitRows("1")
+			a.admit(b)
+			a.insert("4")
+
+			a.crash()
+			b.crash()
+			b.set(func() { b.goal.Primary = "" })
+			b.boot()
+			b.promote()
+			b.awaitRows("1 2 3 4")
 		})
+	}
+}
+
+func TestStandbyThatLostItsWALAndItsPrimarySaysSo(t *testing.T) {
+	a, b := newCreatedPair(t)
+	a.insert("1")
+	a.crash()
+	b.crash()
+	b.sh(`rm "$data"/pg_wal/0000*`)
+	b.set(func() { b.goal.Primary = "" })
+	b.boot()
+
+	if b.awaitReport("DataDamaged", "could neither restart nor take over").Ready {
+		t.Error("the standby counts as fit")
 	}
 }
