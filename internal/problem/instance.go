@@ -100,7 +100,7 @@ var Instance = newTable([]Definition{{
 	Advice:  followMessage,
 }, {
 	Code: "SpecNotApplied", Risk: riskStart,
-	Meaning: "The server has refused a part of the spec.",
+	Meaning: "The server has refused a part of the spec, or that part has no effect.",
 	Advice:  followMessage,
 }, {
 	Code:    "VolumeMissing",

@@ -46,7 +46,7 @@ func checkRule(rule string) error {
 	if hasControl || strings.HasSuffix(rule, `\`) {
 		return errors.New("a rule must be one line, without a backslash at its end")
 	}
-	fields := slices.DeleteFunc(ruleField.FindAllString(rule, -1), func(f string) bool { return f[0] == '#' })
+	fields := fieldsOf(rule)
 	for _, f := range fields {
 		switch {
 		case strings.Count(f, `"`)%2 != 0:
@@ -80,4 +80,42 @@ func checkAddressAndMethod(address string, rest []string) error {
 		return fmt.Errorf("%q is not an authentication method: use one of %s", rest[0], strings.Join(methods, ", "))
 	}
 	return nil
+}
+
+func fieldsOf(rule string) []string {
+	return slices.DeleteFunc(ruleField.FindAllString(rule, -1), func(f string) bool { return f[0] == '#' })
+}
+
+// CheckLockOut names the first rule or client that cannot log in, because an earlier rule rejects all connections from its
+// addresses. PostgreSQL accepts such a file, and uses the first line that matches.
+func CheckLockOut(spec *v1alpha1.PostgreSQL) error {
+	rules := slices.Clone(spec.AccessRules)
+	for _, client := range spec.Clients {
+		rules = append(rules, "host all all "+client+" scram-sha-256")
+	}
+
+	var rejected []string
+	for _, rule := range rules {
+		f := fieldsOf(rule)
+		switch {
+		case len(f) < 5, f[1] == "replication": // the database "all" does not include replication
+		case !slices.Contains(f[4:], "reject"):
+			if i := slices.IndexFunc(rejected, func(network string) bool { return covers(network, f[3]) }); i >= 0 {
+				return fmt.Errorf("%s cannot log in, because an earlier line of postgreSQL.accessRules rejects every connection from %s", f[3], rejected[i])
+			}
+		case f[0] == "host" && f[1] == "all" && f[2] == "all":
+			rejected = append(rejected, f[3])
+		}
+	}
+	return nil
+}
+
+// covers reports whether one address of a rule is known to include another.
+func covers(outer, inner string) bool {
+	if outer == "all" {
+		return true
+	}
+	a, errOuter := netip.ParsePrefix(outer)
+	b, errInner := netip.ParsePrefix(inner)
+	return errOuter == nil && errInner == nil && a.Bits() <= b.Bits() && a.Contains(b.Addr())
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/typespec/pgconf"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/outlog"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wire"
@@ -157,6 +158,11 @@ func (i *instance) explain(state *resourcetype.InstanceState) {
 	}
 	if raised := slices.Sorted(maps.Keys(i.state.Raised)); primary && len(raised) > 0 {
 		i.note(reasonNotApplied, "a server with logical slots cannot lower "+strings.Join(raised, ", ")+": restore the value or drop the slots, then move the group")
+	}
+	if primary && len(i.spec.AccessRules) > 0 {
+		if err := pgconf.CheckLockOut(i.spec); err != nil {
+			i.note(reasonNotApplied, err.Error())
+		}
 	}
 	if tables := i.primary.unlogged.err; primary && tables != nil {
 		i.note(v1alpha1.InstanceReasonUnreplicatedData, tables.Error())
