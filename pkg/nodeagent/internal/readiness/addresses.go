@@ -17,16 +17,9 @@ func (r *round) addressProblems(w *workload, listens []netip.AddrPort) []v1alpha
 		return nil
 	}
 
-	var virtual []netip.Addr
-	for _, resource := range r.Resources {
-		if address, err := netip.ParsePrefix(typespec.Describe(&resource.Spec).VirtualIP); err == nil {
-			virtual = append(virtual, address.Addr())
-		}
-	}
-
 	name := typespec.ProblemObject(w.Resource)
 	var list []v1alpha1.AgentProblem
-	for _, socket := range boundToHost(listens, virtual) {
+	for _, socket := range boundToHost(listens, r.virtualIPs()) {
 		if len(list) == maxDataFindings || slices.Contains(checksOf(w.Resource).Ignore, portItem(int32(socket.Port()))) {
 			continue
 		}
@@ -36,6 +29,21 @@ func (r *round) addressProblems(w *workload, listens []netip.AddrPort) []v1alpha
 		})
 	}
 	return list
+}
+
+// virtualIPs returns the virtual IPs of all groups.
+func (r *round) virtualIPs() []netip.Addr {
+	if r.virtual != nil {
+		return r.virtual
+	}
+
+	r.virtual = []netip.Addr{}
+	for _, resource := range r.Resources {
+		if address, err := netip.ParsePrefix(typespec.Describe(&resource.Spec).VirtualIP); err == nil {
+			r.virtual = append(r.virtual, address.Addr())
+		}
+	}
+	return r.virtual
 }
 
 // boundToHost returns the sockets whose address is neither a virtual IP nor one that every host has.

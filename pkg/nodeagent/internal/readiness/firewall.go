@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-// successorsAge is how long the successors are used while all probes pass. Finding them needs a plan for the whole cluster.
+// successorsAge is how long the successors are used while no probe begins to fail. Finding them needs a plan for the whole cluster.
 const successorsAge = time.Minute
 
 // standbyChecks probes the hosts that would take this host's groups over.
@@ -38,7 +38,7 @@ func (c *Checker) checkStandbys(ctx context.Context, r *round) []v1alpha1.AgentP
 	}
 
 	// A probe also fails when the successor has died or lost its network. A new plan no longer names such a host.
-	if s.anyFailure() || time.Since(s.plannedAt) > successorsAge {
+	if s.anyNewFailure() || time.Since(s.plannedAt) > successorsAge {
 		s.successors = c.cfg.Successors(r.lossOf(served))
 		s.plannedAt = time.Now()
 	}
@@ -56,9 +56,10 @@ func (c *Checker) checkStandbys(ctx context.Context, r *round) []v1alpha1.AgentP
 	return s.check(ctx, slices.CompactFunc(probes, func(a, b servedPort) bool { return a.key() == b.key() }))
 }
 
-func (c *portChecks) anyFailure() bool {
+// anyNewFailure reports whether a probe has failed, but not often enough to be reported.
+func (c *portChecks) anyNewFailure() bool {
 	for _, s := range c.failures {
-		if s.rounds > 0 {
+		if s.rounds > 0 && s.rounds < confirmUnreachable {
 			return true
 		}
 	}

@@ -23,7 +23,7 @@ import (
 const smallPacket = 128
 
 // sizeProbes returns a probe for each of a group's networks on which both hosts report an MTU. It uses the smaller one,
-// because TCP agrees on that too.
+// because TCP agrees on that too. While a report is outdated, the last result stands.
 func (p *ownGroup) sizeProbes(r *round, standby *v1alpha1.Node) []servedPort {
 	own := r.store.Peer(r.members.Self.ID, 0).Published
 	other := r.store.Peer(model.NodeID(standby.Status.ID), 0).Agent
@@ -31,13 +31,14 @@ func (p *ownGroup) sizeProbes(r *round, standby *v1alpha1.Node) []servedPort {
 	var probes []servedPort
 	for _, network := range p.networks {
 		size := min(mtuOf(own, network), mtuOf(other, network))
-		if size <= smallPacket {
+		known := own != nil && other != nil
+		if known && size <= smallPacket {
 			continue
 		}
 
 		probes = append(probes, servedPort{
 			object: "network " + network + " to " + standby.Name, owner: standby.Name,
-			addresses: p.addressesOf(standby, network), packetSize: size, known: true,
+			addresses: p.addressesOf(standby, network), packetSize: size, known: known,
 		})
 	}
 	return probes

@@ -23,12 +23,15 @@ type takenPorts struct {
 
 func (t *takenPorts) check(r *round) []v1alpha1.AgentProblem {
 	needed := r.portsNeededHere()
-	if len(needed) > 0 && (len(t.found) > 0 || time.Since(t.listedAt) > wildcardsAge) {
+	if len(needed) > 0 && (len(t.found.confirmed(1)) > 0 || time.Since(t.listedAt) > wildcardsAge) {
 		t.listWildcards()
 	}
 
 	next := suspicions{}
 	for object, ports := range needed {
+		if ports == nil {
+			next[object] = t.found[object] // without evidence, the last result stands
+		}
 		i := slices.IndexFunc(ports, func(port int32) bool { return t.wildcards[port] })
 		if i < 0 {
 			continue
@@ -53,7 +56,8 @@ func (t *takenPorts) listWildcards() {
 }
 
 // portsNeededHere returns, by resource, the ports that other hosts' workloads would open on this host after a failover.
-// A replica listens here already, and so may a server that several groups share.
+// A replica listens here already, and so may a server that several groups share. The ports are nil while the owner's
+// report is outdated.
 func (r *round) portsNeededHere() map[string][]int32 {
 	needed := map[string][]int32{}
 	for _, g := range r.Groups {
@@ -66,10 +70,12 @@ func (r *round) portsNeededHere() map[string][]int32 {
 		virtual, _ := onlineAddresses(g, resources)
 		for _, resource := range resources {
 			w := workload{Resource: resource, description: typespec.Describe(&resource.Spec)}
-			if report == nil || !w.description.Type.Observed || w.description.OwnNetwork || w.isReplicated() {
+			if !w.description.Type.Observed || w.description.OwnNetwork || w.isReplicated() {
 				continue
 			}
-			if ports := portsOf(withProbeHosts(resource, resources), w.description, virtual, report); len(ports) > 0 {
+			if report == nil {
+				needed[typespec.ProblemObject(resource)] = nil
+			} else if ports := portsOf(withProbeHosts(resource, resources), w.description, virtual, report); len(ports) > 0 {
 				needed[typespec.ProblemObject(resource)] = ports
 			}
 		}
