@@ -52,6 +52,8 @@ const (
 	LargePackets = "LargePackets"
 	// HostAddress says that a workload listens at an address that does not follow its group.
 	HostAddress = "HostAddress"
+	// UnreadEdit says that a workload's settings have changed since it read them.
+	UnreadEdit = "UnreadEdit"
 	// DataOnHost and HostNameInData say why a workload's data would not serve it on another host.
 	DataOnHost     = "DataOnHost"
 	HostNameInData = "HostNameInData"

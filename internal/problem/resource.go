@@ -154,6 +154,12 @@ var resourceProblems = []Definition{{
 	Advice: "let the service listen at the group's virtual IP, or at all addresses; if it chooses the address on each " +
 		"host, add `port NUMBER` to spec.failoverChecks.ignore of the Resource",
 }, {
+	Code: ResourceWarning, Cause: UnreadEdit,
+	Meaning: "A workload [has not read an edit of its settings](../how-to/failover-checks.md#an-edit-was-never-loaded).",
+	Risk:    "if the edit is wrong, the service fails at its next start, on every host",
+	Advice: "reload or restart the service, or undo the edit; if the file may change freely, list it in " +
+		"spec.failoverChecks.ignore of the Resource",
+}, {
 	Code: NoBootAgent, Placement: NoEffect, KeepsReady: true, Check: SoftwareCheck,
 	Meaning: "The agent's pod cannot save the copy that starts at boot.",
 	Risk:    "the host may have no agent if it boots while the API server is down",

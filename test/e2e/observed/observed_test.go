@@ -149,6 +149,7 @@ func TestStandbyThatWouldNotServe(t *testing.T) {
 
 	t.Log("the configuration on both hosts names the owner's own address")
 	c.RunOnAll(`echo 'server { listen 10.77.1.11:8081; }' >/etc/nginx/conf.d/status.conf`)
+	awaitStatus(c, `Degraded`, `/etc/nginx/conf.d: this was edited after demo/nginx had read it`)
 	a.Run("systemctl reload nginx")
 	awaitStatus(c, `Degraded`, `10.77.1.11:8081: demo/nginx listens at this address`)
 

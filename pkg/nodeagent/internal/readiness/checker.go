@@ -66,6 +66,7 @@ type Checker struct {
 	// The rest belongs to Run.
 	contents    map[string]content
 	differences suspicions
+	edits       editChecks
 	ports       portChecks
 	standbys    standbyChecks
 	taken       takenPorts
@@ -122,6 +123,8 @@ type round struct {
 	members *state.Snapshot
 	store   *clusterstate.Store
 	byGroup map[model.GroupKey][]*v1alpha1.Resource
+	// virtual is the result of virtualIPs.
+	virtual []netip.Addr
 }
 
 func (c *Checker) begin() *round {

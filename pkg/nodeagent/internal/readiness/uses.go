@@ -79,6 +79,7 @@ func (c *Checker) observe(r *round, workloads []*workload, s *survey) []v1alpha1
 	}
 
 	observed, sampled := c.observer.Observe(host, running)
+	c.edits.begin(s, sampled)
 	if sampled && len(owned) > 0 {
 		s.problems = append(s.problems, v1alpha1.AgentProblem{
 			Reason: problem.NotCompared, Cause: problem.Sampled, Object: "opened files",
@@ -101,6 +102,9 @@ func (c *Checker) observe(r *round, workloads []*workload, s *survey) []v1alpha1
 		}
 		s.problems = append(s.problems, dataProblems(w, use, r.moverOf(w))...)
 		s.problems = append(s.problems, r.addressProblems(w, use.Listens)...)
+		if onlineOn(w.Resource, r.self.Name) {
+			s.problems = append(s.problems, c.edits.check(w, use.Settings)...)
+		}
 	}
 	return uses
 }

@@ -52,6 +52,9 @@ type Use struct {
 	Inputs   []string
 	Software []Software
 	Users    []string
+	// Settings are the files and directories in /etc that its start has read, each with the round of its last use. They
+	// include those that follow the group. The map is valid until the next round.
+	Settings map[string]time.Duration
 	// Data are the places on the host's own file systems at which it keeps lasting data.
 	Data []string
 	// NamedAfterHost are the names on the group's disks that contain this host's name.
@@ -217,7 +220,7 @@ func (o *Observer) refresh(t *tracker, w Workload, processes map[string][]int, c
 
 	t.use = &Use{
 		Inputs: slices.Concat(inputs, t.links), Software: slices.Concat(t.logDirs, software), Users: t.users,
-		Data: data, NamedAfterHost: t.named, Listens: t.listens, Incomplete: t.incomplete(covered),
+		Data: data, NamedAfterHost: t.named, Listens: t.listens, Settings: t.Settings, Incomplete: t.incomplete(covered),
 	}
 
 	t.news = false

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"os/exec"
@@ -168,6 +169,36 @@ func (h *host) want(what string, got []string, want ...string) {
 	if !slices.Equal(got, want) {
 		h.Errorf("%s: got %q, want %q", what, got, want)
 	}
+}
+
+func TestSettings(t *testing.T) {
+	onHost(t, func(h *host) {
+		const conf, dir = "/etc/shop/shop.conf", "/etc/shop/conf.d"
+		h.write(conf, dir+"/a.conf", "/etc/shop/passwords", "/etc/hosts", "/srv/site/index.html")
+		h.ignored = []string{"/etc/shop"} // as for a checkpoint
+		h.start(": <" + conf + " </etc/hosts </srv/site/index.html; : " + dir + "/*")
+		last := maps.Clone(h.observe().Settings)
+		wantUsed := func(what string, want ...string) {
+			now := h.observe().Settings
+			h.want(what, slices.DeleteFunc(slices.Sorted(maps.Keys(now)), func(path string) bool { return now[path] == last[path] }), want...)
+			last = maps.Clone(now)
+		}
+		if last[conf] == 0 || last[dir] == 0 || last["/etc/hosts"] != 0 || last["/srv/site/index.html"] != 0 {
+			h.Fatalf("the settings are %v", last)
+		}
+
+		h.write(conf)
+		h.shell.run(h, ": </etc/shop/passwords")
+		wantUsed("after an edit and a request")
+		h.shell.run(h, ": <"+dir+"/a.conf")
+		wantUsed("after a reload", dir)
+		h.restartAgent()
+		last = maps.Clone(h.observe().Settings)
+		h.shell.run(h, ": >/etc/shop/new; mv /etc/shop/new "+conf)
+		if h.observe().Settings[conf] == last[conf] {
+			h.Error("the workload's own edit does not count as a use")
+		}
+	})
 }
 
 func TestInputs(t *testing.T) {

@@ -31,6 +31,8 @@ type record struct {
 	// Inputs and Software have the round of each path's last use.
 	Inputs   map[string]time.Duration `json:"inputs"`
 	Software map[string]time.Duration `json:"software"`
+	// Settings are the inputs in /etc that the start has read, each with the round of its last use.
+	Settings map[string]time.Duration `json:"settings,omitempty"`
 	// Written has one file of data for each directory. It outlasts a restart of the workload, as the data does.
 	Written map[string]write `json:"written"`
 
@@ -63,6 +65,19 @@ func (r *record) add(a access, now time.Duration) bool {
 		return r.addSoftware(a.path, now)
 	}
 	return false
+}
+
+// useSettings notes that the workload knows a file's present content. A server that saves its own settings may write
+// another file in their directory, and rename it.
+func (r *record) useSettings(a access, now time.Duration) {
+	if !within(a.path, "/etc") {
+		return
+	}
+	for path := range r.Settings {
+		if within(a.path, path) || a.written && filepath.Dir(a.path) == filepath.Dir(path) {
+			r.Settings[path] = now
+		}
+	}
 }
 
 func (r *record) addSoftware(path string, now time.Duration) bool {
@@ -155,6 +170,9 @@ func (r *record) follow(leader process, listeningSince time.Duration) {
 	isOld := func(_ string, used time.Duration) bool { return used <= r.AliveAt }
 	maps.DeleteFunc(r.Inputs, isOld)
 	maps.DeleteFunc(r.Software, isOld)
+
+	r.Settings = maps.Clone(r.Inputs)
+	maps.DeleteFunc(r.Settings, func(path string, _ time.Duration) bool { return !within(path, "/etc") })
 
 	r.Leader = leader
 	r.Full = false

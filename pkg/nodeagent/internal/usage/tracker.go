@@ -46,6 +46,8 @@ func (t *tracker) absorb(w Workload, processes map[string][]int, now time.Durati
 				continue
 			}
 			for a := range files {
+				t.useSettings(a, now)
+
 				// Another user of the same program may have opened the file, so a write proves nothing.
 				if !a.written || certain && !w.Skips(a.path) {
 					t.news = t.add(a, now) || t.news
