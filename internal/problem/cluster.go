@@ -99,6 +99,11 @@ var Cluster = newTable([]Definition{{
 	Risk:    "large UDP packets between the nodes are lost; TCP adapts",
 	Advice:  "set the same MTU on all nodes",
 }, {
+	Code: "StandbysNotChecked", Severity: Notice,
+	Meaning: "`status` has not read all Resources, because there are more than 100 groups or the request failed.",
+	Risk:    "a group may have no host to fail over to",
+	Advice:  "run [kubectl quorate status -o wide] as a user who may list all Resources",
+}, {
 	Code: "NotEnrolled", Severity: Warning, Risk: riskMember,
 	Meaning: "A labelled Kubernetes node could not be enrolled.",
 	Advice:  "run [kubectl describe node NAME] for each listed node",

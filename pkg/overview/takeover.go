@@ -74,6 +74,12 @@ func (v *Overview) AddTakeovers(o *snapshot.Objects, now time.Time) {
 	v.Health = v.judge(o)
 }
 
+// OmitTakeovers adds a notice that the standbys were not judged, for objects that AddTakeovers could not use.
+func (v *Overview) OmitTakeovers(o *snapshot.Objects) {
+	const message = "the groups' standbys were not checked, because the cluster is large or its Resources could not be read"
+	v.Findings = append(v.Findings, aboutCluster(o).has(problem.Cluster.Find("StandbysNotChecked"), message))
+}
+
 // finding says why a group's next failover would not happen, or would probably fail. It returns nil otherwise.
 func (j *standbyJudge) finding(key model.GroupKey, t *Takeover) *Finding {
 	g := j.objects.Group(key)

@@ -41,7 +41,7 @@ func statusCommand(env *cli.Env) *cobra.Command {
 		Long: `Shows each cluster on one screen: first the problems, each with a reason and a next step, then
 quorum, nodes and groups. -o wide shows everything, and -n limits the groups to one namespace.
 STANDBYS are the hosts that are ready to take a group, the best first, followed by the others with
-their reasons. With more than 100 groups, only -o wide shows them.
+their reasons. With more than 100 groups, the default table does not check them.
 
 The data comes from the statuses that managers and agents write. If either stops reporting, nodes
 and groups appear as Unknown within 10 s.
@@ -138,7 +138,7 @@ func (o *statusOptions) runLive(c *cobra.Command) error {
 	if o.output.Format == report.Table && !o.watch {
 		g.Summary = api
 	}
-	clusters, whole, err := g.ListWhole(c.Context(), api.Reader, o.output.Format == wide)
+	clusters, whole, err := g.ListWhole(c.Context(), api.Reader, o.output.Format != report.Table)
 	if _, unreached := errors.AsType[*url.Error](err); unreached {
 		return o.ExplainOutage(err)
 	}
@@ -169,9 +169,11 @@ func (o *statusOptions) evaluate(
 	clusters []*snapshot.Objects, omitted map[string]*overview.Others, whole bool,
 ) []*overview.Overview {
 	looks := load.Overviews(clusters, o.Fresh, omitted, o.Now())
-	if whole {
-		for i, look := range looks {
+	for i, look := range looks {
+		if whole {
 			look.AddTakeovers(clusters[i], o.Now())
+		} else {
+			look.OmitTakeovers(clusters[i])
 		}
 	}
 	return looks
