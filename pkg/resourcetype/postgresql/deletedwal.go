@@ -86,7 +86,7 @@ func (s *server) checkSegments(received timeline.LSN) error {
 	if errors.Is(err, errNoSegment) {
 		return err
 	} else if err != nil {
-		return nil //nolint:nilerr // the other checks report a directory that cannot be read
+		return nil // the other checks report a directory that cannot be read
 	}
 	defer w.close()
 
