@@ -128,6 +128,21 @@ func TestValidation(t *testing.T) {
 	}
 }
 
+func TestNewClusterIsValidatedWhileItKeepsChanging(t *testing.T) {
+	w := newValidation(controllertest.NewWorld(t, env, "restless", "rest-a", "rest-b", "rest-c"))
+	w.Settle()
+	for _, version := range []string{"1", "2", "3"} {
+		if c, _ := w.look(); c.Status.Validation != nil {
+			t.Fatalf("it is validated before change %s", version)
+		}
+		w.Step(10 * time.Second)
+		report(t, w.World, "rest-a", func(a *v1alpha1.AgentStatus) { a.Version = version })
+	}
+	if c, again := w.look(); c.Status.Validation == nil {
+		t.Errorf("it is not validated after 30 s, but in %s", again)
+	}
+}
+
 // TestValidateNow: an annotation has a cluster validated at once, each token once.
 func TestValidateNow(t *testing.T) {
 	w := newValidation(controllertest.NewWorld(t, env, "validate-now", "now-a", "now-b", "now-c"))

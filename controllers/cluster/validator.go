@@ -33,6 +33,8 @@ const (
 	validationGap = 5 * time.Minute
 	// steady is how long the facts have to be the same: while hosts start, each agent tells the next thing a little later.
 	steady = timing.ValidationSteady
+	// firstWithin bounds that wait for a cluster's first validation, without which the validate command has no verdict.
+	firstWithin = 2 * steady
 	// mostTrials bounds what a manager tries out by itself, in groups times nodes: a second of one core.
 	mostTrials = 1000
 )
@@ -94,7 +96,7 @@ func (v *Validator) Reconcile(ctx context.Context, request reconcile.Request) (c
 	wanted := asked && refusal == nil && !carriedOut(o.Cluster, token)
 	wait, due := v.dueIn(o, hash)
 	if due {
-		wait = v.settling(o.Name, hash)
+		wait = v.settling(o.Name, hash, o.Cluster.Status.Validation == nil)
 		due = wait == 0
 	} else {
 		v.forget(o.Name)
@@ -137,7 +139,7 @@ func (v *Validator) dueIn(o *snapshot.Objects, hash string) (wait time.Duration,
 
 // settling is how long the facts of a cluster are still to be watched before they are validated. Some that never come to rest are validated all
 // the same.
-func (v *Validator) settling(name, hash string) time.Duration {
+func (v *Validator) settling(name, hash string, first bool) time.Duration {
 	now := v.Clock.Now()
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -148,7 +150,11 @@ func (v *Validator) settling(name, hash string) time.Duration {
 	if c.hash != hash {
 		c.hash, c.since = hash, now
 	}
-	wait := min(c.since.Add(steady).Sub(now), c.begun.Add(validationGap).Sub(now))
+	longest := validationGap
+	if first {
+		longest = firstWithin
+	}
+	wait := min(c.since.Add(steady).Sub(now), c.begun.Add(longest).Sub(now))
 	if wait <= 0 {
 		delete(v.changing, name)
 		return 0
