@@ -23,6 +23,8 @@ const (
 	refill = 2000
 	// hotAfter is the number of events in a round after which the kernel keeps quiet about a file.
 	hotAfter = 8
+	// maxSpared is the number of the agent's own events in a round that do not count toward that.
+	maxSpared = 500
 	// maxTracked bounds the counted files and the remembered processes.
 	maxTracked = 4096
 
@@ -31,6 +33,8 @@ const (
 
 	// byProgram begins the origin of a process that had ended before its first event was read.
 	byProgram = "program "
+	// byAnyone is the origin of the files about which the kernel has kept quiet. Any process may have opened them.
+	byAnyone = "anyone"
 )
 
 // access is a file that a process has opened, or has closed after opening it for writing.
@@ -67,6 +71,7 @@ type listener struct {
 	// origins remembers processes, which may end before their last event is read.
 	origins map[int32]string
 	counts  map[[2]uint64]int
+	spared  int
 	muted   bool
 }
 
@@ -92,6 +97,7 @@ func (l *listener) collect(marks []mark, needed bool) (accesses, coverage) {
 
 	l.seen = nil
 	l.counts = nil
+	l.spared = 0
 	l.gap = false
 	l.budget = min(burst, l.budget+refill)
 
@@ -244,12 +250,17 @@ func (l *listener) record(pid int32, fd int, mask uint64) {
 		return
 	}
 	isDir := stat.Mode&unix.S_IFMT == unix.S_IFDIR
-	l.muteIfHot(fd, &stat, mask)
-	if int(pid) == os.Getpid() || !isDir && stat.Mode&unix.S_IFMT != unix.S_IFREG {
-		return
-	}
 	path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd))
-	if err != nil {
+	a := access{strings.TrimSuffix(path, deletedSuffix), stat.Ino, isDir, mask&unix.FAN_CLOSE_WRITE != 0}
+
+	// The agent lists a checkpoint's directories again and again. That must not hide a server's reload.
+	own := int(pid) == os.Getpid()
+	if own && isDir && isConfigDirectory(path) && l.spared < maxSpared {
+		l.spared++
+	} else if l.muteIfHot(fd, &stat, mask) {
+		l.note(byAnyone, a)
+	}
+	if own || err != nil || !isDir && stat.Mode&unix.S_IFMT != unix.S_IFREG {
 		return
 	}
 
@@ -257,8 +268,11 @@ func (l *listener) record(pid int32, fd int, mask uint64) {
 	if l.origins[pid] == "" && mask&unix.FAN_OPEN_EXEC != 0 {
 		l.origins[pid] = byProgram + path
 	}
-	origin := l.origins[pid]
-	if origin == "" || withinAny(path, volatile) {
+	l.note(l.origins[pid], a)
+}
+
+func (l *listener) note(origin string, a access) {
+	if origin == "" || withinAny(a.path, volatile) {
 		return
 	}
 
@@ -268,23 +282,23 @@ func (l *listener) record(pid int32, fd int, mask uint64) {
 	if l.seen[origin] == nil {
 		l.seen[origin] = map[access]bool{}
 	}
-	path = strings.TrimSuffix(path, deletedSuffix)
-	l.seen[origin][access{path, stat.Ino, isDir, mask&unix.FAN_CLOSE_WRITE != 0}] = true
+	l.seen[origin][a] = true
 }
 
-// muteIfHot stops the events about a file that a busy server opens for every request.
-func (l *listener) muteIfHot(fd int, stat *unix.Stat_t, mask uint64) {
+// muteIfHot stops the events about a file that a busy server opens for every request, and reports whether it did.
+func (l *listener) muteIfHot(fd int, stat *unix.Stat_t, mask uint64) bool {
 	if l.counts == nil || len(l.counts) >= maxTracked {
 		l.counts = map[[2]uint64]int{}
 	}
 	file := [2]uint64{stat.Dev, stat.Ino}
 	l.counts[file]++
 	if l.counts[file] < hotAfter || l.closed {
-		return
+		return false
 	}
 
 	// Without the mark, the events only use up the budget.
 	const flags = unix.FAN_MARK_ADD | unix.FAN_MARK_IGNORED_MASK | unix.FAN_MARK_IGNORED_SURV_MODIFY
 	_ = unix.FanotifyMark(l.fd, flags, mask&(unix.FAN_OPEN|unix.FAN_CLOSE_WRITE), fd, "")
 	l.muted = true
+	return true
 }

@@ -192,6 +192,25 @@ func TestSettings(t *testing.T) {
 		wantUsed("after an edit and a request")
 		h.shell.run(h, ": <"+dir+"/a.conf")
 		wantUsed("after a reload", dir)
+
+		for range 2 * hotAfter {
+			os.ReadDir(dir)
+			time.Sleep(time.Millisecond) // the kernel merges equal events
+		}
+		wantUsed("after the polls of a checkpoint")
+		for range 2 * hotAfter {
+			os.ReadDir(dir)
+			time.Sleep(time.Millisecond)
+		}
+		h.shell.run(h, ": "+dir+"/*")
+		wantUsed("after such polls and a reload", dir)
+
+		other := h.newShell(filepath.Dir(h.workload.Cgroups[0]) + "/other.service")
+		for range 2 * hotAfter {
+			other.run(h, "cat "+conf+" >/dev/null")
+		}
+		wantUsed("after another process has made the kernel keep quiet", conf)
+
 		h.restartAgent()
 		last = maps.Clone(h.observe().Settings)
 		h.shell.run(h, ": >/etc/shop/new; mv /etc/shop/new "+conf)

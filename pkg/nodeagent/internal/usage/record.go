@@ -67,7 +67,7 @@ func (r *record) add(a access, now time.Duration) bool {
 	return false
 }
 
-// useSettings notes that the workload knows a file's present content. A server that saves its own settings may write
+// useSettings notes that the workload may know a file's present content. A server that saves its own settings may write
 // another file in their directory, and rename it.
 func (r *record) useSettings(a access, now time.Duration) {
 	if !within(a.path, "/etc") {
