@@ -86,23 +86,28 @@ func fieldsOf(rule string) []string {
 	return slices.DeleteFunc(ruleField.FindAllString(rule, -1), func(f string) bool { return f[0] == '#' })
 }
 
+// ClientRule returns the line of pg_hba.conf for an entry of the field clients.
+func ClientRule(client string) string { return "host all all " + client + " scram-sha-256" }
+
 // CheckLockOut names the first rule or client that cannot log in, because an earlier rule rejects all connections from its
-// addresses. PostgreSQL accepts such a file, and uses the first line that matches.
+// addresses, and none admits them before that. PostgreSQL accepts such a file, and uses the first line that matches.
 func CheckLockOut(spec *v1alpha1.PostgreSQL) error {
 	rules := slices.Clone(spec.AccessRules)
 	for _, client := range spec.Clients {
-		rules = append(rules, "host all all "+client+" scram-sha-256")
+		rules = append(rules, ClientRule(client))
 	}
 
-	var rejected []string
+	var admitted, rejected []string
 	for _, rule := range rules {
 		f := fieldsOf(rule)
 		switch {
 		case len(f) < 5, f[1] == "replication": // the database "all" does not include replication
 		case !slices.Contains(f[4:], "reject"):
-			if i := slices.IndexFunc(rejected, func(network string) bool { return covers(network, f[3]) }); i >= 0 {
+			coversRule := func(network string) bool { return covers(network, f[3]) }
+			if i := slices.IndexFunc(rejected, coversRule); i >= 0 && !slices.ContainsFunc(admitted, coversRule) {
 				return fmt.Errorf("%s cannot log in, because an earlier line of postgreSQL.accessRules rejects every connection from %s", f[3], rejected[i])
 			}
+			admitted = append(admitted, f[3])
 		case f[0] == "host" && f[1] == "all" && f[2] == "all":
 			rejected = append(rejected, f[3])
 		}
@@ -112,7 +117,7 @@ func CheckLockOut(spec *v1alpha1.PostgreSQL) error {
 
 // covers reports whether one address of a rule is known to include another.
 func covers(outer, inner string) bool {
-	if outer == "all" {
+	if outer == "all" || outer == inner {
 		return true
 	}
 	a, errOuter := netip.ParsePrefix(outer)

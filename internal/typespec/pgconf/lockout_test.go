@@ -25,3 +25,13 @@ func TestLockOut(t *testing.T) {
 		}
 	}
 }
+
+func TestClientAdmittedBeforeTheRejection(t *testing.T) {
+	for network, locksOut := range map[string]bool{"10.1.0.0/16": false, "10.0.0.0/8": false, "10.1.2.0/24": true, "10.2.0.0/16": true} {
+		rules := []string{"hostssl app all " + network + " cert", "host all all all reject"}
+		spec := v1alpha1.PostgreSQL{AccessRules: rules, Clients: []string{"10.1.0.0/16"}}
+		if err := CheckLockOut(&spec); (err != nil) != locksOut {
+			t.Errorf("%s: %v", network, err)
+		}
+	}
+}

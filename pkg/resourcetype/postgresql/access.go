@@ -58,7 +58,7 @@ func (s *server) specAccess() access {
 		a.Rules += rule + "\n"
 	}
 	for _, client := range s.spec.Clients {
-		a.Clients += "host all all " + client + " scram-sha-256\n"
+		a.Clients += pgconf.ClientRule(client) + "\n"
 	}
 	return a
 }
