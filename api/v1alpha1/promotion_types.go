@@ -66,6 +66,8 @@ const (
 	InstanceReasonDiverged = "Diverged"
 	// InstanceReasonForeignData means that other data is in the instance's place, and is kept.
 	InstanceReasonForeignData = "ForeignData"
+	// InstanceReasonDataDamaged means that the instance's own files are incomplete or have a wrong checksum.
+	InstanceReasonDataDamaged = "DataDamaged"
 	// InstanceReasonUnreplicatedData means that a healthy primary has data that its user has excluded from replication.
 	InstanceReasonUnreplicatedData = "UnreplicatedData"
 	// InstanceReasonFailed means that the last attempt to start or reconfigure the instance failed.

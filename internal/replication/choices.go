@@ -9,9 +9,6 @@ import (
 	"github.com/quorate/quorate/api/v1alpha1"
 )
 
-// reasonDataDamaged is the reason of an instance whose files are known to be incomplete.
-const reasonDataDamaged = "DataDamaged"
-
 // Choice is one way to get a primary again.
 type Choice struct {
 	Kind ChoiceKind `json:"kind"`
@@ -64,7 +61,7 @@ func (s Set) undecided(i *v1alpha1.ResourceInstance) bool {
 // complete reports whether the instance has every acknowledged write according to the newest record and to its data.
 func (s Set) complete(i *v1alpha1.ResourceInstance) bool {
 	record := s.Record()
-	intact := !i.Empty && !LacksWrites(i) && i.Reason != reasonDataDamaged
+	intact := !i.Empty && !LacksWrites(i) && i.Reason != v1alpha1.InstanceReasonDataDamaged
 	return record != nil && i.InSync && intact && (!record.ManualFailover || record.Primary == i.Node)
 }
 
@@ -95,7 +92,7 @@ func (s Set) Loss(i *v1alpha1.ResourceInstance) string {
 		text = "adopts its data, and loses any writes that only other nodes have"
 	case LacksWrites(i): // the gap may begin before OutOfSyncSince
 		text = "loses the writes that are missing from its data, which may have been acknowledged"
-	case i.Reason == reasonDataDamaged:
+	case i.Reason == v1alpha1.InstanceReasonDataDamaged:
 		text = "may lose acknowledged writes, because its data is damaged"
 	case i.Reason == v1alpha1.InstanceReasonDiverged: // kept data that was put back is much older than OutOfSyncSince
 		text = "loses all writes that the other copies have taken since they diverged from it, however long ago"

@@ -26,7 +26,7 @@ func TestDamagedCopyIsNotSaidToHaveEveryWrite(t *testing.T) {
 	damaged.RecordVersion = "1.1"
 	damaged.Role = v1alpha1.RoleReplica
 	damaged.InSync = true
-	damaged.Reason = reasonDataDamaged
+	damaged.Reason = v1alpha1.InstanceReasonDataDamaged
 	if advice := Sentence(Set{damaged}.Choices()); !strings.Contains(advice, "may lose acknowledged writes") {
 		t.Errorf("the advice is: %s", advice)
 	}

@@ -24,7 +24,7 @@ func writesMissing(s *scene) []suspicion {
 					all = append(all, s.primaryOutOfSync(r, i))
 				case i.Reason == v1alpha1.InstanceReasonDiverged && set.Primary() != nil && !leftBehindBy(set.LastForced(), i):
 					all = append(all, s.diverged(r, i, set.Primary().Node))
-				case i.Reason == "CopiesDiffer" || i.Reason == "DataDamaged":
+				case i.Reason == "CopiesDiffer" || i.Reason == v1alpha1.InstanceReasonDataDamaged:
 					all = append(all, s.damaged(r, i))
 				}
 			}

@@ -167,7 +167,7 @@ func instanceFinding(s subject, r *v1alpha1.Resource, i *v1alpha1.ResourceInstan
 
 func instanceProblem(r *v1alpha1.Resource, i *v1alpha1.ResourceInstance) *problem.Definition {
 	switch i.Reason {
-	case v1alpha1.InstanceReasonDiverged, v1alpha1.InstanceReasonForeignData, "DataDamaged":
+	case v1alpha1.InstanceReasonDiverged, v1alpha1.InstanceReasonForeignData, v1alpha1.InstanceReasonDataDamaged:
 		if i.DataID == "" && i.Role != v1alpha1.RolePrimary {
 			return problem.Instance.Find("") // a request to discard needs the data's id
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -49,8 +48,7 @@ func (i *instance) refetchWAL(ctx context.Context, received timeline.LSN) error 
 	if mayRestart && i.mayRestart(ctx) {
 		i.inst.Log.Error(missing, "Restarting the standby to fetch its WAL again", "resource", i.inst.Resource.String())
 		last.restartedAt = time.Now()
-		defer i.goal.Wake()
-		return errors.Join(i.stop(ctx), i.keepRunning(ctx))
+		return i.restartStandby(ctx)
 	}
 
 	i.inst.Log.Error(missing, "Reconnecting the standby to fetch its WAL again", "resource", i.inst.Resource.String())
@@ -75,7 +73,7 @@ func (i *instance) reportDeletedWAL(state *resourcetype.InstanceState) {
 	if err := i.deletedWAL(status.received); err != nil {
 		state.Ready = false
 		state.DataID = i.dataID()
-		state.Reason = reasonDataDamaged
+		state.Reason = v1alpha1.InstanceReasonDataDamaged
 		state.Message = "this standby could neither restart nor take over, because " + err.Error()
 	}
 }
@@ -106,11 +104,10 @@ func (s *server) checkSegments(received timeline.LSN) error {
 		}
 	}
 
-	const timelineDigits = 8
-	if name := present[w.segmentStart(last)]; name != "" && !strings.HasPrefix(name, "00000001") {
-		if history := name[:timelineDigits] + ".history"; !w.has(history) {
-			return fmt.Errorf("%s was deleted from %s", history, walDir)
-		}
+	// The first timeline has no history file.
+	current := timeline.OfSegment(present[w.segmentStart(last)])
+	if history := timeline.FileName(current); current > 1 && !w.has(history) {
+		return fmt.Errorf("%s was deleted from %s", history, walDir)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/manual"
 )
 
@@ -33,7 +34,7 @@ type finding struct {
 }
 
 func (j *verifyJob) damaged(path, what string, losesRows bool) finding {
-	found := finding{reason: reasonDataDamaged, what: what, path: path}
+	found := finding{reason: v1alpha1.InstanceReasonDataDamaged, what: what, path: path}
 	found.advice = manual.Commands("check the disk, then replace this copy with kubectl quorate reinitialize")
 	lostRows := harmStandbyRows
 	if j.state.Promoted {

@@ -232,6 +232,11 @@ func (i *instance) maintainStandby(ctx context.Context, status standbyStatus) er
 		return errors.Join(i.releaseUnlogged(), i.followAccess(query), i.refetchWAL(ctx, status.received))
 	}
 	i.inst.Log.Info("Restarting the standby to apply parameters", "resource", i.inst.Resource.String())
+	return i.restartStandby(ctx)
+}
+
+// restartStandby needs the permission of mayRestart.
+func (i *instance) restartStandby(ctx context.Context) error {
 	defer i.goal.Wake()
 	return errors.Join(i.stop(ctx), i.keepRunning(ctx))
 }

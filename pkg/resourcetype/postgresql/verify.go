@@ -20,8 +20,7 @@ import (
 )
 
 const (
-	// reasonDataDamaged is about the instance's own files, and reasonCopiesDiffer about the primary's.
-	reasonDataDamaged  = "DataDamaged"
+	// reasonCopiesDiffer is about the primary's files, not the instance's own.
 	reasonCopiesDiffer = "CopiesDiffer"
 	reasonNotVerified  = "NotVerified"
 
@@ -168,7 +167,7 @@ func (i *instance) reportDamage(state *resourcetype.InstanceState) {
 	standby := state.Role != v1alpha1.RolePrimary
 	if damage := i.notes.read(i.server).Damage; damage != "" && standby {
 		state.Ready, state.Forcible = false, true
-		state.Reason, state.Message, state.DataID = reasonDataDamaged, damage, i.dataID()
+		state.Reason, state.Message, state.DataID = v1alpha1.InstanceReasonDataDamaged, damage, i.dataID()
 		if found != nil && found.unfit {
 			state.Reason = found.reason
 		}

@@ -42,6 +42,15 @@ func SegmentStart(name string, segmentSize uint64) (LSN, bool) {
 	return LSN(n&^0xffffffff + n&0xffffffff*segmentSize), err == nil
 }
 
+// OfSegment returns the timeline of a WAL file, and 0 if the name is not that of one.
+func OfSegment(name string) uint32 {
+	if _, valid := SegmentStart(name, 1); !valid {
+		return 0
+	}
+	n, _ := strconv.ParseUint(name[:8], 16, 32) // 0 for other characters
+	return uint32(n)
+}
+
 // FileName is the name of a timeline's history file.
 func FileName(timeline uint32) string { return fmt.Sprintf("%08X.history", timeline) }
 
