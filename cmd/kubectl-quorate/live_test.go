@@ -40,6 +40,7 @@ func TestLook(t *testing.T) {
 	w.Settle()
 
 	look(t, 0, "status", "look: Healthy", "look/news", "tolerates 1 more node failure")
+	t.Run("large cluster", func(t *testing.T) { largeClusterSaysWhatItChecks(t, w) })
 	t.Run("watch", func(t *testing.T) { watchAFailover(t, w) })
 	look(t, 1, "status -o json", `"reason": "NodeDown"`, `"lastFailover"`)
 	look(t, 0, "tree rg/news -n look", "Online on look-a", "└─ news-ip")
@@ -160,6 +161,32 @@ func watchAFailover(t *testing.T, w *controllertest.World) {
 	cancel()
 	if got := []int{<-codes, <-codes}; got[0]+got[1] != cli.ExitFound {
 		t.Errorf("exit codes %v, want 1 for the status and 0 for the events", got)
+	}
+}
+
+// largeClusterSaysWhatItChecks raises the recorded number of groups, by which status decides how much it reads.
+func largeClusterSaysWhatItChecks(t *testing.T, w *controllertest.World) {
+	setTotal := func(total int32) {
+		cluster := w.Cluster()
+		cluster.Status.GroupsTotal = total
+		if err := w.Env.Admin.Status().Update(t.Context(), cluster); err != nil {
+			t.Fatal(err)
+		}
+	}
+	defer setTotal(w.Cluster().Status.GroupsTotal)
+	const notice = "StandbysNotChecked"
+
+	setTotal(100)
+	if out := look(t, 0, "status"); strings.Contains(out, notice) {
+		t.Errorf("the standbys of 100 groups were not checked:\n%s", out)
+	}
+
+	setTotal(101)
+	look(t, 0, "status", notice)
+	for _, format := range []string{"wide", "json", "yaml"} {
+		if out := look(t, 0, "status -o "+format); strings.Contains(out, notice) {
+			t.Errorf("-o %s did not check the standbys:\n%s", format, out)
+		}
 	}
 }
 

@@ -55,6 +55,19 @@ func mayNotListPods(t *testing.T, w *controllertest.World) {
 	look(t, 2, "logs demo-a --as viewer", "pods is forbidden", "run on demo-a: journalctl -u quorate-agent")
 	look(t, 2, "logs --as viewer", "journalctl -u quorate-manager")
 	look(t, 2, "status --as viewer", "demo: Unknown", "LeaseForbidden", "demo/shop")
+
+	w.Create(&rbacv1.ClusterRole{
+		ObjectMeta: metav1.ObjectMeta{Name: "leases"},
+		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get"}}},
+	}, &rbacv1.ClusterRoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Name: "leases"},
+		RoleRef:    rbacv1.RoleRef{Kind: "ClusterRole", Name: "leases"},
+		Subjects:   []rbacv1.Subject{{Kind: rbacv1.GroupKind, Name: "monitors"}},
+	})
+	out := look(t, 3, "status -o nagios --as viewer --as-group monitors", "UNKNOWN", "the Resources could not be listed")
+	if strings.Contains(out, "Lease") {
+		t.Errorf("only the Resources should be unreadable:\n%s", out)
+	}
 }
 
 func orphans(t *testing.T, w *controllertest.World) {

@@ -100,9 +100,14 @@ var Cluster = newTable([]Definition{{
 	Advice:  "set the same MTU on all nodes",
 }, {
 	Code: "StandbysNotChecked", Severity: Notice,
-	Meaning: "`status` has not read all Resources, because there are more than 100 groups or the request failed.",
+	Meaning: "`status` has not read all Resources, because there are more than 100 groups.",
 	Risk:    "a group may have no host to fail over to",
-	Advice:  "run [kubectl quorate status -o wide] as a user who may list all Resources",
+	Advice:  "run [kubectl quorate status -o wide]",
+}, {
+	Code: "ResourcesNotRead", Severity: Notice, Unverified: true,
+	Meaning: "`status` could not list the Resources, so it has not checked the standbys.",
+	Risk:    "a group may have no host to fail over to",
+	Advice:  "[kubectl get resources.quorate.io -A] shows the error; ask for permission to list them",
 }, {
 	Code: "NotEnrolled", Severity: Warning, Risk: riskMember,
 	Meaning: "A labelled Kubernetes node could not be enrolled.",

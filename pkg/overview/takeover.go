@@ -75,9 +75,15 @@ func (v *Overview) AddTakeovers(o *snapshot.Objects, now time.Time) {
 }
 
 // OmitTakeovers adds a notice that the standbys were not judged, for objects that AddTakeovers could not use.
-func (v *Overview) OmitTakeovers(o *snapshot.Objects) {
-	const message = "the groups' standbys were not checked, because the cluster is large or its Resources could not be read"
-	v.Findings = append(v.Findings, aboutCluster(o).has(problem.Cluster.Find("StandbysNotChecked"), message))
+// After a failed request, the cluster cannot be called healthy.
+func (v *Overview) OmitTakeovers(o *snapshot.Objects, unreadable bool) {
+	code, cause := "StandbysNotChecked", "the cluster is large"
+	if unreadable {
+		code, cause = "ResourcesNotRead", "the Resources could not be listed"
+	}
+
+	v.Findings = append(v.Findings, aboutCluster(o).has(problem.Cluster.Find(code), "the groups' standbys were not checked, because "+cause))
+	v.Health = v.judge(o)
 }
 
 // finding says why a group's next failover would not happen, or would probably fail. It returns nil otherwise.

@@ -87,7 +87,7 @@ func (o *statusOptions) run(c *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		return o.show(c.OutOrStdout(), withOrphans(o.evaluate(clusters, nil, true), o.SavedOrphans()))
+		return o.show(c.OutOrStdout(), withOrphans(o.evaluate(clusters, nil, load.Whole), o.SavedOrphans()))
 	}
 	if o.watch && o.output.Format != report.Table && o.output.Format != wide {
 		return errors.New(manual.Commands("flag --watch requires -o table or -o wide; for JSON, use kubectl get --watch -o json"))
@@ -138,7 +138,7 @@ func (o *statusOptions) runLive(c *cobra.Command) error {
 	if o.output.Format == report.Table && !o.watch {
 		g.Summary = api
 	}
-	clusters, whole, err := g.ListWhole(c.Context(), api.Reader, o.output.Format != report.Table)
+	clusters, extent, err := g.ListWhole(c.Context(), api.Reader, o.output.Format != report.Table)
 	if _, unreached := errors.AsType[*url.Error](err); unreached {
 		return o.ExplainOutage(err)
 	}
@@ -157,23 +157,23 @@ func (o *statusOptions) runLive(c *cobra.Command) error {
 					return o.evaluateHost(state), nil
 				}
 			}
-			return withOrphans(o.evaluate(clusters, nil, whole), source.Orphans), nil
+			return withOrphans(o.evaluate(clusters, nil, extent), source.Orphans), nil
 		})
 		return cmp.Or(err, healthExit(screen.last))
 	}
-	return o.show(c.OutOrStdout(), withOrphans(o.evaluate(clusters, g.Omitted, whole), g.Orphans))
+	return o.show(c.OutOrStdout(), withOrphans(o.evaluate(clusters, g.Omitted, extent), g.Orphans))
 }
 
-// evaluate returns the overviews. whole says that the objects are complete enough to judge the standbys.
+// evaluate returns the overviews. It judges the standbys only if the objects are complete.
 func (o *statusOptions) evaluate(
-	clusters []*snapshot.Objects, omitted map[string]*overview.Others, whole bool,
+	clusters []*snapshot.Objects, omitted map[string]*overview.Others, extent load.Extent,
 ) []*overview.Overview {
 	looks := load.Overviews(clusters, o.Fresh, omitted, o.Now())
 	for i, look := range looks {
-		if whole {
+		if extent == load.Whole {
 			look.AddTakeovers(clusters[i], o.Now())
 		} else {
-			look.OmitTakeovers(clusters[i])
+			look.OmitTakeovers(clusters[i], extent == load.Unreadable)
 		}
 	}
 	return looks

@@ -185,23 +185,32 @@ func attachResources(clusters []*snapshot.Objects, resources []*v1alpha1.Resourc
 	}
 }
 
-// ListWhole is List with complete objects, if always is set or the clusters are small, and if the user may list
-// Resources. whole reports whether that was so.
-func (g *Lister) ListWhole(
-	ctx context.Context, api client.Reader, always bool,
-) (clusters []*snapshot.Objects, whole bool, err error) {
+// Extent says whether ListWhole has read all Resources, or why not.
+type Extent int
+
+// The extents.
+const (
+	Whole Extent = iota
+	Shortened
+	Unreadable
+)
+
+// ListWhole is List with complete objects, if always is set or the clusters are small, and if the user may list Resources.
+func (g *Lister) ListWhole(ctx context.Context, api client.Reader, always bool) (clusters []*snapshot.Objects, extent Extent, err error) {
 	var all v1alpha1.ClusterList
 	if err := api.List(ctx, &all); err != nil {
-		return nil, false, listError("Clusters", cli.ExplainClusterList(err))
+		return nil, Unreadable, listError("Clusters", cli.ExplainClusterList(err))
 	}
 	large := slices.ContainsFunc(all.Items, func(c v1alpha1.Cluster) bool { return c.Status.GroupsTotal > firstGroups })
+	extent = Shortened
 	if always || !large {
 		full := Lister{API: api, Cluster: g.Cluster, Namespace: g.Namespace, AllResources: true, FindOrphans: g.FindOrphans}
 		if clusters, err = full.List(ctx); err == nil {
 			g.Orphans = full.Orphans
-			return clusters, true, nil
+			return clusters, Whole, nil
 		}
+		extent = Unreadable
 	}
 	clusters, err = g.List(ctx)
-	return clusters, false, err
+	return clusters, extent, err
 }
