@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Usage: TAG=v1.2.3 hack/release.sh check|sign|publish|all
 # The steps of a release (docs/development/releasing.md). RELEASE_KEY and APT_KEY hold the text of the private keys.
+# REHEARSAL=DIRECTORY takes the public keys from there, builds the repositories there, and uploads nothing.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 export -n RELEASE_KEY APT_KEY # the tools that this script runs do not inherit them
 
-public_key=packaging/release-key.pem
-apt_key=packaging/apt-key.asc
+public_key=${REHEARSAL:-packaging}/release-key.pem
+apt_key=${REHEARSAL:-packaging}/apt-key.asc
+[ -z "${REHEARSAL:-}" ] || export PUBLIC=$REHEARSAL/public APT_PUBLIC_KEY=$apt_key
 guide=docs/development/releasing.md
 
 # notes: prints the release's section of the changelog. Relative links would not work on a release page.
@@ -29,7 +31,7 @@ check() {
   [ "$(grep -cxF -e "version: ${TAG#v}" -e "appVersion: $TAG" $chart)" = 2 ] ||
     fail "$chart does not have the version $TAG: run make generate"
   [ -n "$(notes)" ] || fail "CHANGELOG.md has no text under '## $TAG': rename its unreleased section to exactly that"
-  [ -s $public_key ] || fail "$public_key is missing: create the signing key as $guide describes"
+  [ -s "$public_key" ] || fail "$public_key is missing: create the signing key as $guide describes"
 }
 
 check_key() {
@@ -37,7 +39,7 @@ check_key() {
   [ -n "${RELEASE_KEY:-}" ] || fail "RELEASE_KEY is empty: set it to the text of the private key"
   public="$(printf '%s\n' "$RELEASE_KEY" | openssl pkey -passin pass: -pubout)" ||
     fail "openssl cannot read RELEASE_KEY: set it to the text of a PEM key without a passphrase"
-  [ "$public" = "$(openssl pkey -pubin -in $public_key)" ] || fail "RELEASE_KEY is not the private key of $public_key"
+  [ "$public" = "$(openssl pkey -pubin -in "$public_key")" ] || fail "RELEASE_KEY is not the private key of $public_key"
 }
 
 # check_artifacts: unlike sha256sum --check, this also finds files that have no checksum.
@@ -47,7 +49,7 @@ check_artifacts() {
 }
 
 check_signature() {
-  openssl dgst -sha256 -verify $public_key -signature dist/SHA256SUMS.sig dist/SHA256SUMS ||
+  openssl dgst -sha256 -verify "$public_key" -signature dist/SHA256SUMS.sig dist/SHA256SUMS ||
     fail "dist/SHA256SUMS has no valid signature: run make release-sign"
 }
 
@@ -61,12 +63,16 @@ sign() {
 publish() {
   check_artifacts
   check_signature
+  if [ -n "${REHEARSAL:-}" ]; then
+    say "the rehearsal of $TAG has passed, and ends before the upload"
+    return
+  fi
   notes | gh release create "$TAG" --verify-tag --title "Quorate $TAG" --notes-file - dist/*
 }
 
 # build_repositories: a project without a key for apt publishes only the GitHub release.
 build_repositories() {
-  if [ ! -s $apt_key ]; then
+  if [ ! -s "$apt_key" ]; then
     say "$apt_key is missing, so the repositories and the site are left out: see $guide"
     return
   fi
@@ -76,7 +82,7 @@ build_repositories() {
 
 all() {
   check_key
-  [ ! -s $apt_key ] || [ -n "${APT_KEY:-}" ] || fail "APT_KEY is empty: set it to the text of the private key of $apt_key"
+  [ ! -s "$apt_key" ] || [ -n "${APT_KEY:-}" ] || fail "APT_KEY is empty: set it to the text of the private key of $apt_key"
   hack/test.sh status || fail "a release needs the gate to pass: run make test-full"
   make --no-print-directory release-tools verify vulncheck dist
   check

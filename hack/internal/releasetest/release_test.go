@@ -92,6 +92,18 @@ func TestReleaseBuildsTheRepositories(t *testing.T) {
 	c.run("APT_KEY=private " + withKey + "make release; test -e ~/request")
 }
 
+func TestRehearsalNeedsNoCommittedKeyAndUploadsNothing(t *testing.T) {
+	c := newRelease(t)
+	c.write("hack/controlplane.sh", "#!/bin/sh\n")
+	c.write("hack/public.sh", "#!/bin/sh\ncp \"$APT_PUBLIC_KEY\" \"$PUBLIC\"\n")
+	c.run("mkdir ~/keys; mv packaging/release-key.pem ~/keys; echo public >~/keys/apt-key.asc; git add -A" + retag)
+	const rehearse = "APT_KEY=private " + withKey + "make release REHEARSAL=$HOME/keys"
+
+	c.fails(rehearse, "needs the gate to pass")
+	c.run("make test-full; "+rehearse, "Verified OK", "ends before the upload")
+	c.run("test ! -e ~/request; test ! -e bin/public; grep public ~/keys/public")
+}
+
 func TestReleaseNeedsEveryCheck(t *testing.T) {
 	c := newRelease(t)
 	c.fails("DURING_b=false make test-full", "2 passed, 1 failed")
