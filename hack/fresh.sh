@@ -57,7 +57,8 @@ work="$(mktemp -d /var/tmp/quorate-fresh.XXXXXX)"
 trap '"${as_root[@]}" rm -rf --one-file-system "$work"' EXIT
 say "building a minimal Debian root"
 build_debian_root "$work/base" --mode=root --variant=minbase --include=git,make --dpkgopt=force-unsafe-io
-git clone --quiet --no-hardlinks . "$work/src"
+# A local clone would keep borrowing objects that this checkout borrows (git clone --reference), and the root lacks those.
+git clone --quiet --no-local . "$work/src"
 "${as_root[@]}" cp -r "$work/src" "$work/base/src"
 "${as_root[@]}" cp /etc/hosts "$work/base/etc/"
 # A proxy may need this machine's own certificate authorities. They take effect once a command installs ca-certificates.
