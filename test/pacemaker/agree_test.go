@@ -44,11 +44,14 @@ func TestAgreesWithPacemaker(t *testing.T) {
 			return
 		}
 	}
+	// Other seeds can miss a rare class by chance, so only the release gate's seeds show that a class is unused.
+	coversAllClasses := n >= 1000 && *first == 1
+
 	all := total.same
 	for _, c := range classes {
 		all += total.byClass[c.name]
 		t.Logf("%-16s %5d  e.g. %s", c.name, total.byClass[c.name], total.example[c.name])
-		if total.byClass[c.name] == 0 && n >= 1000 {
+		if total.byClass[c.name] == 0 && coversAllClasses {
 			t.Errorf("no difference is of the class %s: drop it", c.name)
 		}
 	}
