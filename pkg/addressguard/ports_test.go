@@ -126,7 +126,7 @@ func TestPortGuardOutlivesAgent(t *testing.T) {
 }
 
 // The guest is a third host, in a namespace of its own. The table watch drops all bridged IPv4 that is not exempt.
-func TestGuestTrafficIsNotTracked(t *testing.T) {
+func TestBridgedTrafficIsNotTracked(t *testing.T) {
 	c := bridgedGuest(t)
 	if err := os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-iptables", []byte("1"), 0); err != nil {
 		t.Skipf("this kernel has not loaded br_netfilter: %v", err)
