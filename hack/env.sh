@@ -102,7 +102,8 @@ build_tool() {
   if [ ! -x "$out" ]; then
     say "building $name (once; kept in $TOOL_CACHE)"
     mkdir -p "$(dirname "$out")"
-    (cd "$dir" && CGO_ENABLED=0 go_build -trimpath -ldflags "$ldflags" -o "$out.tmp.$$" "$pkg") ||
+    # Many commits share the result, so it must not name one of them.
+    (cd "$dir" && CGO_ENABLED=0 go_build -trimpath -buildvcs=false -ldflags "$ldflags" -o "$out.tmp.$$" "$pkg") ||
       fail "cannot build $name from $dir: see the messages above (is the Go module proxy reachable?)"
     mv "$out.tmp.$$" "$out"
   fi

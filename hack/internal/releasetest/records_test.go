@@ -92,6 +92,30 @@ func TestUpgradedPackageCausesARerun(t *testing.T) {
 	}
 }
 
+func TestHelpersCountByTheirContent(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	const build = `mkdir -p bin/backports ~/tools/{host/var/lib/dpkg,guest,programs}; cd ~/tools
+		echo 1 | tee etcd host/var/lib/dpkg/status guest/manifest >programs/psql
+		date +%N | tee host/var/log >guest/root.img
+		cd "$OLDPWD"; ln -sf ~/tools/{etcd,host,programs} bin; ln -sf ~/tools/guest bin/backports`
+
+	for _, step := range []struct{ change, want string }{
+		{build, "b"},
+		{"rm -r ~/tools; " + build, ""},
+		{"touch -r ~/tools/etcd ~/time; echo 2 >~/tools/etcd; touch -r ~/time ~/tools/etcd", "b"},
+		{"echo 2 >~/tools/host/var/lib/dpkg/status", "b"},
+		{"echo 2 >~/tools/guest/manifest", "b"},
+		{"rm ~/tools/guest/root.img", "b"},
+		{"echo 2 >~/tools/programs/psql", "b"},
+		{"rm ~/tools/etcd", "b"},
+	} {
+		t.Log(step.change)
+		c.run(step.change + "; make test-b")
+		c.ran(step.want)
+	}
+}
+
 func TestDamagedRecordCausesARerun(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)

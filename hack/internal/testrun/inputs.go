@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"go/ast"
@@ -9,7 +8,6 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -227,45 +225,4 @@ func (u *unit) identity() string {
 	}
 	slices.Sort(parts)
 	return digest(append(parts, u.pkg, u.subtests, u.form, u.command)...)
-}
-
-// findHelpers identifies the programs and images from outside the checkout: Debian's packages, and the links in bin.
-func findHelpers(ctx context.Context) map[string]string {
-	helpers := map[string]string{}
-	installed, _ := exec.CommandContext(ctx, "dpkg-query", "--show").Output() // not every machine has dpkg
-	for line := range strings.Lines(string(installed)) {
-		name, version, _ := strings.Cut(strings.TrimSpace(line), "\t")
-		helpers["package "+name] = version
-	}
-
-	links, _ := filepath.Glob("bin/*")
-	controlPlane, _ := filepath.Glob("bin/controlplane/*")
-	for _, link := range append(links, controlPlane...) {
-		if target, err := filepath.EvalSymlinks(link); err == nil && filepath.IsAbs(target) {
-			helpers["link "+link] = target
-			helpers[target] = describeFile(target)
-		}
-	}
-	return helpers
-}
-
-func describeFile(file string) string {
-	info, err := os.Stat(file)
-	if err != nil {
-		return ""
-	}
-	return fmt.Sprint(info.Size(), info.ModTime().UnixNano())
-}
-
-// unchanged reports whether a file or helper is still as a record has observed it.
-func (r *runner) unchanged(name, observed string) bool {
-	switch {
-	case strings.HasPrefix(name, "link ") && r.helpers[name] == "":
-		return true // a new clone has no links yet, and the record also names their targets
-	case strings.HasPrefix(name, "link "), strings.HasPrefix(name, "package "):
-		return r.helpers[name] == observed
-	case filepath.IsAbs(name):
-		return describeFile(name) == observed
-	}
-	return r.tree.hashes[name] == observed
 }

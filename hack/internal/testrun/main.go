@@ -22,12 +22,13 @@ var errReported = errors.New("tests failed")
 
 // runner holds what all commands share.
 type runner struct {
-	tree    *tree
-	table   *table
-	skips   skipRules
-	store   string
-	helpers map[string]string
-	units   []*unit
+	tree      *tree
+	table     *table
+	skips     skipRules
+	store     string
+	helpers   map[string]string
+	described descriptions
+	units     []*unit
 }
 
 func main() {
@@ -81,7 +82,8 @@ func run(ctx context.Context, command string, selections []string) error {
 
 // load reads the checkout, selects the tests, and finds the records that still apply to them.
 func load(ctx context.Context, selections []string) (*runner, error) {
-	r := &runner{store: os.Getenv("QUORATE_RESULTS"), helpers: findHelpers(ctx)}
+	r := &runner{store: os.Getenv("QUORATE_RESULTS"), described: descriptions{}}
+	r.helpers = findHelpers(ctx, r.described)
 	var err error
 	if r.tree, err = readTree(); err != nil {
 		return nil, err
