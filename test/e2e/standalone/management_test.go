@@ -114,7 +114,8 @@ func createDatabase(p hostPair) {
 
 func importKeepalived(p hostPair) {
 	for _, h := range []e2etest.Host{p.a, p.b} {
-		h.Run("systemd-run --unit daemon sleep 8765")
+		h.Run(`echo "$1" >/etc/systemd/system/daemon.service; systemctl enable --now daemon; sync -f /etc`,
+			"[Service]\nExecStart=sleep 8765\n[Install]\nWantedBy=multi-user.target")
 	}
 	p.a.Run(`echo "$1" >/tmp/k.conf`, `vrrp_script alive {
  script "/usr/bin/pgrep -f 8765"
@@ -137,6 +138,12 @@ vrrp_instance edge {
 	p.awaitReady("edge", "node-a")
 	p.a.Run("systemctl stop daemon")
 	p.awaitReady("edge", "node-b")
+
+	// The cluster stays Degraded until a drill has shown that node-a can run the group again.
+	p.b.Eventually("quorate status | grep StandbysFailed")
+	p.a.Run("systemctl start daemon")
+	p.b.Run("quorate drill edge --yes --hold 3s")
+	p.b.Eventually("quorate status")
 }
 
 func loseAPIHost(p hostPair) {
