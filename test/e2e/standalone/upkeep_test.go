@@ -114,6 +114,9 @@ func TestUpkeepHosts(t *testing.T) {
 	p.b.Eventually("quorate status")
 	unchanged()
 
+	// The rebuild below restores the Secrets from this host's last save, and the arbiter's may be under a minute old.
+	p.b.Run("quorate control-plane save")
+
 	t.Log("the package is removed, installed again and purged")
 	p.a.Run("apt-get remove -y quorate")
 	p.Install("quorate", "node-a")
