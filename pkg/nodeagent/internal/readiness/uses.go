@@ -60,7 +60,7 @@ func (s *survey) followsOtherGroup(w *workload, path string) bool {
 // the lists for their standbys.
 func (c *Checker) observe(r *round, workloads []*workload, s *survey) []v1alpha1.WorkloadUse {
 	host := usage.Host{IsDisk: func(path string) bool { return anyAbove(path, func(dir string) bool { return s.mounted[dir] }) }}
-	var running []usage.Workload
+	var targets []usage.Workload
 	var owned []*workload
 	for _, w := range workloads {
 		if !w.description.Type.Observed {
@@ -70,15 +70,15 @@ func (c *Checker) observe(r *round, workloads []*workload, s *survey) []v1alpha1
 
 		// A replica is promoted without a restart, so its start counts too.
 		isOwner := r.groupOf(w).Status.Owner == r.self.Name
-		if isOwner || w.isReplicated() {
-			running = append(running, c.toObserve(r, w, s))
-		}
+		target := c.toObserve(r, w, s)
+		target.Elsewhere = !isOwner && !w.isReplicated()
+		targets = append(targets, target)
 		if isOwner {
 			owned = append(owned, w)
 		}
 	}
 
-	observed, sampled := c.observer.Observe(host, running)
+	observed, sampled := c.observer.Observe(host, targets)
 	c.edits.begin(s, sampled)
 	if sampled && len(owned) > 0 {
 		s.problems = append(s.problems, v1alpha1.AgentProblem{

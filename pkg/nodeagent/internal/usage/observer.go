@@ -40,6 +40,9 @@ type Workload struct {
 	Cgroups []string
 	// Started says that its start is complete.
 	Started bool
+	// Elsewhere says that the API names another owner, or none. While the API is down, a group can start here without
+	// a change of that status, so the observer still follows the workload if it has processes on this host.
+	Elsewhere bool
 	// Disks are the mount points of its group's disks.
 	Disks []string
 	// Skips reports whether a path follows the group, or was accepted by an operator. Accepts reports only the latter.
@@ -88,7 +91,8 @@ type Observer struct {
 	packages  packages
 	// unclaimed are the last round's events of other processes. Their workload may only now become known.
 	unclaimed accesses
-	lastRound time.Duration
+	// unclaimedSince is the time of the round before the last, at which those events begin.
+	unclaimedSince, lastRound time.Duration
 	// listeners reads the kernel's table at most once in a round.
 	listeners func() []Listener
 }
@@ -139,13 +143,17 @@ func (o *Observer) Observe(host Host, workloads []Workload) (uses map[string]*Us
 	uses = map[string]*Use{}
 	changed := false
 	for _, w := range workloads {
+		pids, err := processesIn(w.Cgroups)
+		if w.Elsewhere && err == nil && len(pids) == 0 {
+			continue
+		}
+
 		t := o.workloads[w.UID]
 		if t == nil {
-			t = &tracker{record: newRecord(), knownSince: o.lastRound}
+			t = &tracker{record: newRecord(), knownSince: o.unclaimedSince}
 		}
 		current[w.UID] = t
 
-		pids, err := processesIn(w.Cgroups)
 		if err == nil {
 			t.absorb(w, pids, now, o.unclaimed, events)
 			changed = o.refresh(t, w, pids, covered, now) || changed
@@ -158,6 +166,7 @@ func (o *Observer) Observe(host Host, workloads []Workload) (uses map[string]*Us
 	changed = changed || len(current) != len(o.workloads)
 	o.workloads = current
 	o.unclaimed = events
+	o.unclaimedSince = o.lastRound
 	o.lastRound = now
 	if changed {
 		o.save()

@@ -1,0 +1,92 @@
+package usage
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// startBetweenRounds starts the workload after a round that did not know it, and waits for the event of its start.
+func (h *host) startBetweenRounds() {
+	h.write("/etc/shop.conf")
+	h.observer.Observe(Host{MayRun: true}, nil)
+	h.observer.Observe(Host{MayRun: true}, nil)
+	time.Sleep(2 * clockTick)
+	h.start(": </etc/shop.conf")
+
+	for deadline := time.Now().Add(time.Minute); !h.hasEventOfStart(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			h.Fatal("the listener has not seen the start")
+		}
+	}
+	time.Sleep(2 * clockTick)
+}
+
+func (h *host) hasEventOfStart() bool {
+	l := &h.observer.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	origin := cgroupOf(h.shell.process.Process.Pid)
+	for a := range l.seen[origin] {
+		if a.path == "/etc/shop.conf" {
+			return true
+		}
+	}
+	return false
+}
+
+func (h *host) wantStartObserved() {
+	h.Helper()
+	if use := h.observe(); use.Incomplete != "" || !slices.Contains(use.Inputs, "/etc/shop.conf") {
+		h.Errorf("the start is not in the record: %+v", use)
+	}
+}
+
+// While the API is down, a group starts on a host several rounds before its status names that host.
+func TestStartBeforeTheOwnerIsKnown(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.workload.Elsewhere = true
+		h.workload.Started = false
+		h.startBetweenRounds()
+		for range 4 {
+			h.round()
+		}
+
+		h.workload.Elsewhere = false
+		h.workload.Started = true
+		h.wantStartObserved()
+	})
+}
+
+// A round lists the control groups before it collects the events, and a workload can start in between.
+func TestStartDuringARound(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.startBetweenRounds()
+		h.observer.Observe(Host{MayRun: true}, nil)
+		h.wantStartObserved()
+	})
+}
+
+func TestStartWhoseEventsWereDropped(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.startBetweenRounds()
+		h.observer.Observe(Host{MayRun: true}, nil)
+		h.observer.Observe(Host{MayRun: true}, nil)
+
+		if use := h.observe(); use.Incomplete == "" {
+			h.Errorf("the record counts as complete: %+v", use)
+		}
+	})
+}
+
+func TestStandbyKeepsNoRecord(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.workload.Elsewhere = true
+		h.round()
+
+		if len(h.observer.workloads) != 0 {
+			h.Errorf("the observer follows a workload without processes: %v", h.observer.workloads)
+		}
+	})
+}
