@@ -83,8 +83,21 @@ func TestPowerCuts(t *testing.T) {
 		c.Must(err)
 		c.Logf("cut %d: nginx answered after %.1f s, the API after %.1f s", i+1, outages.Web.Seconds(), outages.API.Seconds())
 	}
-	g.settle(c)
+	active, standby := g.settle(c)
 	g.wantService(c)
+	wantCheckedStandby(c, active, standby)
+}
+
+// wantCheckedStandby requires that the owner has observed the start of nginx, although the API was down at that time.
+func wantCheckedStandby(c *e2etest.Test, active, standby string) {
+	c.Helper()
+	owner := c.Host(active)
+	owner.Eventually(`quorate kubectl get nodes.quorate.io "$1" -o jsonpath='{.status.agent.fingerprints.uses}' | grep -q nginx`, active)
+
+	status := owner.Eventually(`quorate status >/tmp/status || true; cat /tmp/status; grep -q "^default/web .*  $1$" /tmp/status`, standby)
+	if strings.Contains(status, "did not observe its start") {
+		c.Errorf("the owner has missed the start:\n%s", status)
+	}
 }
 
 // settle returns the host that runs the API and nginx, and another member.
