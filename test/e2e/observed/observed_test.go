@@ -141,6 +141,12 @@ func TestStandbyThatWouldNotServe(t *testing.T) {
 	b.Run("nft delete table inet site")
 	awaitStatus(c, `\bHealthy`, `demo/web[^\n]* node-b\n`)
 
+	t.Log("the standby has a drop-in that the owner lacks")
+	const dropIn = "/etc/systemd/system/nginx.service.d/limits.conf"
+	b.Run(`mkdir -p $(dirname ` + dropIn + `); printf '[Service]\nLimitNOFILE=64\n' >` + dropIn + `; systemctl daemon-reload`)
+	awaitStatus(c, `node-b differs from the owner node-a in unit nginx.service/limits.conf`)
+	b.Run("rm " + dropIn + "; systemctl daemon-reload")
+
 	t.Log("another program takes the port on the standby")
 	b.Run(`echo 'pid /run/other.pid; events {} http { server { listen 8080; } }' >/root/other.conf
 		systemd-run --unit other nginx -c /root/other.conf -g 'daemon off;'`)
@@ -150,7 +156,12 @@ func TestStandbyThatWouldNotServe(t *testing.T) {
 	t.Log("the configuration on both hosts names the owner's own address")
 	c.RunOnAll(`echo 'server { listen 10.77.1.11:8081; }' >/etc/nginx/conf.d/status.conf`)
 	awaitStatus(c, `Degraded`, `/etc/nginx/conf.d: this was edited after demo/nginx had read it`)
-	a.Run("systemctl reload nginx")
+
+	t.Log("the finding outlasts the owner's agent")
+	c.Agents().Restart("node-a")
+	a.Run("echo '# another edit' >>/etc/nginx/nginx.conf")
+	awaitStatus(c, `/etc/nginx/nginx.conf: this was edited after`, `/etc/nginx/conf.d: this was edited after`)
+	a.Run("sed -i '$d' /etc/nginx/nginx.conf; systemctl reload nginx")
 	awaitStatus(c, `Degraded`, `10.77.1.11:8081: demo/nginx listens at this address`)
 
 	t.Log("the group fails on the standby, and returns")

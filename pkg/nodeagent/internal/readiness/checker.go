@@ -76,7 +76,11 @@ type Checker struct {
 
 // New returns a checker.
 func New(cfg Config) *Checker {
-	return &Checker{cfg: cfg, observer: usage.New(filepath.Join(cfg.RunDir, usage.FileName))}
+	return &Checker{
+		cfg:      cfg,
+		observer: usage.New(filepath.Join(cfg.RunDir, usage.FileName)),
+		edits:    editChecks{path: filepath.Join(cfg.RunDir, settingsFileName)},
+	}
 }
 
 // Inputs declares what announces a start, which the observer must not miss.

@@ -178,10 +178,11 @@ func (s *survey) gaps(w *workload, used []string, owner prints) gaps {
 	}
 	absent := s.digest("")
 	for _, name := range differing(items, own, owner) {
+		shown := strings.TrimSuffix(name, "/") // a unit's own file has the unit's name
 		if own[name] == "" || own[name] == absent {
-			found.missing = append(found.missing, name)
+			found.missing = append(found.missing, shown)
 		} else {
-			found.different = append(found.different, name)
+			found.different = append(found.different, shown)
 		}
 	}
 	return found

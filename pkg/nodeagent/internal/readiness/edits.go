@@ -3,49 +3,92 @@ package readiness
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/internal/durable"
 	"github.com/quorate/quorate/internal/problem"
 	"github.com/quorate/quorate/internal/typespec"
 )
 
-// confirmUnread gives an administrator about half a minute between an edit and the reload.
-const confirmUnread = 4
+const (
+	// confirmUnread gives an administrator about half a minute between an edit and the reload.
+	confirmUnread = 4
+	// settingsFileName is the name of the loaded settings in the run directory.
+	settingsFileName = "settings.json"
+)
 
 // loadedSetting is a file or directory as a workload has last read it.
 type loadedSetting struct {
-	usedAt  time.Duration
-	content string
-	// rounds counts the consecutive rounds in which the content has been another one.
-	rounds int
+	// UsedAt is the round of that use, as the time since the boot.
+	UsedAt time.Duration `json:"usedAt"`
+	Files  prints        `json:"files"`
+	// Ignored are the patterns that were left out of Files.
+	Ignored []string `json:"ignored,omitempty"`
+	// Rounds counts the consecutive rounds in which the content has been another one, up to confirmUnread.
+	Rounds int `json:"rounds,omitempty"`
 }
+
+// loadedSettings are listed by the workload's UID, and then by the path.
+type loadedSettings struct {
+	Workloads map[string]map[string]loadedSetting `json:"workloads,omitempty"`
+}
+
+var settingsFile = durable.JSON[loadedSettings]{Format: 1, Volatile: true}
 
 // editChecks finds the settings that were edited after their workload had read them. The next owner would be the first to try
 // such an edit, and the hosts do not differ if it follows the group or was made on all of them.
 type editChecks struct {
-	// before and loaded are by the workload's UID and the path. They belong to the last round and to this one.
-	before, loaded map[[2]string]loadedSetting
+	// path is the file that keeps the settings across a restart of the agent.
+	path string
+	// before and loaded belong to the last round and to this one.
+	before, loaded loadedSettings
+	// missedEvents says that a workload may have read its settings unobserved in this round.
+	missedEvents bool
 	// files reads checkpoints too.
 	files *survey
 }
 
-// begin starts a round. If the observer has missed events, any workload may have read its settings again.
-func (e *editChecks) begin(s *survey, missedEvents bool) {
-	e.before = e.loaded
-	e.loaded = map[[2]string]loadedSetting{}
-	if missedEvents {
-		e.before = nil
-	}
-
-	files := newSurvey(s.key, nil, nil)
+// begin starts a round. A workload that the round does not check keeps its settings.
+func (e *editChecks) begin(s *survey, workloads []*workload, missedEvents bool) {
+	// Without a key, the digests outlast a rotation of the heartbeat key. They never leave the host.
+	files := newSurvey(nil, nil, nil)
 	files.provided = s.mounted
 	files.ignored = s.ignored
-	if e.files != nil {
+	if e.files == nil {
+		e.loaded, _ = settingsFile.Read(e.path) // without the file, the present contents count as read
+	} else {
 		files.previous = e.files.contents
 	}
 	e.files = files
+	e.missedEvents = missedEvents
+
+	e.before = e.loaded
+	e.loaded = loadedSettings{}
+	for _, w := range workloads {
+		e.keep(w, e.before.Workloads[string(w.UID)])
+	}
+}
+
+func (e *editChecks) keep(w *workload, settings map[string]loadedSetting) {
+	if len(settings) == 0 {
+		delete(e.loaded.Workloads, string(w.UID))
+		return
+	}
+
+	if e.loaded.Workloads == nil {
+		e.loaded.Workloads = map[string]map[string]loadedSetting{}
+	}
+	e.loaded.Workloads[string(w.UID)] = settings
+}
+
+// end saves the round's changes for the next agent.
+func (e *editChecks) end() {
+	if !reflect.DeepEqual(e.before, e.loaded) {
+		_ = settingsFile.Write(e.path, e.loaded) // this agent does not need the file
+	}
 }
 
 // check takes the settings that a workload has read, each with the time of its last use.
@@ -56,34 +99,64 @@ func (e *editChecks) check(w *workload, settings map[string]time.Duration) []v1a
 	}
 
 	var list []v1alpha1.AgentProblem
+	loaded := map[string]loadedSetting{}
 	for _, path := range slices.Sorted(maps.Keys(settings)) {
 		if e.files.skips(path) || !publishable(path) {
 			continue
 		}
-		if e.compare([2]string{string(w.UID), path}, settings[path]) >= confirmUnread && len(list) < maxDataFindings {
+
+		setting := e.compare(e.before.Workloads[string(w.UID)][path], path, settings[path])
+		if setting.Files != nil {
+			loaded[path] = setting
+		}
+		if setting.Rounds >= confirmUnread && len(list) < maxDataFindings {
 			list = append(list, v1alpha1.AgentProblem{
 				Reason: problem.ResourceWarning, Cause: problem.UnreadEdit, Object: path,
 				Message: fmt.Sprintf("this was edited after %s had read it, so a failover would start with untried settings", typespec.ProblemObject(w.Resource)),
 			})
 		}
 	}
+
+	e.keep(w, loaded)
 	return list
 }
 
-// compare returns for how many rounds a setting has differed from what its workload has read.
-func (e *editChecks) compare(key [2]string, usedAt time.Duration) int {
-	setting, known := e.before[key]
-	content, err := e.files.describeTree(key[1])
-	switch {
-	case err != nil && !known:
-		return 0
-	case err != nil: // without evidence, the last result stands
-	case !known || setting.usedAt != usedAt || setting.content == content:
-		setting = loadedSetting{usedAt: usedAt, content: content}
-	default:
-		setting.rounds++
+// compare brings a setting up to date. Its Files are nil until a round has been able to read it.
+func (e *editChecks) compare(setting loadedSetting, path string, usedAt time.Duration) loadedSetting {
+	files, err := e.contentOf(path)
+	if err != nil {
+		return setting // without evidence, the last result stands
 	}
 
-	e.loaded[key] = setting
-	return setting.rounds
+	// After a restart of the agent, the observer may report an earlier use than this setting has.
+	wasRead := setting.Files == nil || usedAt > setting.UsedAt
+	// Lost events excuse a recent edit, but they are no evidence against a finding.
+	mayBeRead := e.missedEvents && setting.Rounds < confirmUnread
+	if wasRead || mayBeRead || !e.isEdited(setting, files) {
+		return loadedSetting{UsedAt: max(usedAt, setting.UsedAt), Files: files, Ignored: e.files.ignored}
+	}
+
+	setting.Rounds = min(setting.Rounds+1, confirmUnread)
+	return setting
+}
+
+// contentOf returns the digest of a file, or those of all files in a directory.
+func (e *editChecks) contentOf(path string) (prints, error) {
+	if files, err := e.files.listTree(path); files != nil || err != nil {
+		return files, err
+	}
+	hash, err := e.files.hash(path)
+	return prints{path: hash}, err
+}
+
+// isEdited compares the files that both rounds have looked at. A change of failoverChecks.ignore is no edit.
+func (e *editChecks) isEdited(setting loadedSetting, files prints) bool {
+	for _, names := range []prints{setting.Files, files} {
+		for name := range names {
+			if setting.Files[name] != files[name] && !e.files.skips(name) && !ignoredBy(setting.Ignored, name) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -42,9 +42,9 @@ func TestUnreadEdits(t *testing.T) {
 			s, w := surveyOf(t, r)
 			s.provided[dir] = true // a checkpoint
 
-			var edits editChecks
+			edits := editChecks{path: filepath.Join(t.TempDir(), settingsFileName)}
 			round := func(usedAt time.Duration, missed bool) []v1alpha1.AgentProblem {
-				edits.begin(s, missed)
+				edits.begin(s, []*workload{w}, missed)
 				return edits.check(w, map[string]time.Duration{dir + "/main.conf": usedAt, dir + "/conf.d": usedAt})
 			}
 			usedAt := time.Second

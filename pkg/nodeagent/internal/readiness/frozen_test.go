@@ -9,6 +9,10 @@ import (
 	"github.com/quorate/quorate/internal/testsupport/frozen"
 )
 
+func TestFrozenSettings(t *testing.T) {
+	frozen.Versioned[loadedSettings](t, "run/"+settingsFileName, settingsFile.Format)
+}
+
 // Agents of two releases compare their digests during an upgrade, so a changed digest would cause false warnings.
 func TestFrozenFingerprints(t *testing.T) {
 	dir := t.TempDir()

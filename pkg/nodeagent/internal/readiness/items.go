@@ -132,9 +132,32 @@ func surveyUnit(name string, u *systemd.Unit, s *survey) []string {
 		file = cmp.Or(u.Source, file)
 	}
 
-	dropIns := slices.DeleteFunc(withoutVolatile(u.DropIns), isGuard)
-	s.addUnit("unit "+name, append([]string{file}, dropIns...))
-	return append([]string{"unit " + name}, unitItems(u)...)
+	item := "unit " + name
+	dropIns := slices.DeleteFunc(withoutVolatile(u.DropIns), func(dropIn string) bool {
+		return isGuard(dropIn) || s.skips(dropInItem(item, dropIn))
+	})
+	s.addUnit(item, append([]string{file}, dropIns...))
+	s.listUnit(item, file, dropIns)
+	return append([]string{item}, unitItems(u)...)
+}
+
+func dropInItem(unitItem, path string) string { return unitItem + "/" + filepath.Base(path) }
+
+// listUnit lists a recorded unit like a directory: its own file as "unit NAME/", and each drop-in below that.
+func (s *survey) listUnit(item, file string, dropIns []string) {
+	if s.items[item] == "" {
+		return
+	}
+
+	digestOf := func(path string) string {
+		hash, _ := s.hash(path) // addUnit has just read the file
+		return s.digest(hash)
+	}
+	files := prints{item + "/": digestOf(file)}
+	for _, dropIn := range dropIns {
+		files[dropInItem(item, dropIn)] = digestOf(dropIn)
+	}
+	s.list(item, files)
 }
 
 func unitItems(u *systemd.Unit) []string {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -54,7 +55,8 @@ func (units namedUnits) Unit(_ context.Context, name string) (*systemd.Unit, err
 func TestHostsCompareWhatSystemdRuns(t *testing.T) {
 	service := &v1alpha1.Resource{Spec: v1alpha1.ResourceSpec{Type: v1alpha1.TypeGenericService}}
 	service.Spec.GenericService = &v1alpha1.GenericService{Unit: "shop.service"}
-	const one, other = "items.go", "items_test.go"
+	const one, other, accepted = "items.go", "items_test.go", "survey.go"
+	service.Spec.FailoverChecks = &v1alpha1.FailoverChecks{Ignore: []string{"unit shop.service/" + accepted}}
 	umbrella := func(partFile string, parts ...string) namedUnits {
 		return namedUnits{"shop.service": {Type: "oneshot", Fragment: one, Parts: parts}, "web.service": {Fragment: partFile}}
 	}
@@ -65,10 +67,15 @@ func TestHostsCompareWhatSystemdRuns(t *testing.T) {
 		return namedUnits{"shop.service": {File: "generated", Fragment: output, Source: source}}
 	}
 
+	dropIns := func(files ...string) namedUnits { return namedUnits{"shop.service": {Fragment: one, DropIns: files}} }
+
 	for name, tc := range map[string]struct {
 		owner, standby namedUnits
 		want           string
 	}{
+		"missing drop-in":      {dropIns(one, other), dropIns(one), "unit shop.service/" + other},
+		"additional drop-in":   {dropIns(), dropIns(one), "unit shop.service/" + one},
+		"accepted drop-in":     {dropIns(accepted), dropIns(), ""},
 		"equal parts":          {umbrella(one, "web.service"), umbrella(one, "web.service"), ""},
 		"masked requirement":   {needs("loaded"), needs("masked"), "the required unit keys.service"},
 		"missing part":         {umbrella(one, "web.service"), umbrella(one), "parts of shop.service"},
@@ -79,11 +86,30 @@ func TestHostsCompareWhatSystemdRuns(t *testing.T) {
 		owner := newSurvey([]byte("key"), []*v1alpha1.Resource{service}, nil)
 		standby := newSurvey([]byte("key"), []*v1alpha1.Resource{service}, nil)
 		surveyWorkload(t.Context(), service, tc.owner, owner)
-		items := surveyWorkload(t.Context(), service, tc.standby, standby).items
+		w := surveyWorkload(t.Context(), service, tc.standby, standby)
 
-		got := strings.Join(differing(items, parsePrints(standby.report()), parsePrints(owner.report())), ", ")
+		found := standby.gaps(w, nil, parsePrints(owner.report()))
+		got := strings.Join(slices.Concat(found.missing, found.different), ", ")
 		if got != tc.want {
 			t.Errorf("%s: the hosts differ in %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
+// An earlier release publishes only the unit's digest, which says nothing about single drop-ins.
+func TestOwnerWithoutListedDropIns(t *testing.T) {
+	service := &v1alpha1.Resource{Spec: v1alpha1.ResourceSpec{Type: v1alpha1.TypeGenericService}}
+	service.Spec.GenericService = &v1alpha1.GenericService{Unit: "shop.service"}
+	standby := newSurvey([]byte("key"), nil, nil)
+	w := surveyWorkload(t.Context(), service, namedUnits{"shop.service": {Fragment: "items.go", DropIns: []string{"uses.go"}}}, standby)
+
+	for dropIn, want := range map[string][]string{"uses.go": nil, "survey.go": {"unit shop.service"}} {
+		owner := newSurvey([]byte("key"), nil, nil)
+		owner.addUnit("unit shop.service", []string{"items.go", dropIn})
+
+		found := standby.gaps(w, nil, parsePrints(owner.report()))
+		if got := slices.Concat(found.missing, found.different); !slices.Equal(got, want) {
+			t.Errorf("with %s on the owner, the hosts differ in %q, want %q", dropIn, got, want)
 		}
 	}
 }

@@ -251,9 +251,31 @@ func (s *survey) describe(item string) (string, error) {
 }
 
 func (s *survey) describeTree(root string) (string, error) {
+	files, err := s.listTree(root)
+	switch {
+	case files == nil:
+		return s.hash(root)
+	case err != nil || len(files) == 0:
+		return "", err
+	}
+
+	s.list(root, files)
+	return fmt.Sprint(files), nil
+}
+
+// list publishes the files of an item one by one, so that a standby can name those that differ.
+func (s *survey) list(item string, files prints) {
+	if len(files) <= maxListed {
+		s.listings = append(s.listings, files)
+		s.trees[item] = files
+	}
+}
+
+// listTree returns the digests of the files in a directory. It returns nil for anything but a directory.
+func (s *survey) listTree(root string) (prints, error) {
 	target := s.resolve(root)
 	if info, _ := os.Stat(target); info == nil || !info.IsDir() {
-		return s.hash(root)
+		return nil, nil
 	}
 	files := prints{}
 	visited := 0
@@ -278,14 +300,7 @@ func (s *survey) describeTree(root string) (string, error) {
 		}
 		return err
 	})
-	if err != nil || len(files) == 0 {
-		return "", err
-	}
-	if len(files) <= maxListed {
-		s.listings = append(s.listings, files)
-		s.trees[root] = files
-	}
-	return fmt.Sprint(files), nil
+	return files, err
 }
 
 // resolve follows links. It returns "" for a missing target, and for one on a group's disk: a standby lacks that

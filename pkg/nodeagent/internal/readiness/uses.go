@@ -79,7 +79,8 @@ func (c *Checker) observe(r *round, workloads []*workload, s *survey) []v1alpha1
 	}
 
 	observed, sampled := c.observer.Observe(host, targets)
-	c.edits.begin(s, sampled)
+	c.edits.begin(s, workloads, sampled)
+	defer c.edits.end()
 	if sampled && len(owned) > 0 {
 		s.problems = append(s.problems, v1alpha1.AgentProblem{
 			Reason: problem.NotCompared, Cause: problem.Sampled, Object: "opened files",
