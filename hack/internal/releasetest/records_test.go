@@ -152,8 +152,10 @@ func TestKilledRunLeavesNoProcessAndNoResult(t *testing.T) {
 		c := newCheckout(t)
 		c.run("make test-a test-c; : >~/ran")
 
+		// The test starts a server in a new process group, as envtest does.
+		const server = `bash -c "set -m; sleep 300 >/dev/null 2>&1 & echo \$! >>~/pids"`
 		// exec keeps the process id from the script to the runner.
-		c.fails(`export RUNNER=$$ DURING_b='echo $$ $QUORATE_LAB_OWNER >~/pids; kill -`+signal+` $RUNNER; exec sleep 300'
+		c.fails(`export RUNNER=$$ DURING_b='echo $$ $QUORATE_LAB_OWNER >~/pids; `+server+`; kill -`+signal+` $RUNNER; exec sleep 300'
 			exec hack/test.sh gate`, "running 1 of 3 jobs")
 		c.run(`for pid in $(cat ~/pids); do
 			timeout 60 sh -c "while grep -qs '^State:.[^Z]' /proc/$pid/status; do sleep 0.1; done"

@@ -18,7 +18,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 )
 
@@ -83,8 +82,8 @@ func (r *runner) prepare(j *job) (*attempt, error) {
 	return a, err
 }
 
-// execute runs the job's command. hack/test-job.sh kills all its processes when its input closes, so they also end if
-// the runner is killed.
+// execute runs the job's command. hack/test-job.sh kills its process group when its input closes, so the job also ends
+// if the runner is killed.
 func (a *attempt) execute(ctx context.Context) error {
 	first := a.units[0]
 	args := []string{first.bed, first.command}
@@ -94,7 +93,6 @@ func (a *attempt) execute(ctx context.Context) error {
 		}
 	}
 	cmd := exec.CommandContext(ctx, "hack/test-job.sh", args...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Env = append(slices.DeleteFunc(os.Environ(), ownVariable.MatchString), "JOB="+a.dir, "SEED="+a.seed, "INSTALL="+first.form)
 	if len(first.targets()) > 0 {
 		cmd.Env = append(cmd.Env, "KUBEBUILDER_ASSETS="+a.root+"/bin/controlplane")
@@ -119,7 +117,7 @@ func (a *attempt) execute(ctx context.Context) error {
 	cmd.Cancel = lifeline.Close
 	cmd.WaitDelay = 5 * time.Second // a daemon that a test has left behind may hold the output open
 	began := time.Now()
-	go func() { _ = output.CloseWithError(cmd.Run()) }()
+	go func() { _ = output.CloseWithError(runSession(cmd)) }()
 	a.runs = readEvents(events, log, &a.failures)
 
 	if cmd.ProcessState == nil {
