@@ -87,7 +87,7 @@ func (m *Machine) makeRecord(now time.Duration) bool {
 	return m.hold(next)
 }
 
-// wantedRecord is the record that the view should have, without a number; nil when it should keep the one that it has.
+// wantedRecord is the record that the view should have next, for the caller to number; nil when it should keep the one that it has.
 func (m *Machine) wantedRecord() *quorum.Record {
 	voters := m.wantedVoters()
 	if len(voters) == 0 {
@@ -97,9 +97,17 @@ func (m *Machine) wantedRecord() *quorum.Record {
 	next.Witness, next.WitnessOnly = m.wantedWitness()
 	next.Forced = m.stillForced()
 	// A record under which this view has no quorum would end it.
-	has := func(id model.NodeID) bool { return m.v.View.Has(id) }
-	if !next.Quorate(has, next.Witness != 0 && next.Witness == m.heldWitness) {
+	witnessHeld := next.Witness != 0 && next.Witness == m.heldWitness
+	if !next.Quorate(m.v.View.Has, witnessHeld) {
 		return nil
+	}
+
+	// R11a: a record binds as soon as it is tentative, but a member without a record votes only after a commit. If the view
+	// needed such a vote, it would lose quorum and could never commit. So it first commits the present votes again, which
+	// gives every member a record.
+	votes := func(id model.NodeID) bool { return m.v.View.Has(id) && m.hasVote(id) }
+	if enforced(R11a) && !next.Quorate(votes, witnessHeld) {
+		return m.knownCommitted().Clone()
 	}
 	return next
 }
@@ -184,7 +192,7 @@ func (m *Machine) recordWanted() bool {
 	if !next.SameVotes(committed) || next.Forced != committed.Forced {
 		return true
 	}
-	return slices.ContainsFunc(next.Voters, func(id model.NodeID) bool {
+	return slices.ContainsFunc(m.wantedVoters(), func(id model.NodeID) bool {
 		p := m.peer(id)
 		return m.v.View.Has(id) && !m.hasVote(id) && (p == nil || !p.Tentative.Equal(committed))
 	})

@@ -20,6 +20,7 @@ const (
 	R11 Rule = "R11" // no record, no vote
 	R12 Rule = "R12" // only what is durable is announced
 
+	R11a Rule = "R11a" // a new record needs no vote of a member without a record
 	R12a Rule = "R12a" // a generation that has ended stays ended, also before that is durable
 	R13  Rule = "R13"  // a node in a blackout resumes only in the view that it kept
 	R13a Rule = "R13a" // only a view in which the node has acted is kept

@@ -16,6 +16,8 @@ type Weights struct {
 	BadDisk, SwapAgent int
 	// Blackout cuts all links and restores the hosts one by one.
 	Blackout int
+	// Reinstall wipes the disks of the hosts that have no vote. Unlike LoseDisk, it must never cost the cluster its quorum.
+	Reinstall int
 }
 
 // DefaultWeights are those of an ordinary storm.
@@ -65,6 +67,7 @@ func (w *World) fault(weights Weights) {
 		{weights.BadDisk, func() { w.disturbDisk(h) }},
 		{weights.SwapAgent, func() { w.swapAgent(h) }},
 		{weights.Blackout, func() { w.blackoutFor(w.between(500*time.Millisecond, 4*time.Second)) }},
+		{weights.Reinstall, w.reinstall},
 	}
 	total := 0
 	for _, f := range faults {

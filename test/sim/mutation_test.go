@@ -44,6 +44,7 @@ func TestMutation(t *testing.T) {
 		membership.R12: {storms(DefaultWeights), 50},
 		membership.R11: {afterFormation, 1},
 
+		membership.R11a: {func(seed uint64) error { return storm(seed, reinstalls(), true, nil) }, 200},
 		membership.R12a: {crashBeforeTheWrite, 5},
 		membership.R13:  {excludedMinority, 5},
 		membership.R13a: {keptUnusedView, 5},
