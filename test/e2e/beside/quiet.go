@@ -23,7 +23,7 @@ func Quiet(t *testing.T, p *lab.Probe) {
 			t.Logf("on a busy machine clients waited %s", o.Length)
 			continue
 		}
-		t.Errorf("clients waited %s (%d requests failed: %v)", o.Length, o.Failed, o.Errors)
+		t.Errorf("clients waited %s from %s (%d requests failed: %v)", o.Length, o.Start.Wall.Format(time.StampMilli), o.Failed, o.Errors)
 	}
 	if r.Good == 0 {
 		t.Error("the clients had no answer: they prove nothing")
