@@ -84,3 +84,27 @@ func TestR11aNewVotersKeepQuorum(t *testing.T) {
 		}
 	}
 }
+
+// TestR11aForcedQuorum forces quorum on the only host that has kept its disk. The others are already waiting to join.
+func TestR11aForcedQuorum(t *testing.T) {
+	for _, survivor := range []model.NodeID{1, 2, 3} {
+		w := calmWorld(t, Options{Nodes: 3})
+		for _, h := range w.Hosts {
+			h.PowerOff()
+			if h.id != survivor {
+				h.disk = h.remembered()
+				w.check.lostDisk(h)
+			}
+			h.PowerOn()
+		}
+		run(t, w, 3*time.Second)
+
+		if err := (&voting{w}).act("force", w.Host(survivor)); err != nil {
+			t.Fatal(err)
+		}
+		within(t, w, 3*time.Second, "a record of all hosts", func() bool { return w.Settled(w.All()...) })
+		if w.Host(survivor).Status().Committed.Forced {
+			t.Errorf("host %d is still forced\n%s", survivor, w.Describe())
+		}
+	}
+}
