@@ -117,7 +117,7 @@ func (a *attempt) execute(ctx context.Context) error {
 	cmd.Cancel = lifeline.Close
 	cmd.WaitDelay = 5 * time.Second // a daemon that a test has left behind may hold the output open
 	began := time.Now()
-	go func() { _ = output.CloseWithError(runSession(cmd)) }()
+	go func() { _ = output.CloseWithError(runSession(ctx, cmd)) }()
 	a.runs = readEvents(events, log, &a.failures)
 
 	if cmd.ProcessState == nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -13,9 +14,9 @@ const sweep = `read -r session || exit 0; read -r _; pkill -KILL --session "$ses
 // runSession runs a command in a new session, and kills what remains of the session once the command or the runner has
 // ended. Killing the command's process group is not enough, because envtest gives each of its servers a new group. Labs
 // have sessions of their own, so they still get to remove themselves.
-func runSession(cmd *exec.Cmd) error {
-	// The sweeper has its own session, so that it survives a signal to the runner's process group.
-	sweeper := exec.Command("sh", "-c", sweep)
+func runSession(ctx context.Context, cmd *exec.Cmd) error {
+	// The sweeper must outlast an interrupted run. Its own session protects it from a signal to the runner's process group.
+	sweeper := exec.CommandContext(context.WithoutCancel(ctx), "sh", "-c", sweep)
 	sweeper.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	lifeline, err := sweeper.StdinPipe()
 	if err != nil {
