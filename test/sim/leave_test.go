@@ -9,16 +9,19 @@ import (
 	"github.com/quorate/quorate/pkg/model"
 )
 
+// quorumModes are all ways of counting votes.
+var quorumModes = map[string]Options{
+	"dynamic":         {},
+	"dynamic witness": {Witness: true},
+	"static":          {StaticVotes: true},
+	"static witness":  {StaticVotes: true, Witness: true},
+	"disk only":       {Witness: true, WitnessOnly: true},
+}
+
 // eachQuorumMode runs a test on settled clusters of two to four nodes, in every way of counting votes.
 func eachQuorumMode(t *testing.T, test func(*testing.T, *World)) {
 	t.Helper()
-	for name, opts := range map[string]Options{
-		"dynamic":         {},
-		"dynamic witness": {Witness: true},
-		"static":          {StaticVotes: true},
-		"static witness":  {StaticVotes: true, Witness: true},
-		"disk only":       {Witness: true, WitnessOnly: true},
-	} {
+	for name, opts := range quorumModes {
 		for opts.Nodes = 2; opts.Nodes <= 4; opts.Nodes++ {
 			t.Run(fmt.Sprintf("%s/%d", name, opts.Nodes), func(t *testing.T) {
 				for opts.Seed = range uint64(12) {

@@ -65,12 +65,7 @@ func joinWithoutRecords(t *testing.T, w *World, old, joining []*Host) {
 
 // TestR11aNewVotersKeepQuorum tries every division of two to five hosts into old and joining ones.
 func TestR11aNewVotersKeepQuorum(t *testing.T) {
-	for name, opts := range map[string]Options{
-		"dynamic":         {},
-		"dynamic witness": {Witness: true},
-		"static":          {StaticVotes: true},
-		"static witness":  {StaticVotes: true, Witness: true},
-	} {
+	for name, opts := range quorumModes {
 		for opts.Nodes = 2; opts.Nodes <= 5; opts.Nodes++ {
 			for opts.Seed = 1; opts.Seed < 1<<opts.Nodes-1; opts.Seed++ {
 				isOld := func(id model.NodeID) bool { return opts.Seed>>(id-1)&1 == 1 }
