@@ -33,6 +33,8 @@ const (
 	permitName = "quorate-runs-it-on-this-node"
 	// guardRepairInterval is how often guards that have not changed are compared with the files.
 	guardRepairInterval = time.Minute
+	// reloadLimit is how long a reload may go unanswered before it is requested again.
+	reloadLimit = 3 * time.Minute
 )
 
 const guardTemplate = `# Written by Quorate, which starts this unit on the node that owns its group.
@@ -54,8 +56,10 @@ type guards struct {
 	// units were guarded at the time checked.
 	units   map[string]bool
 	checked time.Time
-	// unloaded is set until systemd has read the files that were changed.
+	// unloaded is set while files have changed that no reload covers, whether finished or in progress.
 	unloaded bool
+	// reloading delivers the result of the last reload. It is nil once a call has received that result.
+	reloading chan error
 }
 
 // PreventStrays implements resourcetype.StrayPreventer.
@@ -83,17 +87,49 @@ func (t *Type) PreventStrays(ctx context.Context, specs []*v1alpha1.ResourceSpec
 	for unit, permit := range guarded {
 		err = errors.Join(err, t.writeGuard(unit, permit))
 	}
-	if g.unloaded {
-		if failed := t.units.Reload(ctx); failed != nil {
-			return errors.Join(err, failed)
-		}
-		g.unloaded = false
-	}
+	err = errors.Join(err, t.loadGuards(ctx))
 	if err == nil {
 		g.units, g.checked = units, time.Now()
 		g.permits.Store(&guarded)
 	}
 	return err
+}
+
+// loadGuards returns when systemd has read the guards that have changed. The caller holds the lock of the guards.
+//
+// A reload may take longer than ctx allows, and systemd finishes it regardless. The next call therefore waits for the same
+// reload. If each call requested a new one, systemd would never answer anything else: no unit could be stopped, and the
+// agent would reset the host.
+func (t *Type) loadGuards(ctx context.Context) error {
+	g := &t.guards
+	for g.unloaded || g.reloading != nil {
+		if g.reloading == nil {
+			g.unloaded, g.reloading = false, t.beginReload(ctx)
+		}
+
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("waiting for systemd to reload its configuration: %w", ctx.Err())
+		case err := <-g.reloading:
+			g.reloading = nil
+			if err != nil {
+				g.unloaded = true
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// beginReload requests a reload that outlasts ctx, and returns the channel for its result.
+func (t *Type) beginReload(ctx context.Context) chan error {
+	result := make(chan error, 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reloadLimit)
+		defer cancel()
+		result <- t.units.Reload(ctx)
+	}()
+	return result
 }
 
 // permitsFor returns every unit to guard, with the unit whose permit lets it start. A part that a Resource names keeps
