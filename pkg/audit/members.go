@@ -94,10 +94,11 @@ func strayMembers(s *scene) []suspicion {
 }
 
 // memberMissing is L1 for a group of mode LoadBalanced that is online, and not everywhere: the first node that may take it and is not
-// given it; "" for none.
-func (g *groupScene) memberMissing(candidates []policy.Candidate) string {
+// given it; "" for none. A node that is due for a reset is eligible, but the manager adds no member there while another serves.
+func (g *groupScene) memberMissing(candidates []policy.Candidate, nodes []model.Node) string {
 	for _, c := range candidates {
-		if c.Eligible && g.epochAt(c.Node) == 0 {
+		dueForReset := slices.ContainsFunc(nodes, func(n model.Node) bool { return n.Name == c.Node && n.ResetPending })
+		if c.Eligible && !dueForReset && g.epochAt(c.Node) == 0 {
 			return c.Node
 		}
 	}

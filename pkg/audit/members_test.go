@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/quorate/quorate/api/v1alpha1"
+	"github.com/quorate/quorate/pkg/snapshot"
 )
 
 // balance adds a group of mode LoadBalanced with one process, which is to be on the nodes and is.
@@ -75,6 +76,16 @@ func TestBalancedIsHealthy(t *testing.T) {
 	w.drop("c")
 	w.pass(time.Minute)
 	w.nothing("a drain")
+}
+
+// TestNodeDueForResetNeedsNoMember covers a node that is eligible, but that the manager avoids on purpose.
+func TestNodeDueForResetNeedsNoMember(t *testing.T) {
+	w := newWorld(t)
+	w.balance("a", "b")
+	w.node("c").Status.Agent.Problems = []v1alpha1.AgentProblem{{Reason: snapshot.ProblemResetPending}}
+
+	w.pass(4 * time.Minute)
+	w.nothing("a pending reset")
 }
 
 func TestBalancedViolations(t *testing.T) {

@@ -262,7 +262,7 @@ func (a *Auditor) notOnline(s *scene) []suspicion {
 		candidates := policy.Explain(world, g.key, s.Ended)
 		node := g.placeable(candidates)
 		if g.state == model.GroupOnline { // of mode LoadBalanced: it may not be everywhere yet
-			node = g.memberMissing(candidates)
+			node = g.memberMissing(candidates, world.Nodes)
 		}
 		if node == "" {
 			continue
