@@ -68,10 +68,19 @@ func (db *database) survive(c *e2etest.Test, m mishap, random *rand.Rand) {
 	if m.starts == 0 {
 		time.Sleep(reaction)
 	}
+
+	// In a random sequence, two mishaps can make the group fail on both standbys. The cluster then rightly warns until
+	// the group has run on one of them again.
+	allowed := m.starts
+	if random != nil && m.starts > 0 && s.standbysHaveFailed() {
+		s.Log("the group has failed on both standbys; a move confirms the repair")
+		s.Move(group, s.Others(s.currentOwner())[0])
+		allowed++
+	}
 	s.recovered()
 
-	if starts := len(db.writer.Progress().Starts) - before; starts > m.starts {
-		s.Errorf("PostgreSQL started %d times, want at most %d", starts, m.starts)
+	if starts := len(db.writer.Progress().Starts) - before; starts > allowed {
+		s.Errorf("PostgreSQL started %d times, want at most %d", starts, allowed)
 	}
 	if m.starts == 0 {
 		if err := session.Ping(s.Ctx); err != nil {

@@ -98,3 +98,17 @@ func (s *scene) recovered() {
 	s.waitStatus(recovery, "is Healthy", func(health overview.Health, _ string) bool { return health == overview.Healthy })
 	s.Must(s.writer.WaitForRows(s.Ctx, recovery))
 }
+
+// standbysHaveFailed waits until the client is served, and reports whether status then warns with StandbysFailed
+// instead of becoming Healthy.
+func (s *scene) standbysHaveFailed() (failed bool) {
+	s.Helper()
+	s.Must(s.writer.WaitForRows(s.Ctx, recovery))
+	s.AwaitUp(s.Hosts...)
+
+	s.waitStatus(recovery, "is Healthy or names StandbysFailed", func(health overview.Health, text string) bool {
+		failed = strings.Contains(text, "StandbysFailed")
+		return failed || health == overview.Healthy
+	})
+	return failed
+}
