@@ -11,7 +11,7 @@ jobs:
     runs-on: ${{ vars.RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 300 # a part of the gate, and its set-up with empty caches
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # New loop devices appear only in the host's /dev. containerd cannot keep its layers on the container's overlay.
       options: >-
         --privileged --init --cgroupns=host

@@ -57,7 +57,7 @@ func newCheckout(t *testing.T) checkout {
 		to=$PWD; cd "$SOURCE"
 		cp --parents Makefile .gitignore hack/*.{sh,mk,awk,txt} hack/internal/testrun/*.go "$to"
 		rm -f "$to"/hack/internal/testrun/*_test.go`)
-	c.write("go.mod", "module github.com/quorate/quorate\n\ngo 1.26.0\n")
+	c.write("go.mod", "module github.com/quorate/quorate\n\ngo 1.27.0\n")
 	c.write("pkg/version/VERSION", "v1.3.0-dev\n")
 	c.write("hack/tests.txt", fakeTable)
 	c.write("a/a_test.go", fakeTest+`func TestA(t *testing.T) { run(t, "a") }`)

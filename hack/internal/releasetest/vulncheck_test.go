@@ -31,7 +31,7 @@ func TestVulncheck(t *testing.T) {
 	c.write("db/ID/GO-2099-0001.json", advisory)
 
 	const agent, controlPlane = "cmd/agent/main.go", "hack/controlplane/standalone/main.go"
-	c.write("hack/controlplane/go.mod", "module example.com/controlplane\n\ngo 1.26.0\n")
+	c.write("hack/controlplane/go.mod", "module example.com/controlplane\n\ngo 1.27.0\n")
 	c.write(agent, unaffected)
 	c.write(controlPlane, unaffected)
 	c.run("make vulncheck", "No vulnerabilities found")

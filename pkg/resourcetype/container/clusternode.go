@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"uuid"
 
 	"github.com/containerd/containerd/v2/core/containers"
 	"github.com/containerd/containerd/v2/pkg/oci"
-	"github.com/google/uuid"
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 	"golang.org/x/sys/unix"
 
@@ -112,7 +112,7 @@ func (n *clusterNode) boot(ctx context.Context, runDir string, r record) error {
 		if err := cover(watchdog.SysRq, ""); err != nil && !errors.Is(err, errNothingToCover) {
 			return err
 		}
-		return cover(bootIDFile, uuid.NewString()+"\n")
+		return cover(bootIDFile, uuid.NewV4().String()+"\n")
 	})
 }
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/api/v1alpha1"
@@ -113,10 +113,7 @@ func (r *record) format(
 	if err != nil {
 		return fmt.Errorf("reading the size of %s: %w", p.File, err)
 	}
-	name, err := uuid.NewRandom()
-	if err != nil {
-		return fmt.Errorf("generating a UUID for the file system: %w", err)
-	}
+	name := uuid.NewV4()
 	if r.Formatting != nil && r.Formatting.File == id {
 		// Half of the earlier one may still be there, under its name.
 		if name, err = uuid.Parse(r.Formatting.UUID); err != nil {

@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/pkg/filesystem"
@@ -159,7 +158,7 @@ func (d *disk) format(ctx context.Context) error {
 		return err
 	}
 	d.inst.Report("formatting %s with %s", d.device.Path(), d.spec.FSType)
-	if err := fs.Format(ctx, d.device.Path(), size, uuid.NewString(), d.inst.Report); err != nil {
+	if err := fs.Format(ctx, d.device.Path(), size, uuid.NewV4().String(), d.inst.Report); err != nil {
 		return err
 	}
 	return blockio.Flush(ctx, d.device.Path())

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/quorate/quorate/test/lab/array"
 	"github.com/quorate/quorate/test/lab/cgroup"
 	"github.com/quorate/quorate/test/lab/host"
@@ -129,7 +129,7 @@ func (d *Daemon) powerOnLocked(ctx context.Context, h *hostState) error {
 			return err
 		}
 	}
-	bootID := uuid.NewString()
+	bootID := uuid.NewV4().String()
 	spec, err := d.spec(h, bootID)
 	if err != nil {
 		return err

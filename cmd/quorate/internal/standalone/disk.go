@@ -12,8 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/cmd/quorate/internal/standalone/datadir"
@@ -159,7 +158,7 @@ func requestDisk(ctx context.Context, dir datadir.Dir, disk datadir.Disk) error 
 		return err
 	}
 	if disk.Type != v1alpha1.TypeReplicatedDisk { // the agents format that one
-		disk.Formatting = cmp.Or(disk.Formatting, uuid.NewString())
+		disk.Formatting = cmp.Or(disk.Formatting, uuid.NewV4().String())
 		if err := dir.SetDisk(disk); err != nil {
 			return err
 		}

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/test/lab/network"
@@ -69,7 +69,7 @@ func Configure(root string, c Config) error {
 	files := map[string]string{
 		"etc/hostname":   c.Name + "\n",
 		"etc/hosts":      c.HostsFile,
-		"etc/machine-id": strings.ReplaceAll(uuid.NewString(), "-", "") + "\n",
+		"etc/machine-id": strings.ReplaceAll(uuid.NewV4().String(), "-", "") + "\n",
 	}
 	files["etc/systemd/system.conf.d/lab.conf"] = "[Manager]\nDefaultEnvironment=QUORATE_ARGS=--sysrq-trigger=" + c.ResetButton + "\n"
 	files["etc/systemd/journald.conf.d/lab.conf"] = "[Journal]\nForwardToSyslog=yes\n"
