@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
+	"reflect"
 	"testing"
 	"time"
 
@@ -59,19 +60,25 @@ func TestFrozenArchive(t *testing.T) {
 }
 
 func TestDamagedArchiveIsRefused(t *testing.T) {
-	const gzipHeader = 10 // it has no content
 	raw, err := sampleArchive()
 	if err != nil {
 		t.Fatal(err)
 	}
+	original, err := decodeFullBackup(raw)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	for i := range raw {
 		if _, err := decodeFullBackup(raw[:i]); err == nil {
 			t.Errorf("the first %d bytes are accepted", i)
 		}
+
+		// Some changes leave the content intact, such as those of gzip's timestamp or of a reference to repeated text.
 		changed := bytes.Clone(raw)
 		changed[i] ^= 0xff
-		if _, err := decodeFullBackup(changed); err == nil && i >= gzipHeader {
-			t.Errorf("a change of byte %d is accepted", i)
+		if got, err := decodeFullBackup(changed); err == nil && !reflect.DeepEqual(got, original) {
+			t.Errorf("a change of byte %d is accepted, and changes the content", i)
 		}
 	}
 }
