@@ -88,7 +88,7 @@ func tightened(keyword string, was, is json.RawMessage) []string {
 	if safe {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s is now [%s]", keyword, is)}
+	return []string{fmt.Sprintf("%s is now [%s]", keyword, string(is))}
 }
 
 func ascending(a, b json.RawMessage) bool {

@@ -14,7 +14,7 @@ import (
 const page = "../../docs/reference/flags.md"
 
 var (
-	helpLine    = regexp.MustCompile(`(?m)^ +(?:-\w, )?(--[\w-]+) (.*)$`)
+	helpLine    = regexp.MustCompile(`(?m)^ +(?:-\w, )?(--[\w-]+)(?:\[=true\|false\])? (.*)$`)
 	helpDefault = regexp.MustCompile(`\(default "?([^ "]+)"?\)$`)
 	pageRow     = regexp.MustCompile("(?m)^\\| `(--[\\w-]+)` \\|([^|]*)\\|")
 )
