@@ -24,16 +24,16 @@ func wantOutput(t *testing.T, got clitest.Result, code int, texts ...string) {
 func TestBadInput(t *testing.T) {
 	t.Setenv("KUBECONFIG", "/nonexistent")
 	for line, text := range map[string]string{
-		"shop --hold -1s":                              "flag --hold",
-		"shop --timeout 0":                             "flag --timeout",
-		"shop -o xml":                                  `"xml" is not one of`,
-		"shop --dry-run=some":                          "flag --dry-run",
-		"shop --power":                                 "only to a host",
-		"node/a":                                       "flag --address",
-		"node/a --address 192.0.2.9/24":                "without a prefix length",
-		"node/a --address 192.0.2.9 --hold 1s":         "only to a group",
-		"node/a --address 192.0.2.9 --storage sdb":     "flag --storage",
-		"node/a --address 192.0.2.9 --confirm-power a": "needs --power",
+		"shop --hold -1s":                                      "flag --hold",
+		"shop --timeout 0":                                     "flag --timeout",
+		"shop -o xml":                                          `"xml" is not one of`,
+		"shop --dry-run=some":                                  "flag --dry-run",
+		"shop --power":                                         "only to a host",
+		"node/a":                                               "flag --address",
+		"node/a --address 192.0.2.9/24":                        "without a prefix length",
+		"node/a --address 192.0.2.9 --hold 1s":                 "only to a group",
+		"node/a --address 192.0.2.9 --storage sdb":             "flag --storage",
+		"node/a --address 192.0.2.9 --confirm-power a":         "needs --power",
 		"node/a --address 192.0.2.9 --power --confirm-power b": "must name the drilled node",
 	} {
 		wantOutput(t, clitest.Run(t, Commands, "drill "+line), 1, text)
