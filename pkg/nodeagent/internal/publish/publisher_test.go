@@ -52,6 +52,11 @@ func TestPublisher(t *testing.T) {
 		},
 		Boot: time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC),
 	})
+
+	// The clock stands still. On a busy machine a write would otherwise take long enough to earn a rest.
+	now := time.Now()
+	p.now = func() time.Time { return now }
+
 	write := func(what string, want int) {
 		t.Helper()
 		writes = 0
@@ -77,7 +82,7 @@ func TestPublisher(t *testing.T) {
 	write("a group runs", 2)
 	o.Problems = []v1alpha1.AgentProblem{{Reason: "MissingTool"}}
 	write("what nobody decides from waits", 0)
-	p.nodeRest = time.Now().Add(time.Hour)
+	p.nodeRest = now.Add(time.Hour)
 	o.Reports = append(o.Reports, monitor.GroupReport{Group: resourcetype.Identity{UID: "g2", Namespace: "demo", Name: "web"}, Report: lifecycle.Report{Running: 6}})
 	write("what is decided from rests after a write that took long", 0)
 	s.View.ID.Number = 8
