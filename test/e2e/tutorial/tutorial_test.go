@@ -12,6 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/internal/testsupport/need"
+	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/lab"
 )
 
 // shows is what a reader is to see, by the beginning of the line that shows it.
@@ -91,12 +93,29 @@ func newReader(t *testing.T) *Shell {
 	}
 	t.Cleanup(func() {
 		_ = s.End() // it is over, or killed
+		if t.Failed() {
+			keepLogs(t)
+		}
 		down := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(root, "bin", "quorate-lab"), "down")
 		if out, err := down.CombinedOutput(); t.Failed() {
 			t.Logf("the lab goes: %v: %s", err, out)
 		}
 	})
 	return s
+}
+
+// keepLogs saves the logs of the reader's lab, because the typed commands alone rarely explain a failure.
+func keepLogs(t *testing.T) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 30*time.Second)
+	defer cancel()
+
+	l, err := lab.Attach(ctx, "")
+	if err != nil {
+		t.Logf("there are no logs to keep: %v", err)
+		return
+	}
+	beside.KeepLogs(l)
 }
 
 // TestTutorial types every line of the tutorial, in one session. Each has to succeed, and to show what the text says.
