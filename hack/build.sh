@@ -3,7 +3,7 @@
 # Builds the binaries into bin/, by default all of them. It installs nothing and needs no root.
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
-command -v go >/dev/null || fail "Go is not installed: install Go 1.27.4 or newer and put it on the PATH"
+require_go
 
 # go build names each binary for its directory, and skips those that are up to date.
 built="$BIN/.build"

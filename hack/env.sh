@@ -18,6 +18,11 @@ fail() {
   exit 1
 }
 
+require_go() {
+  command -v go >/dev/null ||
+    fail "Go is not installed: install Go $(sed -n 's/^go //p' "$ROOT/go.mod") or newer and put it on the PATH"
+}
+
 # The exit code of a script that lacks root, a kernel feature or apt. make demo and make test then do what they can without.
 UNFIT=3
 

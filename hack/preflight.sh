@@ -7,7 +7,7 @@
 purpose="${1:-plain}"
 problems=()
 
-command -v go >/dev/null || fail "Go is not installed: install Go 1.27.4 or newer and put it on the PATH"
+require_go
 if [ "$(uname -s)" != Linux ]; then
   echo "missing: the lab needs Linux: run it in a Linux virtual machine" >&2
   exit "$UNFIT"

@@ -87,7 +87,7 @@ for entry in "${wanted[@]}"; do
   for file in ${entry#*:}; do [ -e "$file" ] && found=yes; done
   [ $found = yes ] || missing+=("${entry%%:*}")
 done
-command -v go >/dev/null || fail "Go is not installed: install Go 1.27.4 or newer and put it on the PATH"
+require_go
 if [ ${#missing[@]} -eq 0 ]; then exit 0; fi
 if ! command -v apt-get >/dev/null || ! find_root; then
   echo "missing: the Debian packages ${missing[*]}: installing them needs apt-get, and root or sudo" >&2
