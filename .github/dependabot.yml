@@ -4,7 +4,7 @@ version: 2
 updates:
 # These modules must have the same library versions, so one pull request updates them all.
 - package-ecosystem: gomod
-  directories: [/, /hack/controlplane, /hack/etcdutl, /hack/helm]
+  directories: [/, /hack/controlplane, /hack/etcdutl, /hack/helm, /hack/tools]
   schedule: {interval: weekly}
   cooldown: {default-days: 7}
   allow:
@@ -15,6 +15,7 @@ updates:
   - {dependency-name: "go.etcd.io/*", update-types: ["version-update:semver-minor"]}
   # These follow the minor version of Kubernetes.
   - {dependency-name: sigs.k8s.io/controller-runtime, update-types: ["version-update:semver-minor"]}
+  - {dependency-name: sigs.k8s.io/controller-tools, update-types: ["version-update:semver-minor"]}
   - {dependency-name: "helm.sh/*", update-types: ["version-update:semver-minor"]}
   - {dependency-name: k8s.io/kube-openapi}
   groups:
@@ -29,7 +30,6 @@ updates:
   - /hack/lint
   - /hack/nfpm
   - /hack/sbom
-  - /hack/tools
   schedule: {interval: monthly}
   cooldown: {default-days: 7}
   # Only the tools themselves: each chooses the versions of its libraries.
@@ -40,7 +40,6 @@ updates:
   - {dependency-type: all, dependency-name: github.com/rhysd/actionlint}
   - {dependency-type: all, dependency-name: golang.org/x/exp}
   - {dependency-type: all, dependency-name: golang.org/x/vuln}
-  - {dependency-type: all, dependency-name: sigs.k8s.io/controller-tools}
   - {dependency-type: all, dependency-name: sigs.k8s.io/kustomize/kustomize/v5}
   groups:
     tools:
