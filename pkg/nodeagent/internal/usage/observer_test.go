@@ -139,6 +139,32 @@ func (h *host) start(commands string) {
 	h.shell.run(h, commands)
 }
 
+// awaitEvent waits until the listener has read the event for a path, and therefore all earlier ones. The round that ends a
+// start takes its settings from the events so far. An agent waits for settledAge first, but these tests do not.
+func (h *host) awaitEvent(path string) {
+	h.Helper()
+	for deadline := time.Now().Add(time.Minute); !h.hasEvent(path); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			h.Fatalf("the listener has no event for %s", path)
+		}
+	}
+}
+
+func (h *host) hasEvent(path string) bool {
+	l := &h.observer.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	for _, files := range l.seen {
+		for a := range files {
+			if a.path == path {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func (h *host) round() (*Use, bool) {
 	uses, sampled := h.observer.Observe(Host{MayRun: true}, []Workload{h.workload})
 	return uses[h.workload.UID], sampled
@@ -177,6 +203,7 @@ func TestSettings(t *testing.T) {
 		h.write(conf, dir+"/a.conf", "/etc/shop/passwords", "/etc/hosts", "/srv/site/index.html")
 		h.ignored = []string{"/etc/shop"} // as for a checkpoint
 		h.start(": <" + conf + " </etc/hosts </srv/site/index.html; : " + dir + "/*")
+		h.awaitEvent(dir)
 		last := maps.Clone(h.observe().Settings)
 		wantUsed := func(what string, want ...string) {
 			now := h.observe().Settings
