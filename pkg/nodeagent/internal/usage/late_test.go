@@ -13,27 +13,8 @@ func (h *host) startBetweenRounds() {
 	h.observer.Observe(Host{MayRun: true}, nil)
 	time.Sleep(2 * clockTick)
 	h.start(": </etc/shop.conf")
-
-	for deadline := time.Now().Add(time.Minute); !h.hasEventOfStart(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			h.Fatal("the listener has not seen the start")
-		}
-	}
+	h.awaitEvent("/etc/shop.conf")
 	time.Sleep(2 * clockTick)
-}
-
-func (h *host) hasEventOfStart() bool {
-	l := &h.observer.listener
-	l.mu.Lock()
-	defer l.mu.Unlock()
-
-	origin := cgroupOf(h.shell.process.Process.Pid)
-	for a := range l.seen[origin] {
-		if a.path == "/etc/shop.conf" {
-			return true
-		}
-	}
-	return false
 }
 
 func (h *host) wantStartObserved() {

@@ -139,8 +139,7 @@ func (h *host) start(commands string) {
 	h.shell.run(h, commands)
 }
 
-// awaitEvent waits until the listener has read the event for a path, and therefore all earlier ones. The round that ends a
-// start takes its settings from the events so far. An agent waits for settledAge first, but these tests do not.
+// awaitEvent waits until the listener has read the workload's event for a path, and therefore all earlier ones.
 func (h *host) awaitEvent(path string) {
 	h.Helper()
 	for deadline := time.Now().Add(time.Minute); !h.hasEvent(path); time.Sleep(time.Millisecond) {
@@ -155,11 +154,10 @@ func (h *host) hasEvent(path string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	for _, files := range l.seen {
-		for a := range files {
-			if a.path == path {
-				return true
-			}
+	origin := cgroupOf(h.shell.process.Process.Pid)
+	for a := range l.seen[origin] {
+		if a.path == path {
+			return true
 		}
 	}
 	return false
@@ -203,7 +201,7 @@ func TestSettings(t *testing.T) {
 		h.write(conf, dir+"/a.conf", "/etc/shop/passwords", "/etc/hosts", "/srv/site/index.html")
 		h.ignored = []string{"/etc/shop"} // as for a checkpoint
 		h.start(": <" + conf + " </etc/hosts </srv/site/index.html; : " + dir + "/*")
-		h.awaitEvent(dir)
+		h.awaitEvent(dir) // the first round takes the settings from the events so far, and here settledAge is 0
 		last := maps.Clone(h.observe().Settings)
 		wantUsed := func(what string, want ...string) {
 			now := h.observe().Settings
