@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/lineage"
 	"github.com/quorate/quorate/pkg/resourcetype"
 	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/timeline"
+	"github.com/quorate/quorate/pkg/resourcetype/postgresql/internal/wal"
 )
 
 const (
@@ -94,9 +95,28 @@ func (i *instance) ownCopy(ctx context.Context, w *walFiles) lineage.Copy {
 	status := i.queryStandby(ctx)
 	extent := w.end(status.replayed)
 	own := i.describeCopy(i.server, w, extent.End)
+	i.noteConfirmed(&own, w, status, extent)
+
 	caughtUp := i.state.CaughtUpAt != lineage.Point{} && own.Has(i.state.CaughtUpAt)
 	own.Intact = status.consistent && caughtUp && status.received <= extent.Partial
 	return own
+}
+
+// noteConfirmed raises a candidate's stored position to what its running server has confirmed to the primary. If that WAL
+// is no longer readable, the copy then counts as shortened, also after a restart has erased the server's positions.
+func (i *instance) noteConfirmed(own *lineage.Copy, w *walFiles, status standbyStatus, extent wal.Extent) {
+	// An intact standby can have received the first part of a record, which recovery discards.
+	confirmed := status.replayed
+	if status.received > extent.Partial {
+		confirmed = status.received
+	}
+
+	// The positions name no timeline, so they count once replay has reached the current one. Evidence of an earlier loss stays.
+	onCurrentTimeline := status.replayed > w.history.Start()
+	if onCurrentTimeline && own.Has(own.Stored) && uint64(confirmed) > own.Stored.Offset {
+		own.Stored = w.history.Position(confirmed).Tip()
+		i.noteStored(confirmed)
+	}
 }
 
 // askPositions returns the positions of the copies of this database whose nodes answer in time.
