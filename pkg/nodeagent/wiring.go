@@ -105,7 +105,8 @@ func (a *agent) buildCore(guardian guardianLock, stored *state.Settings) {
 
 	a.core.Build(core.Host{
 		Files: a.files, Stored: stored, Epochs: &a.store,
-		JournalDisk: state.ProbedFile{DiskFile: journalFile, Probed: a.stateProbed},
+		JournalDisk:  state.ProbedFile{DiskFile: journalFile, Probed: a.stateProbed},
+		PreviousDisk: state.ProbedFile{DiskFile: journalFile + journal.PreviousSuffix, Probed: a.stateProbed},
 
 		OnWait: a.member.SetWait, Network: a.links,
 		SendHandOver: handOvers.Send, SendMigration: migrations.Send, SendReach: reaches.Send,

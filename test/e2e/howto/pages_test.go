@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/internal/form"
 	"github.com/quorate/quorate/test/internal/inbox"
@@ -154,7 +153,7 @@ func failsBackInWindow(r *reader) {
 
 func deleteGroup(r *reader) {
 	r.run("quorate create virtual-server intranet --address 10.77.2.150 --yes")
-	time.Sleep(timing.DeletionsGap) // an earlier page has deleted a group too
+	r.await("quorate-agent backup | grep -q intranet")
 	r.run("quorate delete rg/intranet --cascade --yes")
 	r.await("quorate-agent backup --previous | grep -q intranet")
 }

@@ -122,6 +122,11 @@ func (d *journalDisk) Read() ([]byte, error) {
 	return d.agent.node.journalFile, nil
 }
 
+// unwrittenDisk is the copy from before deletions. Only an operator reads it, so the simulation skips its writes.
+type unwrittenDisk struct{ *journalDisk }
+
+func (unwrittenDisk) Background(func()) {}
+
 // Write takes effect in the middle of its time, so that a crash may come before or after that. Background has already waited.
 func (d *journalDisk) Write(raw []byte) error {
 	a, n := d.agent, d.agent.node

@@ -27,7 +27,7 @@ func (a *agent) wire() {
 		Group:      func(*monitor.GroupReport) { n.c.check.noteResetDue(a) }, // before the report can end it
 	})
 	a.Build(agentsim.Host{
-		Files: enrolment{a}, Stored: n.settings, JournalDisk: &a.disk, Epochs: &a.floors,
+		Files: enrolment{a}, Stored: n.settings, JournalDisk: &a.disk, PreviousDisk: unwrittenDisk{&a.disk}, Epochs: &a.floors,
 		OnWait: n.setWait, Network: meshOf{a},
 		SendHandOver: a.sendHandOver, SendMigration: a.sendMigration, SendReach: a.sendReach,
 

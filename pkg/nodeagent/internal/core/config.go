@@ -70,7 +70,9 @@ type Host struct {
 	Files       enrol.Files
 	Stored      *state.Settings
 	JournalDisk journal.Disk
-	Epochs      Epochs
+	// PreviousDisk is the journal's copy from before deletions.
+	PreviousDisk journal.Disk
+	Epochs       Epochs
 
 	// The other agents.
 	OnWait                                 state.WaitFunc

@@ -106,7 +106,7 @@ func (c *Core) buildJournal() {
 		Log: cfg.Log.WithName("journal"), NodeName: cfg.NodeName, Cluster: cfg.Cluster, Boot: cfg.Boot,
 		Problems: c.Problems, State: c.State, Gate: &c.State.Gate, Node: journalNode{c}, Witness: journalNode{c},
 		Clock: cfg.Clock, Membership: cfg.Membership, Lease: cfg.Lease, Server: cfg.Server,
-		Disk: host.JournalDisk, Network: host.Network, Epochs: host.Epochs, OnWait: host.OnWait,
+		Disk: host.JournalDisk, PreviousDisk: host.PreviousDisk, Network: host.Network, Epochs: host.Epochs, OnWait: host.OnWait,
 		Codec: host.Simulation.Codec, Many: host.Simulation.Many,
 	})
 	c.Witness = journal.NewWitnessStore(journal.WitnessConfig{

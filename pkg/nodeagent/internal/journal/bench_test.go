@@ -135,6 +135,7 @@ func (n *cluster) start(id model.NodeID) *node {
 		Log: testr.New(n.t).V(1), NodeName: n.objects.Nodes[id-1].Name, Cluster: "demo", Boot: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
 		Problems: state.NewProblems(func() {}), State: store, Gate: &store.Gate,
 		Clock: &n.clock, Disk: checkedDisk{s.disk, s}, Network: s, Membership: s, Lease: s, Node: s, Epochs: s, Witness: s,
+		PreviousDisk: previousOf(s.disk),
 	})
 	s.Open()
 	if s.mute == nil {

@@ -36,6 +36,8 @@ type Config struct {
 	Epochs     Epochs
 	Witness    Witness
 	OnWait     state.WaitFunc
+	// PreviousDisk is the file that Disk.KeepCopy(PreviousSuffix) replaces.
+	PreviousDisk Disk
 	// Server serves the direct reads of those who read the journal's copy of the objects.
 	Server apicache.Server
 

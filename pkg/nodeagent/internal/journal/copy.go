@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/timing"
 	"github.com/quorate/quorate/pkg/autonomy"
@@ -14,82 +12,8 @@ import (
 	"github.com/quorate/quorate/pkg/snapshot"
 )
 
-const (
-	// backupRest replaces copyRest without autonomy. The copy then serves only to rebuild a lost API.
-	backupRest = timing.BackupRest
-	// PreviousSuffix is added to the name of the file that has the last copy from before objects were deleted, or the Cluster was
-	// created again.
-	PreviousSuffix = ".previous"
-	// deletionsGap is the pause after which a deletion no longer belongs to those before it.
-	deletionsGap = timing.DeletionsGap
-)
-
-// keepReplacedCopy keeps the file under another name if next is from a new Cluster object. When no group runs, the manager takes the
-// hosts over after a loss of etcd without a recovery, and the old copy may be the only record of the groups. The same
-// holds when a series of deletions begins, as when the CRDs are deleted.
-func (j *Journal) keepReplacedCopy(next *autonomy.State) {
-	before := j.loop.saved
-	if next == nil || next.Copy == nil || next.Copy.Cluster == nil || before == nil || before.Copy == nil || before.Copy.Cluster == nil {
-		return
-	}
-	switch {
-	case before.Copy.Cluster.UID != next.Copy.Cluster.UID:
-		if !j.loop.keptForLoss {
-			j.keepPrevious()
-		}
-		j.loop.deletingUntil = 0
-		j.loop.keptForLoss = false
-	case hasFewer(next.Copy, before.Copy):
-		j.keepPrevious()
-	}
-}
-
-// noteCluster keeps the copy when the Cluster vanishes from the API cache, which ends the copying.
-func (j *Journal) noteCluster(present bool) {
-	if j.loop.sawCluster && !present {
-		j.keepPrevious()
-		j.loop.keptForLoss = true
-	}
-	j.loop.sawCluster = present
-}
-
-// keepPrevious keeps the stored copy, unless the current series of deletions has already damaged it.
-func (j *Journal) keepPrevious() {
-	now, saved := j.cfg.Clock.Now(), j.loop.saved
-	begins := now >= j.loop.deletingUntil
-	j.loop.deletingUntil = now + deletionsGap
-	if !begins || saved == nil || saved.Copy == nil || saved.Copy.Cluster == nil {
-		return
-	}
-	if !HasOwnGroups(saved.Copy) || slices.Min(census(saved.Copy)) == 0 {
-		return
-	}
-	if err := j.cfg.Disk.KeepCopy(PreviousSuffix); err != nil {
-		j.cfg.Log.Error(err, "Failed to keep the copy of the previous Cluster's objects")
-	}
-}
-
-// census counts the objects of each kind that are not being deleted.
-func census(c *replica.Copy) []int {
-	quorums := 0
-	if c.Quorum != nil {
-		quorums = staying(c.Quorum)
-	}
-	return []int{staying(c.Cluster), quorums, staying(c.Nodes...), staying(c.Groups...), staying(c.Resources...)}
-}
-
-func staying[T metav1.Object](objects ...T) (count int) {
-	for _, o := range objects {
-		if o.GetDeletionTimestamp() == nil {
-			count++
-		}
-	}
-	return count
-}
-
-func hasFewer(next, before *replica.Copy) bool {
-	return !slices.EqualFunc(census(next), census(before), func(now, earlier int) bool { return now >= earlier })
-}
+// backupRest replaces copyRest without autonomy. The copy then serves only to rebuild a lost API.
+const backupRest = timing.BackupRest
 
 // HasOwnGroups reports whether a copy has a group other than the core group.
 func HasOwnGroups(c *replica.Copy) bool {

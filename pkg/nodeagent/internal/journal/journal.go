@@ -51,6 +51,7 @@ type Journal struct {
 
 	cfg      Config
 	store    *store
+	previous *store
 	wake     chan struct{}
 	requests requestQueue
 	// announced is true while the heartbeats carry the machine's current pending flag.
@@ -117,8 +118,7 @@ type loopState struct {
 	gainCheckAt time.Duration
 	// copyOutdated says that the API cache has changed during a session, which does not take such changes into its copy.
 	copyOutdated bool
-	// deletingUntil is when the last series of deletions counts as over.
-	deletingUntil time.Duration
+	deletions    deletionSeries
 	// sawCluster says that the API cache had the Cluster when it was last read, and keptForLoss that it has vanished since the
 	// last copy.
 	sawCluster, keptForLoss bool
@@ -136,6 +136,7 @@ func New(cfg Config) *Journal {
 		},
 	}
 	j.store = &store{disk: cfg.Disk, codec: cmp.Or[Codec](cfg.Codec, FileCodec{}), failed: j.notWritten, succeeded: j.copyWritten}
+	j.previous = &store{disk: cfg.PreviousDisk, codec: j.store.codec, failed: j.previousNotKept}
 	return j
 }
 
