@@ -137,6 +137,11 @@ var Group = newTable([]Definition{{
 	Meaning: "The group runs on its owner, but has recently failed on every host that could take it.",
 	Advice:  "find the cause in that host's log and repair it; a drill then confirms the repair, and ends this warning",
 }, {
+	Code: "StandbysUnverified", Severity: Notice, Unverified: true, Risk: "the next failover may fail",
+	Meaning: "The owner does not know [all files that the group uses](../how-to/failover-checks.md#a-workload-is-not-checked), " +
+		"so no standby can be checked.",
+	Advice: "remove the cause that the owner's notice names; if the agent has missed the start, restart or move the group once",
+}, {
 	Code: "NoFitReplica", Severity: Warning, Risk: riskNoFailover,
 	Meaning: "No replica could take over from the primary.",
 	Advice:  "bring back or resume a replica's node, repair its instance, or wait until it has caught up",

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/decision/decisiontest"
 	"github.com/quorate/quorate/pkg/policy"
 	"github.com/quorate/quorate/pkg/snapshot"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 func condition(list *[]metav1.Condition, kind string, status metav1.ConditionStatus, reason string) {
@@ -182,6 +183,29 @@ func TestMissingEvidenceIsUnknown(t *testing.T) {
 	o.Nodes[1].Status.Agent.Host = &v1alpha1.AgentHost{}
 	if v := Of(o, Options{Now: decisiontest.Now}); v.Health != Unknown {
 		t.Errorf("a host that was never checked: %s", v.Health)
+	}
+}
+
+func TestUncheckedStandbysAreNotHealthy(t *testing.T) {
+	for name, tc := range map[string]struct {
+		nodes int
+		level int32
+		want  Health
+	}{
+		"with standbys":     {3, version.Level5, Unknown},
+		"during an upgrade": {3, version.Level4, Healthy},
+		"on a single host":  {1, version.Level5, Healthy},
+	} {
+		o := large(tc.nodes, 1)
+		o.Cluster.Status.FunctionalLevel = tc.level
+		missed := v1alpha1.AgentProblem{Reason: problem.NotCompared, Cause: problem.NotChecked, Object: typespec.ProblemObject(o.Resources[0])}
+		o.Nodes[0].Status.Agent.Problems = []v1alpha1.AgentProblem{missed}
+
+		v := Of(o, Options{Now: decisiontest.Now})
+		v.AddTakeovers(o, decisiontest.Now)
+		if v.Health != tc.want {
+			t.Errorf("%s: got %s, want %s: %+v", name, v.Health, tc.want, v.Findings)
+		}
 	}
 }
 

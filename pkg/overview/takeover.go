@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/policy"
 	"github.com/quorate/quorate/pkg/snapshot"
 	"github.com/quorate/quorate/pkg/validation"
+	"github.com/quorate/quorate/pkg/version"
 )
 
 const failedThere = "FailedThere"
@@ -102,6 +103,11 @@ func (j *standbyJudge) finding(key model.GroupKey, t *Takeover) *Finding {
 		// If the group has failed on its owner too, the cause was not that of one host, and it has ended.
 		message := "the group has failed on every host that could take it, and has not run there since: " + t.obstacles()
 		return new(aboutGroup(j.objects, g).has(problem.Group.Find("StandbysFailed"), message))
+	case j.unobserved[key] != "" && len(t.NotReady) > 0 && j.objects.FunctionalLevel() >= version.Level5:
+		// Below that level an upgrade is under way, and no new agent has seen its workloads start. Scripts that wait for
+		// Healthy between two hosts must not stall.
+		message := "no standby is known to have the files that the group needs"
+		return new(aboutGroup(j.objects, g).has(problem.Group.Find("StandbysUnverified"), message))
 	}
 	return nil
 }

@@ -93,7 +93,11 @@ func TestFindings(t *testing.T) {
 	t.Log("an agent without a record has missed the start")
 	a.Run("rm /run/quorate/usage.json; mkdir /run/quorate/usage.json")
 	c.Agents().Restart("node-a")
-	awaitStatus(c, `demo/nginx: .*not checked`, `demo/web[^\n]* none; not node-b \(NotChecked\), node-c \(NotChecked\)`)
+	awaitStatus(c, `demo/nginx: .*not checked`, `demo/web[^\n]* none; not node-b \(NotChecked\), node-c \(NotChecked\)`, `demo: Unknown`)
+
+	t.Log("the next start is observed")
+	c.Move("web", "node-b")
+	awaitStatus(c, `\bHealthy`, `demo/web[^\n]* node-a, node-c\n`)
 }
 
 // served is a group with a virtual IP and one standby.

@@ -22,6 +22,8 @@ const (
 	maxUsedBytes = 64 << 10
 	// maxDataFindings is the number of places that are reported for one workload.
 	maxDataFindings = 4
+	// everyFile is the pattern with which an operator accepts that a workload's files are not checked.
+	everyFile = "/*"
 
 	// softwareItem begins an item that a standby only needs to have: "software PACKAGE PATH". PACKAGE may be empty.
 	softwareItem = "software "
@@ -189,7 +191,7 @@ func (s *survey) addUse(w *workload, use *usage.Use, room *int) []string {
 		}
 	}
 
-	if incomplete != "" {
+	if incomplete != "" && !slices.Contains(checksOf(w.Resource).Ignore, everyFile) {
 		s.problems = append(s.problems, v1alpha1.AgentProblem{
 			Reason: problem.NotCompared, Cause: problem.NotChecked, Object: typespec.ProblemObject(w.Resource),
 			Message: "the files that it uses are not checked completely, because " + incomplete,

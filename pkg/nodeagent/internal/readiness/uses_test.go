@@ -112,6 +112,17 @@ func TestWhatIsNotPublishedIsNotChecked(t *testing.T) {
 	}
 }
 
+func TestIgnoringEveryFileAcceptsAMissedStart(t *testing.T) {
+	r := application()
+	r.Spec.FailoverChecks = &v1alpha1.FailoverChecks{Ignore: []string{everyFile}}
+	s, w := surveyOf(t, r)
+
+	s.addUse(w, &usage.Use{Incomplete: "the agent did not observe its start"}, new(maxUsedBytes))
+	if len(s.problems) > 0 {
+		t.Errorf("got %v", s.problems)
+	}
+}
+
 func TestAcceptingAMountPointAcceptsNoData(t *testing.T) {
 	disk := shop(v1alpha1.ResourceSpec{Type: v1alpha1.TypeLoopbackDisk})
 	disk.Spec.LoopbackDisk = &v1alpha1.LoopbackDisk{MountPath: "/srv/broker"}
