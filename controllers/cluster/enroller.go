@@ -75,12 +75,14 @@ func (e *Enroller) clusterOf(_ context.Context, host client.Object) []reconcile.
 }
 
 // clustersOfAll are all clusters that labels name: a Node that comes or goes may be what one of them has waited for.
-func (e *Enroller) clustersOfAll(ctx context.Context, _ client.Object) []reconcile.Request {
+// The Node's own cluster is among them, because its label may have been removed before the cache showed the Node.
+func (e *Enroller) clustersOfAll(ctx context.Context, node client.Object) []reconcile.Request {
+	all := []reconcile.Request{{NamespacedName: types.NamespacedName{Name: node.(*v1alpha1.Node).Spec.ClusterName}}}
+
 	var hosts corev1.NodeList
 	if err := e.Reader.List(ctx, &hosts, client.UnsafeDisableDeepCopy); err != nil {
-		return nil // they are listed anew, and each is then looked at
+		return all // they are listed anew, and each is then looked at
 	}
-	var all []reconcile.Request
 	for i := range hosts.Items {
 		all = append(all, e.clusterOf(ctx, &hosts.Items[i])...)
 	}
