@@ -37,7 +37,7 @@ func (h *editedHost) write(name, content string) {
 
 // round reports whether there is a finding.
 func (h *editedHost) round(missedEvents bool) bool {
-	h.edits.begin(h.survey, []*workload{h.workload}, missedEvents)
+	h.edits.begin(h.survey, []string{h.workload.Identity()}, missedEvents)
 	defer h.edits.end()
 	return len(h.edits.check(h.workload, map[string]time.Duration{h.dir: h.usedAt})) > 0
 }
@@ -65,7 +65,7 @@ var eventsBesideEdits = map[string]func(*editedHost){
 	"the heartbeat key rotates":  func(h *editedHost) { h.survey.key = []byte("the next key") },
 	"another file gets accepted": func(h *editedHost) { h.ignore("b.conf") },
 	"a round skips the workload": func(h *editedHost) {
-		h.edits.begin(h.survey, []*workload{h.workload}, false)
+		h.edits.begin(h.survey, []string{h.workload.Identity()}, false)
 		h.edits.end()
 	},
 }

@@ -51,8 +51,8 @@ type editChecks struct {
 	files *survey
 }
 
-// begin starts a round. A workload that the round does not check keeps its settings.
-func (e *editChecks) begin(s *survey, workloads []*workload, missedEvents bool) {
+// begin starts a round. A followed workload that the round does not check keeps its settings.
+func (e *editChecks) begin(s *survey, followed []string, missedEvents bool) {
 	// Without a key, the digests outlast a rotation of the heartbeat key. They never leave the host.
 	files := newSurvey(nil, nil, nil)
 	files.provided = s.mounted
@@ -67,21 +67,21 @@ func (e *editChecks) begin(s *survey, workloads []*workload, missedEvents bool) 
 
 	e.before = e.loaded
 	e.loaded = loadedSettings{}
-	for _, w := range workloads {
-		e.keep(w, e.before.Workloads[string(w.UID)])
+	for _, uid := range followed {
+		e.keep(uid, e.before.Workloads[uid])
 	}
 }
 
-func (e *editChecks) keep(w *workload, settings map[string]loadedSetting) {
+func (e *editChecks) keep(uid string, settings map[string]loadedSetting) {
 	if len(settings) == 0 {
-		delete(e.loaded.Workloads, string(w.UID))
+		delete(e.loaded.Workloads, uid)
 		return
 	}
 
 	if e.loaded.Workloads == nil {
 		e.loaded.Workloads = map[string]map[string]loadedSetting{}
 	}
-	e.loaded.Workloads[string(w.UID)] = settings
+	e.loaded.Workloads[uid] = settings
 }
 
 // end saves the round's changes for the next agent.
@@ -105,7 +105,7 @@ func (e *editChecks) check(w *workload, settings map[string]time.Duration) []v1a
 			continue
 		}
 
-		setting := e.compare(e.before.Workloads[string(w.UID)][path], path, settings[path])
+		setting := e.compare(e.before.Workloads[w.Identity()][path], path, settings[path])
 		if setting.Files != nil {
 			loaded[path] = setting
 		}
@@ -117,7 +117,7 @@ func (e *editChecks) check(w *workload, settings map[string]time.Duration) []v1a
 		}
 	}
 
-	e.keep(w, loaded)
+	e.keep(w.Identity(), loaded)
 	return list
 }
 

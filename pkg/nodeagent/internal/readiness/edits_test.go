@@ -44,7 +44,7 @@ func TestUnreadEdits(t *testing.T) {
 
 			edits := editChecks{path: filepath.Join(t.TempDir(), settingsFileName)}
 			round := func(usedAt time.Duration, missed bool) []v1alpha1.AgentProblem {
-				edits.begin(s, []*workload{w}, missed)
+				edits.begin(s, []string{w.Identity()}, missed)
 				return edits.check(w, map[string]time.Duration{dir + "/main.conf": usedAt, dir + "/conf.d": usedAt})
 			}
 			usedAt := time.Second

@@ -81,7 +81,7 @@ func (c *Checker) observe(r *round, workloads []*workload, s *survey) []v1alpha1
 	}
 
 	observed, sampled := c.observer.Observe(host, targets)
-	c.edits.begin(s, workloads, sampled)
+	c.edits.begin(s, c.observer.Followed(), sampled)
 	defer c.edits.end()
 	if sampled && len(owned) > 0 {
 		s.problems = append(s.problems, v1alpha1.AgentProblem{
@@ -93,7 +93,7 @@ func (c *Checker) observe(r *round, workloads []*workload, s *survey) []v1alpha1
 	var uses []v1alpha1.WorkloadUse
 	room := maxUsedBytes
 	for _, w := range owned {
-		use := observed[string(w.UID)]
+		use := observed[w.Identity()]
 		if use == nil {
 			continue
 		}
@@ -118,7 +118,7 @@ func (w *workload) isReplicated() bool {
 
 func (c *Checker) toObserve(r *round, w *workload, s *survey) usage.Workload {
 	target := usage.Workload{
-		UID:     string(w.UID),
+		UID:     w.Identity(),
 		Started: onlineOn(w.Resource, r.self.Name) || w.isReplicated(),
 		Disks:   r.mountPoints(w),
 		Skips:   func(path string) bool { return s.skipsFor(w, path) },

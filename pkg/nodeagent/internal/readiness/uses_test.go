@@ -123,6 +123,19 @@ func TestIgnoringEveryFileAcceptsAMissedStart(t *testing.T) {
 	}
 }
 
+// A recovered or renamed Resource has a new UID, but its processes stay in the control group of the original.
+func TestRecoveredWorkloadIsObservedUnderItsIdentity(t *testing.T) {
+	r := application()
+	r.UID = "new"
+	r.Status.OriginalUID = "original"
+	s, w := surveyOf(t, r)
+
+	target := (&Checker{}).toObserve(&round{self: &v1alpha1.Node{}}, w, s)
+	if target.UID != "original" || len(target.Cgroups) != 1 || !strings.HasSuffix(target.Cgroups[0], "original") {
+		t.Errorf("the observer follows %q in %q", target.UID, target.Cgroups)
+	}
+}
+
 func TestAcceptingAMountPointAcceptsNoData(t *testing.T) {
 	disk := shop(v1alpha1.ResourceSpec{Type: v1alpha1.TypeLoopbackDisk})
 	disk.Spec.LoopbackDisk = &v1alpha1.LoopbackDisk{MountPath: "/srv/broker"}

@@ -71,3 +71,23 @@ func TestStandbyKeepsNoRecord(t *testing.T) {
 		}
 	})
 }
+
+// While the API is rebuilt, the agent's objects lack the workloads that it runs.
+func TestRecordOutlastsAnIncompleteAPI(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.write("/etc/shop.conf")
+		h.start(": </etc/shop.conf")
+		h.observe()
+
+		h.observer.Observe(Host{}, nil)
+		h.restartAgent()
+		h.observer.Observe(Host{}, nil)
+		h.wantStartObserved()
+
+		h.start(":") // ends the first process
+		h.observer.Observe(Host{}, nil)
+		if followed := h.observer.Followed(); len(followed) != 0 {
+			h.Errorf("the observer keeps the record of a deleted workload: %v", followed)
+		}
+	})
+}

@@ -163,6 +163,14 @@ func (o *Observer) Observe(host Host, workloads []Workload) (uses map[string]*Us
 		}
 	}
 
+	// The caller's list is incomplete while the API is rebuilt. A lost record cannot be made again without a restart of
+	// its workload, so it stays for as long as that runs.
+	for uid, t := range o.workloads {
+		if current[uid] == nil && t.Leader.runs() {
+			current[uid] = t
+		}
+	}
+
 	changed = changed || len(current) != len(o.workloads)
 	o.workloads = current
 	o.unclaimed = events
@@ -173,6 +181,9 @@ func (o *Observer) Observe(host Host, workloads []Workload) (uses map[string]*Us
 	}
 	return uses, covered.gap
 }
+
+// Followed returns the UIDs of the workloads that have a record after the last round.
+func (o *Observer) Followed() []string { return slices.Collect(maps.Keys(o.workloads)) }
 
 func (o *Observer) readMounts(host Host, now time.Duration) {
 	mounts, err := mountinfo.GetMounts(nil)

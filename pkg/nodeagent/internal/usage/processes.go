@@ -42,6 +42,8 @@ type process struct {
 	Started time.Duration `json:"started"`
 }
 
+func (p process) runs() bool { return p.PID != 0 && oldest([]int{p.PID}) == p }
+
 func oldest(pids []int) process {
 	var first process
 	for _, pid := range pids {
