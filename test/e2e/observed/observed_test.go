@@ -95,9 +95,10 @@ func TestFindings(t *testing.T) {
 	c.Agents().Restart("node-a")
 	awaitStatus(c, `demo/nginx: .*not checked`, `demo/web[^\n]* none; not node-b \(NotChecked\), node-c \(NotChecked\)`, `demo: Unknown`)
 
-	t.Log("the next start is observed")
+	t.Log("the next start of each group is observed")
 	c.Move("web", "node-b")
-	awaitStatus(c, `\bHealthy`, `demo/web[^\n]* node-a, node-c\n`)
+	c.Move("shop", "node-b")
+	awaitStatus(c, `\bHealthy`, `demo/web[^\n]* node-[ac], node-[ac]\n`)
 }
 
 // served is a group with a virtual IP and one standby.
