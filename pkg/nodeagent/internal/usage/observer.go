@@ -163,13 +163,7 @@ func (o *Observer) Observe(host Host, workloads []Workload) (uses map[string]*Us
 		}
 	}
 
-	// The caller's list is incomplete while the API is rebuilt. A lost record cannot be made again without a restart of
-	// its workload, so it stays for as long as that runs.
-	for uid, t := range o.workloads {
-		if current[uid] == nil && t.Leader.runs() {
-			current[uid] = t
-		}
-	}
+	o.keepRunning(current)
 
 	changed = changed || len(current) != len(o.workloads)
 	o.workloads = current
@@ -180,6 +174,16 @@ func (o *Observer) Observe(host Host, workloads []Workload) (uses map[string]*Us
 		o.save()
 	}
 	return uses, covered.gap
+}
+
+// keepRunning adds the workloads that the round has not listed, but that still run. The list is incomplete while the API
+// is rebuilt, and a lost record cannot be made again without a restart of its workload.
+func (o *Observer) keepRunning(current map[string]*tracker) {
+	for uid, t := range o.workloads {
+		if current[uid] == nil && t.Leader.runs() {
+			current[uid] = t
+		}
+	}
 }
 
 // Followed returns the UIDs of the workloads that have a record after the last round.
