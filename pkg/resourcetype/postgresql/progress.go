@@ -58,6 +58,27 @@ func (i *instance) noteAcknowledged(sample replicas.Sample) {
 	i.notes.update(i.server, func(n *notes) { n.Acknowledged = history.Position(stored).Tip() })
 }
 
+// noteReceived notes how far a streaming standby has stored the WAL. The primary acknowledges commits before the standby
+// replays them, and a restart erases the server's own positions. Only this note then shows that such WAL is missing.
+func (i *instance) noteReceived(status standbyStatus) {
+	stored := max(status.received, status.replayed)
+	if stored == i.standby.noted || time.Since(i.standby.notedAt) < noteInterval {
+		return
+	}
+
+	if stored > status.replayed {
+		// The position names no timeline, so it counts once replay has reached the current one. At the end of a page it
+		// can be inside a record, which recovery discards.
+		history, err := readHistory(i.spec.DataDirectory)
+		if err != nil || status.replayed <= history.Start() || stored%wal.PageSize == 0 {
+			return
+		}
+	}
+
+	i.standby.noted, i.standby.notedAt = stored, time.Now()
+	i.noteStored(stored)
+}
+
 // noteStored records WAL that the running server has flushed.
 func (i *instance) noteStored(end timeline.LSN) {
 	id, errID := systemID(i.spec.DataDirectory)
@@ -83,10 +104,7 @@ func (i *instance) trackPrimary(ctx context.Context, status standbyStatus) {
 	if caughtUp && status.streaming && i.standby.tracked == i.state.Upstream {
 		i.missingWrites = ""
 		i.notes.update(i.server, forgetWrites)
-		if status.replayed != i.standby.noted && time.Since(i.standby.notedAt) >= noteInterval {
-			i.standby.noted, i.standby.notedAt = status.replayed, time.Now()
-			i.noteStored(status.replayed)
-		}
+		i.noteReceived(status)
 	}
 	following := i.goal.Primary != "" && i.goal.Primary == i.state.Upstream.Node
 	changed := i.standby.tracked != i.state.Upstream

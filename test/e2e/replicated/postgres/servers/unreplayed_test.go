@@ -71,3 +71,31 @@ func (n *node) promotesBeforeOrAfterARestart() bool {
 	}
 	return false
 }
+
+// A restart erases what the server has received, so only the host's record shows that the standby had more WAL.
+func TestStandbyThatRestartsWithoutUnreplayedWALLosesNoCommit(t *testing.T) {
+	a, b := newCreatedPair(t)
+	a.insert("1")
+	b.awaitRows("1")
+	b.awaitStored(a)
+	b.exec("SELECT pg_wal_replay_pause()")
+	b.awaitValue("SELECT pg_get_wal_replay_pause_state()", "paused")
+
+	a.exec("SELECT pg_switch_wal()")
+	a.insert("2")
+	b.awaitStored(a)
+	segment := a.exec("SELECT pg_walfile_name(pg_current_wal_lsn())")
+
+	a.crash()
+	b.crash()
+	b.sh(`rm "$data"/pg_wal/` + segment)
+	b.boot()
+	if b.tryPromote() == nil {
+		t.Fatalf("the standby was promoted with the rows %q", b.exec(rowsQuery))
+	}
+
+	a.boot()
+	a.promote()
+	a.admit(b)
+	b.awaitRows("1 2")
+}
