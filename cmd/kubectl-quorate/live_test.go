@@ -40,8 +40,9 @@ func TestLook(t *testing.T) {
 	w.Settle()
 
 	look(t, 0, "status", "look: Healthy", "look/news", "tolerates 1 more node failure")
-	t.Run("large cluster", func(t *testing.T) { largeClusterSaysWhatItChecks(t, w) })
+	t.Run("large and healthy", func(t *testing.T) { largeClusterSaysWhatItChecks(t, w, 0) })
 	t.Run("watch", func(t *testing.T) { watchAFailover(t, w) })
+	t.Run("large and degraded", func(t *testing.T) { largeClusterSaysWhatItChecks(t, w, cli.ExitFound) })
 	look(t, 1, "status -o json", `"reason": "NodeDown"`, `"lastFailover"`)
 	look(t, 0, "tree rg/news -n look", "Online on look-a", "└─ news-ip")
 	w.Create(&eventsv1.Event{
@@ -165,7 +166,7 @@ func watchAFailover(t *testing.T, w *controllertest.World) {
 }
 
 // largeClusterSaysWhatItChecks raises the recorded number of groups, by which status decides how much it reads.
-func largeClusterSaysWhatItChecks(t *testing.T, w *controllertest.World) {
+func largeClusterSaysWhatItChecks(t *testing.T, w *controllertest.World, code int) {
 	setTotal := func(total int32) {
 		cluster := w.Cluster()
 		cluster.Status.GroupsTotal = total
@@ -174,18 +175,20 @@ func largeClusterSaysWhatItChecks(t *testing.T, w *controllertest.World) {
 		}
 	}
 	defer setTotal(w.Cluster().Status.GroupsTotal)
-	const notice = "StandbysNotChecked"
+	checksStandbys := func(line string) bool { return !strings.Contains(look(t, code, line), "StandbysNotChecked") }
 
 	setTotal(100)
-	if out := look(t, 0, "status"); strings.Contains(out, notice) {
-		t.Errorf("the standbys of 100 groups were not checked:\n%s", out)
+	if !checksStandbys("status") {
+		t.Error("the standbys of 100 groups were not checked")
 	}
 
 	setTotal(101)
-	look(t, 0, "status", notice)
+	if got, healthy := checksStandbys("status"), code == 0; got != healthy {
+		t.Errorf("the table checked the standbys: %t, want %t", got, healthy)
+	}
 	for _, format := range []string{"wide", "json", "yaml"} {
-		if out := look(t, 0, "status -o "+format); strings.Contains(out, notice) {
-			t.Errorf("-o %s did not check the standbys:\n%s", format, out)
+		if !checksStandbys("status -o " + format) {
+			t.Errorf("-o %s did not check the standbys", format)
 		}
 	}
 }

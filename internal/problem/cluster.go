@@ -99,7 +99,7 @@ var Cluster = newTable([]Definition{{
 	Risk:    "large UDP packets between the nodes are lost; TCP adapts",
 	Advice:  "set the same MTU on all nodes",
 }, {
-	Code: "StandbysNotChecked", Severity: Notice,
+	Code: "StandbysNotChecked", Severity: Notice, Unverified: true,
 	Meaning: "`status` has not read all Resources, because there are more than 100 groups.",
 	Risk:    "a group may have no host to fail over to",
 	Advice:  "run [kubectl quorate status -o wide]",

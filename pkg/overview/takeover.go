@@ -76,7 +76,7 @@ func (v *Overview) AddTakeovers(o *snapshot.Objects, now time.Time) {
 }
 
 // OmitTakeovers adds a notice that the standbys were not judged, for objects that AddTakeovers could not use.
-// After a failed request, the cluster cannot be called healthy.
+// The cluster cannot be called healthy then.
 func (v *Overview) OmitTakeovers(o *snapshot.Objects, unreadable bool) {
 	code, cause := "StandbysNotChecked", "the cluster is large"
 	if unreadable {

@@ -41,7 +41,8 @@ func statusCommand(env *cli.Env) *cobra.Command {
 		Long: `Shows each cluster on one screen: first the problems, each with a reason and a next step, then
 quorum, nodes and groups. -o wide shows everything, and -n limits the groups to one namespace.
 STANDBYS are the hosts that are ready to take a group, the best first, followed by the others with
-their reasons. With more than 100 groups, the default table does not check them.
+their reasons. With more than 100 groups, the default table leaves them out while there is a warning
+or an error, and so does --watch. The health is Healthy only if they were checked.
 
 The data comes from the statuses that managers and agents write. If either stops reporting, nodes
 and groups appear as Unknown within 10 s.
@@ -95,7 +96,7 @@ func (o *statusOptions) run(c *cobra.Command) error {
 	if state := o.Outage(); state != nil {
 		return o.runOnHost(c, state)
 	}
-	return o.runLive(c)
+	return o.runLive(c, o.output.Format != report.Table)
 }
 
 // runOnHost answers from the local agent. A watch goes on with the API server when that is back.
@@ -119,7 +120,7 @@ func (o *statusOptions) runOnHost(c *cobra.Command, state *hostview.State) error
 		_, err := o.ListLive(ctx)
 		return err == nil, nil
 	})
-	return o.runLive(c)
+	return o.runLive(c, o.output.Format != report.Table)
 }
 
 func (o *statusOptions) evaluateHost(state *hostview.State) []*overview.Overview {
@@ -129,16 +130,17 @@ func (o *statusOptions) evaluateHost(state *hostview.State) []*overview.Overview
 	return looks
 }
 
-func (o *statusOptions) runLive(c *cobra.Command) error {
+// runLive answers from the API server. Unless whole is set, it first reads only a summary of a large cluster.
+func (o *statusOptions) runLive(c *cobra.Command, whole bool) error {
 	api, err := load.NewPartialReader(o.Env)
 	if err != nil {
 		return err
 	}
 	g := &load.Lister{API: api, Cluster: o.Cluster, Namespace: o.Namespace, FindOrphans: true}
-	if o.output.Format == report.Table && !o.watch {
+	if !whole && !o.watch {
 		g.Summary = api
 	}
-	clusters, extent, err := g.ListWhole(c.Context(), api.Reader, o.output.Format != report.Table)
+	clusters, extent, err := g.ListWhole(c.Context(), api.Reader, whole)
 	if _, unreached := errors.AsType[*url.Error](err); unreached {
 		return o.ExplainOutage(err)
 	}
@@ -161,7 +163,17 @@ func (o *statusOptions) runLive(c *cobra.Command) error {
 		})
 		return cmp.Or(err, healthExit(screen.last))
 	}
-	return o.show(c.OutOrStdout(), withOrphans(o.evaluate(clusters, g.Omitted, extent), g.Orphans))
+
+	// A summary is enough to show trouble quickly. Only the standbys can show that there is none.
+	looks := o.evaluate(clusters, g.Omitted, extent)
+	if extent == load.Shortened && slices.ContainsFunc(looks, hasOnlyNotices) {
+		return o.runLive(c, true)
+	}
+	return o.show(c.OutOrStdout(), withOrphans(looks, g.Orphans))
+}
+
+func hasOnlyNotices(look *overview.Overview) bool {
+	return !slices.ContainsFunc(look.Findings, func(f overview.Finding) bool { return f.Severity != overview.Notice })
 }
 
 // evaluate returns the overviews. It judges the standbys only if the objects are complete.
