@@ -191,7 +191,7 @@ func (s *survey) addUse(w *workload, use *usage.Use, room *int) []string {
 		}
 	}
 
-	if incomplete != "" && !slices.Contains(checksOf(w.Resource).Ignore, everyFile) {
+	if incomplete != "" && !s.skipsFor(w, everyFile) {
 		s.problems = append(s.problems, v1alpha1.AgentProblem{
 			Reason: problem.NotCompared, Cause: problem.NotChecked, Object: typespec.ProblemObject(w.Resource),
 			Message: "the files that it uses are not checked completely, because " + incomplete,

@@ -116,8 +116,12 @@ func TestIgnoringEveryFileAcceptsAMissedStart(t *testing.T) {
 	r := application()
 	r.Spec.FailoverChecks = &v1alpha1.FailoverChecks{Ignore: []string{everyFile}}
 	s, w := surveyOf(t, r)
+	other := surveyWorkload(t.Context(), application(), nil, s)
 
-	s.addUse(w, &usage.Use{Incomplete: "the agent did not observe its start"}, new(maxUsedBytes))
+	// The pattern turns off the comparison for all Resources.
+	for _, missed := range []*workload{w, other} {
+		s.addUse(missed, &usage.Use{Incomplete: "the agent did not observe its start"}, new(maxUsedBytes))
+	}
 	if len(s.problems) > 0 {
 		t.Errorf("got %v", s.problems)
 	}
