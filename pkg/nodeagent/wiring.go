@@ -240,7 +240,7 @@ func (a *agent) loops(now func() time.Duration) []func(context.Context) {
 	health := hosthealth.New(hosthealth.Config{
 		Log: a.log, StateDir: a.opts.StateDir, RunDir: a.opts.RunDir, LogBlockedFor: a.opts.LogBlockedFor, Store: a.store.Store,
 		Problems: a.problems, State: a.state, Membership: a.member, Lease: a.lease, Monitor: a.monitor.Monitor,
-		OnStateProbed: sync.OnceFunc(func() { close(a.stateProbed) }),
+		OnStateProbed: sync.OnceFunc(func() { close(a.stateProbed) }), OnRestored: a.readiness.RewriteRecords,
 	})
 	clients := netwatch.NewClientWatcher(netwatch.ClientConfig{Log: a.log, Settings: a.enroller.Settings, SetServes: a.member.SetServes})
 	heartbeats := netwatch.NewHeartbeatWatcher(netwatch.HeartbeatConfig{Now: now, Snapshot: a.member.Snapshot, Problems: a.problems})

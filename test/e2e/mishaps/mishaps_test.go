@@ -37,7 +37,7 @@ var catalogue = []mishap{
 	{name: "ten agent restarts", run: agentRestarts(10)},
 	{name: "run state deleted", run: runStateDeleted, short: true},
 	{name: "reboot after run state deleted", run: rebootWithoutRunState, starts: 1},
-	{name: "package reconfigured", run: func(s *scene) { s.Agents().Reconfigure(s.owner) }},
+	{name: "package reconfigured", run: packageReconfigured},
 	{name: "systemd upgrade", run: onOwner("systemctl daemon-reexec; systemctl restart systemd-journald systemd-logind")},
 	{name: "standby reboot", run: standbyReboot},
 	{name: "owner reboot", run: ownerReboot, starts: 1, short: true},

@@ -90,6 +90,15 @@ func (s *scene) statusNames(want string) {
 	})
 }
 
+// awaitObserved waits until the owner's agent has recorded the database's start, which takes up to two rounds of its
+// checks. If the agent is restarted earlier, status rightly says that the database's files are not known.
+func (s *scene) awaitObserved() {
+	s.Helper()
+	s.Host(s.owner).Eventually(`for pid in $(grep -oP '"leader":\s*\{\s*"pid":\s*\K\d+' /run/quorate/usage.json); do
+		if grep -qa postgres /proc/$pid/cmdline; then exit; fi
+	done; exit 1`)
+}
+
 // recovered waits until the client is served and the whole cluster is healthy.
 func (s *scene) recovered() {
 	s.Helper()

@@ -66,11 +66,17 @@ func ownerCordoned(s *scene) {
 
 func agentRestarts(count int) func(*scene) {
 	return func(s *scene) {
+		s.awaitObserved()
 		for range count {
 			s.Agents().Restart(s.owner)
 			time.Sleep(300 * time.Millisecond)
 		}
 	}
+}
+
+func packageReconfigured(s *scene) {
+	s.awaitObserved()
+	s.Agents().Reconfigure(s.owner)
 }
 
 func agentStopped(s *scene) {

@@ -56,6 +56,7 @@ func (s *scene) deleteRunState() {
 }
 
 func runStateDeleted(s *scene) {
+	s.awaitObserved()
 	s.deleteRunState()
 	s.Agents().Restart(s.owner)
 }

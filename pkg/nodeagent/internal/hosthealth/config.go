@@ -18,12 +18,14 @@ type Config struct {
 	LogBlockedFor func() time.Duration
 	// OnStateProbed, if set, is called whenever a probe of the state directory has returned.
 	OnStateProbed func()
-	Store         *runstate.Store
-	Problems      *state.Problems
-	State         *clusterstate.Store
-	Membership    Membership
-	Lease         Lease
-	Monitor       Monitor
+	// OnRestored, if set, is called after the run state was restored, so that other components write their files again.
+	OnRestored func()
+	Store      *runstate.Store
+	Problems   *state.Problems
+	State      *clusterstate.Store
+	Membership Membership
+	Lease      Lease
+	Monitor    Monitor
 }
 
 // Membership is the membership loop.

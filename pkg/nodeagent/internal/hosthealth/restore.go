@@ -18,6 +18,9 @@ func (hw *Watcher) restoreRunState() {
 		return
 	}
 	hw.cfg.Monitor.RewriteRecords()
+	if hw.cfg.OnRestored != nil {
+		hw.cfg.OnRestored()
+	}
 	hw.cfg.Log.Info("Restored the run state, which another program deleted", "directory", hw.cfg.RunDir)
 	hw.cfg.Problems.SetOne(v1alpha1.ProblemRunStateDeleted, hw.cfg.RunDir,
 		"another program deleted the agent's files, and the agent restored its lease and records; restart the agent to restore the rest")

@@ -62,6 +62,7 @@ type Checker struct {
 	observer *usage.Observer
 	// departures is the latest decision of checkProxy.
 	departures atomic.Pointer[departures]
+	rewrite    chan struct{}
 
 	// The rest belongs to Run.
 	contents    map[string]content
@@ -79,6 +80,7 @@ func New(cfg Config) *Checker {
 	return &Checker{
 		cfg:      cfg,
 		observer: usage.New(filepath.Join(cfg.RunDir, usage.FileName)),
+		rewrite:  make(chan struct{}, 1),
 		edits:    editChecks{path: filepath.Join(cfg.RunDir, settingsFileName)},
 	}
 }
@@ -103,7 +105,7 @@ func (c *Checker) Run(ctx context.Context) {
 	go c.observer.Run(ctx)
 
 	const source = "failover checks"
-	for pause := time.Second; tick.Sleep(ctx, tick.Until(pause)) == nil; {
+	for pause := time.Second; c.awaitRound(ctx, pause); {
 		late := time.AfterFunc(overdue, func() {
 			c.cfg.Problems.Set(source, []v1alpha1.AgentProblem{{
 				Reason: problem.ChecksOverdue, Object: source, Message: "the comparison with the other hosts does not finish",
@@ -117,6 +119,31 @@ func (c *Checker) Run(ctx context.Context) {
 			pause = interval
 		}
 		late.Stop()
+	}
+}
+
+// RewriteRecords has the checker write its files again. Without them, the next agent would not know what the running
+// workloads have read. It does not block.
+func (c *Checker) RewriteRecords() {
+	select {
+	case c.rewrite <- struct{}{}:
+	default:
+	}
+}
+
+// awaitRound serves RewriteRecords until the next round is due. It returns false if ctx ends first.
+func (c *Checker) awaitRound(ctx context.Context, period time.Duration) bool {
+	due := time.After(tick.Until(period))
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-due:
+			return true
+		case <-c.rewrite:
+			c.observer.Save()
+			c.edits.save()
+		}
 	}
 }
 

@@ -87,6 +87,13 @@ func (e *editChecks) keep(uid string, settings map[string]loadedSetting) {
 // end saves the round's changes for the next agent.
 func (e *editChecks) end() {
 	if !reflect.DeepEqual(e.before, e.loaded) {
+		e.save()
+	}
+}
+
+// save writes the settings. Before the first round, it leaves those of the previous agent alone.
+func (e *editChecks) save() {
+	if e.files != nil {
 		_ = settingsFile.Write(e.path, e.loaded) // this agent does not need the file
 	}
 }

@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -89,5 +90,21 @@ func TestRecordOutlastsAnIncompleteAPI(t *testing.T) {
 		if followed := h.observer.Followed(); len(followed) != 0 {
 			h.Errorf("the observer keeps the record of a deleted workload: %v", followed)
 		}
+	})
+}
+
+func TestDeletedRecordIsWrittenAgain(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.write("/etc/shop.conf")
+		h.start(": </etc/shop.conf")
+		h.observe()
+
+		if err := os.Remove(h.observer.path); err != nil {
+			h.Fatal(err)
+		}
+		h.observer.Save()
+		h.restartAgent()
+		h.observer.Save() // this agent has not read the file yet
+		h.wantStartObserved()
 	})
 }

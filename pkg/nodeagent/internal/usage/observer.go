@@ -171,7 +171,7 @@ func (o *Observer) Observe(host Host, workloads []Workload) (uses map[string]*Us
 	o.unclaimedSince = o.lastRound
 	o.lastRound = now
 	if changed {
-		o.save()
+		o.Save()
 	}
 	return uses, covered.gap
 }
@@ -262,7 +262,12 @@ func (o *Observer) load(now time.Duration) {
 	}
 }
 
-func (o *Observer) save() {
+// Save writes the records. Before the first round, it leaves those of the previous agent alone. It must not run beside Observe.
+func (o *Observer) Save() {
+	if o.workloads == nil {
+		return
+	}
+
 	saved := savedRecords{Workloads: map[string]record{}}
 	used := packages{}
 	for uid, t := range o.workloads {
