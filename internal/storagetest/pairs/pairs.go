@@ -126,7 +126,9 @@ func (t *Test) testPair(ctx context.Context, owner, successor string) bool {
 	if t.DuringWrites {
 		steps = storagetest.TakeoverDuringWrites(owner, successor)
 	}
+	var last string
 	for _, s := range steps {
+		last = s.Host
 		answer := t.ask(ctx, s)
 		if answer.Result == v1alpha1.ValidationPass {
 			continue
@@ -137,7 +139,16 @@ func (t *Test) testPair(ctx context.Context, owner, successor string) bool {
 		}
 	}
 	t.note(check, result, nodes, "%s", message)
-	return t.release(ctx, nodes...) && result != v1alpha1.ValidationUnknown
+	verdict := len(t.findings) - 1
+	unconfirmed := t.release(ctx, nodes...)
+
+	// A host that leaves the test removes the reservation. The other host's next step then fails on a sound disk too.
+	partnerLeft := slices.ContainsFunc(unconfirmed, func(node string) bool { return node != last })
+	if result == v1alpha1.ValidationFail && partnerLeft {
+		t.findings[verdict].Result = v1alpha1.ValidationUnknown
+		t.findings[verdict].Message = "repeat the test, because the other host may have left it before this result: " + t.findings[verdict].Message
+	}
+	return len(unconfirmed) == 0 && result != v1alpha1.ValidationUnknown
 }
 
 func (t *Test) ask(ctx context.Context, s storagetest.Action[string]) v1alpha1.AgentStorageTest {
@@ -150,17 +161,16 @@ func (t *Test) ask(ctx context.Context, s storagetest.Action[string]) v1alpha1.A
 	return answer
 }
 
-// release cleans up on the nodes, even after an interrupt, and reports whether all have confirmed it.
-func (t *Test) release(ctx context.Context, nodes ...string) bool {
-	clean := true
+// release cleans up on the nodes, even after an interrupt, and returns those that have not confirmed it.
+func (t *Test) release(ctx context.Context, nodes ...string) (unconfirmed []string) {
 	for _, node := range nodes {
 		if err := t.Hosts.Release(context.WithoutCancel(ctx), node); err != nil {
-			clean = false
+			unconfirmed = append(unconfirmed, node)
 			t.note("TestCleanup", v1alpha1.ValidationUnknown, []string{node},
 				"%s has not confirmed its cleanup (%v); %s", node, err, t.Remedy)
 		}
 	}
-	return clean
+	return unconfirmed
 }
 
 func (t *Test) note(check string, result v1alpha1.ValidationResult, nodes []string, format string, args ...any) {

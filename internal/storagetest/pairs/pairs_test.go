@@ -16,6 +16,8 @@ type scriptedAgents struct {
 	change   func(node string, step storagetest.Step, answer *v1alpha1.AgentStorageTest)
 	open     map[string]bool
 	reserves int
+	// silent is a node that confirms no cleanup once the disk has been reserved.
+	silent string
 }
 
 func (a *scriptedAgents) Ask(_ context.Context, node string, step storagetest.Step) v1alpha1.AgentStorageTest {
@@ -29,6 +31,9 @@ func (a *scriptedAgents) Ask(_ context.Context, node string, step storagetest.St
 }
 
 func (a *scriptedAgents) Release(_ context.Context, node string) error {
+	if node == a.silent && a.reserves > 0 {
+		return io.EOF
+	}
 	delete(a.open, node)
 	return nil
 }
@@ -75,6 +80,25 @@ func TestStorageTest(t *testing.T) {
 				t.Errorf("%d reservations, want %d; not released: %v", agents.reserves, tc.reserves, agents.open)
 			}
 		})
+	}
+}
+
+// The disk accepts b's write although a has reserved it. That proves a defect only if a still held the reservation.
+func TestAcceptedWriteCountsOnlyIfTheHolderHasStayed(t *testing.T) {
+	acceptWrites := func(_ string, step storagetest.Step, a *v1alpha1.AgentStorageTest) {
+		if step == storagetest.WriteRefused {
+			a.Result = v1alpha1.ValidationFail
+		}
+	}
+
+	for silent, want := range map[string]v1alpha1.ValidationResult{"a": v1alpha1.ValidationUnknown, "b": v1alpha1.ValidationFail} {
+		agents := &scriptedAgents{change: acceptWrites, open: map[string]bool{}, silent: silent}
+		test := &Test{Device: "/dev/x", Nodes: []string{"a", "b"}, Hosts: agents, Progress: io.Discard}
+		var r assessment.Report
+		r.Add(test.Run(t.Context())...)
+		if r.Result != want {
+			t.Errorf("%s has left: got %s, want %s: %+v", silent, r.Result, want, r.Findings)
+		}
 	}
 }
 
