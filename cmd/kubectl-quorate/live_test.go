@@ -191,6 +191,33 @@ func largeClusterSaysWhatItChecks(t *testing.T, w *controllertest.World, code in
 			t.Errorf("-o %s did not check the standbys", format)
 		}
 	}
+
+	if code == 0 {
+		watchUntil(t, "status --watch", cli.ExitFailed, "look: Unknown", "StandbysNotChecked")
+		watchUntil(t, "status --watch -o wide", 0, "look: Healthy")
+	}
+}
+
+// watchUntil interrupts a command once it has written all texts, and checks its exit code.
+func watchUntil(t *testing.T, line string, code int, want ...string) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	var out safeBuffer
+	c := command("kubectl-quorate", cli.NewEnv())
+	c.SetArgs(strings.Fields(line))
+	c.SetOut(&out)
+	c.SetErr(&out)
+
+	exited := make(chan int, 1)
+	go func() { exited <- cli.Execute(ctx, c) }()
+	out.await(t, want...)
+	cancel()
+
+	if got := <-exited; got != code {
+		t.Errorf("%s: exit code %d, want %d", line, got, code)
+	}
 }
 
 // managerIsSilent: what nobody keeps up to date is told as such, but a clock that differs is no silence.

@@ -42,7 +42,8 @@ func statusCommand(env *cli.Env) *cobra.Command {
 quorum, nodes and groups. -o wide shows everything, and -n limits the groups to one namespace.
 STANDBYS are the hosts that are ready to take a group, the best first, followed by the others with
 their reasons. With more than 100 groups, the default table leaves them out while there is a warning
-or an error, and so does --watch. The health is Healthy only if they were checked.
+or an error. The health is Healthy only if they were checked. In a cluster of that size, --watch
+checks them only with -o wide, and otherwise shows Unknown instead of Healthy.
 
 The data comes from the statuses that managers and agents write. If either stops reporting, nodes
 and groups appear as Unknown within 10 s.
