@@ -84,15 +84,20 @@ func TestNoServer(t *testing.T) {
 	look(t, 2, "version --kubeconfig "+path, "client", "connection refused")
 }
 
+// executeLine runs a command line, writes all of its output to out, and returns its exit code.
+func executeLine(ctx context.Context, line string, out io.Writer) int {
+	c := command("kubectl-quorate", cli.NewEnv())
+	c.SetArgs(strings.Fields(line))
+	c.SetOut(out)
+	c.SetErr(out)
+	return cli.Execute(ctx, c)
+}
+
 // look runs a command line, and wants its exit code and these texts.
 func look(t *testing.T, code int, line string, want ...string) string {
 	t.Helper()
 	var printed bytes.Buffer
-	c := command("kubectl-quorate", cli.NewEnv())
-	c.SetArgs(strings.Fields(line))
-	c.SetOut(&printed)
-	c.SetErr(&printed)
-	if got := cli.Execute(t.Context(), c); got != code {
+	if got := executeLine(t.Context(), line, &printed); got != code {
 		t.Errorf("%s: exit code %d, want %d:\n%s", line, got, code, printed.String())
 	}
 	for _, text := range want {
@@ -144,13 +149,7 @@ func watchAFailover(t *testing.T, w *controllertest.World) {
 	var status, events safeBuffer
 	codes := make(chan int, 2)
 	for line, out := range map[string]*safeBuffer{"status --watch": &status, "events rg/news -n look --follow": &events} {
-		go func() {
-			c := command("kubectl-quorate", cli.NewEnv())
-			c.SetArgs(strings.Fields(line))
-			c.SetOut(out)
-			c.SetErr(out)
-			codes <- cli.Execute(ctx, c)
-		}()
+		go func() { codes <- executeLine(ctx, line, out) }()
 	}
 	status.await(t, "look: Healthy", "look/news")
 	w.Kill("look-b")
@@ -205,13 +204,8 @@ func watchUntil(t *testing.T, line string, code int, want ...string) {
 	defer cancel()
 
 	var out safeBuffer
-	c := command("kubectl-quorate", cli.NewEnv())
-	c.SetArgs(strings.Fields(line))
-	c.SetOut(&out)
-	c.SetErr(&out)
-
 	exited := make(chan int, 1)
-	go func() { exited <- cli.Execute(ctx, c) }()
+	go func() { exited <- executeLine(ctx, line, &out) }()
 	out.await(t, want...)
 	cancel()
 
