@@ -29,7 +29,7 @@ func Connect(c *e2etest.Test, address string) *pgx.ConnConfig {
 	c.Helper()
 	config, err := pgx.ParseConfig("postgres://app:test@" + address + ":5432/postgres?sslmode=disable")
 	c.Must(err)
-	config.ConnectTimeout = patience
+	config.ConnectTimeout = e2etest.Allowance // a Writer gives up sooner, because it tries again
 	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		return c.Dial(ctx, lab.Client, network, address)
 	}
