@@ -28,7 +28,7 @@ func shell(t *testing.T, script string) string {
 // TestTable: the runner accepts the table, each row has a name of its own, and the make targets that the rows need exist.
 func TestTable(t *testing.T) {
 	out := shell(t, `export QUORATE_RESULTS=$QUORATE_TOOL_CACHE
-		go build -o "$QUORATE_TOOL_CACHE/testrun" ./hack/internal/testrun
+		go build -buildvcs=false -o "$QUORATE_TOOL_CACHE/testrun" ./hack/internal/testrun
 		needs=$("$QUORATE_TOOL_CACHE/testrun" needs gate search)
 		make -n ${needs%%$'\n'*} >/dev/null
 		awk -F ' [|] *' '/^[a-z].* [|]/ { split($3, names, " "); print names[1] }' hack/tests.txt | sort | uniq -d`)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testsupport/need"
 )
 
 // ran checks which tests have run since the last call, in any order.
@@ -148,6 +150,7 @@ func TestEditDuringARunEarnsNoResult(t *testing.T) {
 
 func TestKilledRunLeavesNoProcessAndNoResult(t *testing.T) {
 	t.Parallel()
+	need.Test(t, need.Programs("pkill"))
 	for _, signal := range []string{"INT", "KILL"} {
 		c := newCheckout(t)
 		c.run("make test-a test-c; : >~/ran")
