@@ -74,7 +74,7 @@ func strayMembers(s *scene) []suspicion {
 		if !g.balanced() {
 			continue
 		}
-		for _, n := range s.members() {
+		for _, n := range s.connectedMembers() {
 			report := snapshot.AgentReport(n, g.Identity())
 			if report == nil || report.Epoch == 0 || report.Generation != 0 && report.Generation != n.Status.Agent.Generation || g.epochAt(n.Name) > 0 {
 				continue

@@ -23,7 +23,7 @@ func ownersTwice(s *scene) []suspicion {
 	for _, g := range s.groups {
 		var who []string
 		var evidence []Evidence
-		for _, n := range s.members() {
+		for _, n := range s.connectedMembers() {
 			report := snapshot.AgentReport(n, g.Identity())
 			if report == nil || report.Epoch == 0 || report.Generation != 0 && report.Generation != n.Status.Agent.Generation {
 				continue
@@ -54,6 +54,15 @@ func (s *scene) members() []*v1alpha1.Node {
 		}
 	}
 	return nodes
+}
+
+// connectedMembers are the members that reach the API server. The others cannot update their reports, so those say
+// nothing about what runs now. The rules that inspect the hosts themselves still cover every member.
+func (s *scene) connectedMembers() []*v1alpha1.Node {
+	return slices.DeleteFunc(s.members(), func(n *v1alpha1.Node) bool {
+		isConnected := func(m model.ViewMember) bool { return m.ID == model.NodeID(n.Status.ID) && m.ReachesAPI }
+		return !slices.ContainsFunc(s.view.Members, isConnected)
+	})
 }
 
 // agentsAhead is S5: an agent of the view runs something at an epoch that was never given out.

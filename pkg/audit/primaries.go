@@ -1,12 +1,10 @@
 package audit
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/replication"
-	"github.com/quorate/quorate/pkg/model"
 )
 
 // primariesTwice is S1 for a promotable resource: two members of the view report a promoted instance. The report of a member that
@@ -17,9 +15,8 @@ func primariesTwice(s *scene) []suspicion {
 		for _, r := range replication.Promotable(g.resources) {
 			var who []string
 			var evidence []Evidence
-			for _, n := range s.members() {
-				connected := slices.ContainsFunc(s.view.Members, func(m model.ViewMember) bool { return m.ID == model.NodeID(n.Status.ID) && m.ReachesAPI })
-				if i := replication.Reported(n, r); connected && i != nil && i.Role == v1alpha1.RolePrimary {
+			for _, n := range s.connectedMembers() {
+				if i := replication.Reported(n, r); i != nil && i.Role == v1alpha1.RolePrimary {
 					who = append(who, n.Name)
 					evidence = append(evidence, s.fromAPI("the agent of %s reports the role Primary, with record %s", n.Name, i.RecordVersion))
 				}
