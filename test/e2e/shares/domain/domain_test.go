@@ -228,9 +228,15 @@ func idMapping(c *e2etest.Test) {
 		{"RID", "1" + rid + ":10513", "node-b"}, {"AD", "20001:20000", "node-a"},
 	} {
 		patch(c, "files-all", `{"domain":{"idMapping":{"backend":"`+tc.backend+`","firstID":10000,"lastID":69999}}}`)
-		c.Eventually("alice has the ids "+tc.owner, func(context.Context) error {
-			awaitPut(c, "alice", "all", "mapped")
-			if got := onOwner(c, "cd "+files.Path("all")+"; stat -c %u:%g mapped; rm mapped"); got != tc.owner {
+		c.Eventually("alice has the ids "+tc.owner, func(ctx context.Context) error {
+			// An attempt that the server's restart has interrupted leaves a file with her former ids.
+			path := files.Path("all") + "/mapped"
+			onOwner(c, "rm -f "+path)
+			if _, err := kerberos(ctx, "alice", "all", "put /etc/hostname mapped"); err != nil {
+				return err
+			}
+
+			if got := onOwner(c, "stat -c %u:%g "+path); got != tc.owner {
 				return fmt.Errorf("her file belongs to %s", got)
 			}
 			return nil
