@@ -171,6 +171,22 @@ func TestKilledRunLeavesNoProcessAndNoResult(t *testing.T) {
 	}
 }
 
+// A search always ends in the middle of its last jobs, so their failures must count too.
+func TestInterruptedJobKeepsItsFailures(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.write("a/a_test.go", fakeTest+`func TestA(t *testing.T) { run(t, "a") }
+func TestLost(t *testing.T) { t.Run("rows", func(t *testing.T) { t.Error("rows were lost") }); run(t, "x") }`)
+
+	// The job interrupts the run once the runner has read the failure.
+	const interrupt = `until grep -qs "FAIL: TestLost/rows" $JOB/output; do sleep 0.1; done; kill -INT $RUNNER; exec sleep 300`
+	c.fails(`export RUNNER=$$ DURING_x='`+interrupt+`'; exec hack/test.sh a`, "the logs are in")
+
+	c.run(`grep -q "rows were lost" bin/test-logs/a-*/output`)
+	c.fails("make test-status", "RUN='^TestLost$' hack/test.sh a")
+	c.fails("make test-status", "0 of the gate's 4 tests")
+}
+
 func TestSearchDrawsNewSeedsAndPrintsTheReplay(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)

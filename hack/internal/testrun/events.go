@@ -108,6 +108,11 @@ func (p *packageRun) finish(res result, failures io.Writer) {
 // conclude returns the results of a package that was asked to run these tests. A test gets no result if the failure
 // of another test kept it from starting.
 func (p *packageRun) conclude(u *unit, asked []string, failures io.Writer) []result {
+	// An interrupted package keeps its failures. It has earned no pass, because its clean-up could still have failed.
+	if p.end == "" {
+		return slices.DeleteFunc(p.results, func(r result) bool { return !r.failed() })
+	}
+
 	for _, test := range slices.Sorted(maps.Keys(p.running)) {
 		if test != "" {
 			p.finish(result{Package: u.pkg, Test: test, Outcome: failed, Reason: "did not finish: timed out or crashed"}, failures)

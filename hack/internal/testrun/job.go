@@ -150,10 +150,15 @@ func (r *runner) recordAttempt(a *attempt, interrupted bool) error {
 	outcome, whole := passed, true
 	for _, u := range a.units {
 		whole = whole && len(a.asked[u]) == len(u.tests)
-		if a.asked[u] == nil || a.runs[u.pkg].end == "" {
+		if a.asked[u] == nil {
 			continue
 		}
-		rec := record{Results: a.runs[u.pkg].conclude(u, a.asked[u], &a.failures), Observed: r.observe(a, u), Replay: a.replay(u)}
+		results := a.runs[u.pkg].conclude(u, a.asked[u], &a.failures)
+		if len(results) == 0 {
+			continue
+		}
+
+		rec := record{Results: results, Observed: r.observe(a, u), Replay: a.replay(u)}
 		u.records = append(u.records, rec)
 		if slices.ContainsFunc(a.asked[u], func(test string) bool { return !r.historyOf(u, test).passed() }) {
 			outcome = failed
