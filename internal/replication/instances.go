@@ -97,7 +97,7 @@ func (c Cluster) Instances(g *v1alpha1.ResourceGroup, r *v1alpha1.Resource, sibl
 }
 
 func (c Cluster) connected(n *v1alpha1.Node) bool {
-	return slices.ContainsFunc(c.View.Members, func(m model.ViewMember) bool { return m.ID == model.NodeID(n.Status.ID) && m.ReachesAPI })
+	return c.View.ReachesAPI(model.NodeID(n.Status.ID))
 }
 
 // unknown replaces the parts of a report that hold only while the node keeps reporting.

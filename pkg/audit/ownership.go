@@ -60,8 +60,7 @@ func (s *scene) members() []*v1alpha1.Node {
 // nothing about what runs now. The rules that inspect the hosts themselves still cover every member.
 func (s *scene) connectedMembers() []*v1alpha1.Node {
 	return slices.DeleteFunc(s.members(), func(n *v1alpha1.Node) bool {
-		isConnected := func(m model.ViewMember) bool { return m.ID == model.NodeID(n.Status.ID) && m.ReachesAPI }
-		return !slices.ContainsFunc(s.view.Members, isConnected)
+		return !s.view.ReachesAPI(model.NodeID(n.Status.ID))
 	})
 }
 

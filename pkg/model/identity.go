@@ -69,6 +69,21 @@ func (v *View) Has(id NodeID) bool {
 	return ok
 }
 
+// ReachesAPI reports whether the node is a member whose agent reaches the API server.
+func (v *View) ReachesAPI(id NodeID) bool {
+	if v == nil {
+		return false
+	}
+
+	for _, m := range v.Members {
+		if m.ID == id {
+			return m.ReachesAPI
+		}
+	}
+
+	return false
+}
+
 // Generation returns the life in which the node is a member.
 func (v *View) Generation(id NodeID) (Generation, bool) {
 	if v == nil {

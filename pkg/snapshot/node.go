@@ -42,7 +42,7 @@ func nodeOf(n *v1alpha1.Node, view *model.View) model.Node {
 	}
 	if generation, ok := view.Generation(node.ID); ok {
 		node.Generation = generation
-		node.Connected = reachesAPI(view, node.ID)
+		node.Connected = view.ReachesAPI(node.ID)
 	}
 	if agent := n.Status.Agent; agent != nil {
 		if agent.Guards != nil {
@@ -145,15 +145,6 @@ func NodeState(n *v1alpha1.Node, view *model.View) model.NodeState {
 	default:
 		return model.NodeDown
 	}
-}
-
-func reachesAPI(view *model.View, id model.NodeID) bool {
-	for _, m := range view.Members {
-		if m.ID == id {
-			return m.ReachesAPI
-		}
-	}
-	return false
 }
 
 // amounts are in milli-units; nil for none.
