@@ -46,9 +46,11 @@ func filesInMountPoint(s *scene) {
 	s.Must(s.Reboot(s.Ctx, s.owner))
 	s.servedElsewhere()
 	s.statusNames("hides files")
+
+	// The unmount is lazy, because the mount is busy until the agent has read the events of these file accesses.
 	for _, host := range others {
 		s.Host(host).Run(`mount --bind --make-private "$(dirname "$1")" /mnt; file=/mnt/$(basename "$1")/backup.sql
-			grep -x local "$file"; rm "$file"; umount /mnt`, mountPath)
+			grep -x local "$file"; rm "$file"; umount --lazy /mnt`, mountPath)
 	}
 }
 

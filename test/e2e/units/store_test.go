@@ -56,8 +56,10 @@ func TestLocalFilesAndMistakes(t *testing.T) {
 	})
 	c.Step("the disk and the host both keep their data", func(c *e2etest.Test) {
 		(&service{name: "disk-2"}).awaitProblem(c, "node-b", typespec.ProblemMountPointNotEmpty)
+
+		// The unmount is lazy, because the mount is busy until the agent has read the events of these file accesses.
 		c.Host("node-b").Run(`grep -x shared /srv/quorate/store/data
-			mount --bind --make-private /srv/quorate /mnt; grep -x node-b /mnt/store/data; rm /mnt/store/data; umount /mnt`)
+			mount --bind --make-private /srv/quorate /mnt; grep -x node-b /mnt/store/data; rm /mnt/store/data; umount --lazy /mnt`)
 	})
 	c.Rejoin("node-a")
 }
