@@ -144,6 +144,7 @@ func TestContainers(t *testing.T) {
 			h.must(func() error { return sysctl("ipv4/conf/br0/forwarding", "1", "ipv6/conf/all/forwarding", "1") })
 		}
 		l.install(cfg)
+		l.hosts[0].must(func() error { return l.hosts[0].Check(t.Context()) })
 		all := &lan{t: t, hosts: targets}
 		all.serve(80)
 		to := netip.AddrPortFrom(cfg.Address.Addr(), 80)

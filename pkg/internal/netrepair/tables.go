@@ -146,8 +146,7 @@ func (t *Tables) write(pin bool, f Transaction) error {
 	return t.commit(raw)
 }
 
-// encode returns a transaction's messages without sending them. The library cannot set table flags, and its dial hook is its only way to
-// hand out what it has encoded.
+// encode returns a transaction's messages without sending them. The library's dial hook is its only way to hand out what it has encoded.
 func encode(f Transaction) ([]netlink.Message, error) {
 	var batch []netlink.Message
 	c, err := nftables.New(nftables.WithTestDial(func(sent []netlink.Message) ([]netlink.Message, error) {
