@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
@@ -34,6 +35,9 @@ func (k *Kernel) Connections(ctx context.Context) (int, error) {
 // direction, and then wait for the reply.
 func isOpen(f *netlink.ConntrackFlow) bool {
 	tcp, ok := f.ProtoInfo.(*netlink.ProtoInfoTCP)
+	if ok && tcp.State == nl.TCP_CONNTRACK_TIME_WAIT {
+		return !bothClosed(f)
+	}
 	return ok && tcp.State >= nl.TCP_CONNTRACK_ESTABLISHED && tcp.State <= nl.TCP_CONNTRACK_LAST_ACK
 }
 
@@ -168,12 +172,39 @@ func (k *Kernel) destroy(f *netlink.ConntrackFlow) error {
 		request = append(request, field...)
 	}
 	request = append(request, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
-	req := nl.NewNetlinkRequest(nl.SOCK_DESTROY, unix.NLM_F_ACK)
-	req.AddRawData(request)
-	_, err := req.Execute(unix.NETLINK_INET_DIAG, 0)
+	err := destroyConnected(request)
 	// Where the kernel cannot do it, the connection is forgotten like a container's.
 	if err != nil && !errors.Is(err, unix.ENOENT) && !errors.Is(err, unix.EOPNOTSUPP) {
 		return fmt.Errorf("closing the connection from %s: %w", f.Forward.SrcIP, err)
 	}
 	return nil
+}
+
+// destroyConnected ends the socket that a struct inet_diag_req_v2 names. If that socket is gone, the kernel finds the
+// port's listener instead. This function therefore looks first, and names the socket that it has seen by its cookie.
+func destroyConnected(request []byte) error {
+	const stateInReply, cookieInReply, cookieInRequest, cookieSize = 1, 44, 48, 8
+
+	query := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, 0)
+	query.AddRawData(request)
+	replies, err := query.Execute(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY)
+	if err != nil {
+		return err
+	}
+	if len(replies) != 1 || len(replies[0]) < cookieInReply+cookieSize {
+		return errors.New("the kernel's description of the socket is incomplete")
+	}
+
+	socket := replies[0]
+	if socket[stateInReply] == unix.BPF_TCP_LISTEN {
+		return nil
+	}
+
+	destroy := nl.NewNetlinkRequest(nl.SOCK_DESTROY, unix.NLM_F_ACK)
+	destroy.AddRawData(slices.Concat(request[:cookieInRequest], socket[cookieInReply:cookieInReply+cookieSize]))
+	_, err = destroy.Execute(unix.NETLINK_INET_DIAG, 0)
+	if errors.Is(err, unix.ESTALE) { // the socket has ended meanwhile; newer kernels say ENOENT
+		return nil
+	}
+	return err
 }

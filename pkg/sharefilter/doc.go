@@ -9,7 +9,7 @@
 // Packets. A rule between connection tracking and address translation hashes the client and looks for its bucket in a set. TCP connections that
 // are here stay here when their bucket moves; the first segment of a new one always goes by the bucket, as every datagram does. A segment of a
 // connection that nobody here knows is refused, so that the client connects anew, unless another host may have the connection. What comes over
-// other interfaces, or from this host, nobody else has got: it is answered here. Packets to other addresses pass one comparison; but connection
+// other interfaces, or from this host, nobody else has got: it is answered here. Packets to other addresses pass a few comparisons; but connection
 // tracking is on for them, too, if nothing else had it on.
 //
 // Containers with an address of their own get what is theirs by address translation, and so do their answers go back: they see this host's

@@ -71,7 +71,8 @@ func newLayout(cfg *Config, s state) *layout {
 		b.neighbours(s.held != nil)
 	}
 	// After connection tracking, before address translation.
-	b.base("in", hook{table: b.table, at: nftables.ChainHookPrerouting, priority: *nftables.ChainPriorityMangle}, all(b.toAddress(), goTo("address")))
+	arriving := hook{table: b.table, at: nftables.ChainHookPrerouting, priority: *nftables.ChainPriorityMangle}
+	b.base("in", arriving, b.labelClosing(), all(b.toAddress(), goTo("address")))
 	b.containers(s.held)
 	if s.held == nil {
 		b.chain("address", verdict(expr.VerdictDrop))
