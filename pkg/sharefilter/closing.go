@@ -1,6 +1,9 @@
 package sharefilter
 
 import (
+	"errors"
+	"sync"
+
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
 	"github.com/vishvananda/netlink"
@@ -21,28 +24,35 @@ const (
 	fromClient, fromServer = 0, 1
 )
 
-// labelClosing labels the FINs that this host sends. It returns the rule that does so for the FINs that it receives,
+// lacksLabels reports whether the kernel was built without CONFIG_NF_CONNTRACK_LABELS.
+var lacksLabels = sync.OnceValue(func() bool { return unsupported(setLabel(fromClient, clientClosed)) })
+
+// unsupported reports whether the kernel lacks a feature that a rule needs. It changes nothing: the transaction's last
+// step always fails, so the kernel discards all steps. The library returns the error of the first step that fails.
+func unsupported(r rule) bool {
+	err := transaction(func(c *nftables.Conn) error {
+		table := c.AddTable(&nftables.Table{Name: "quorate-probe", Family: nftables.TableFamilyIPv4})
+		chain := c.AddChain(&nftables.Chain{Name: "probe", Table: table})
+		c.AddRule(&nftables.Rule{Table: table, Chain: chain, Exprs: r})
+		c.DelChain(&nftables.Chain{Name: "absent", Table: table})
+		return nil
+	})
+	return errors.Is(err, unix.EOPNOTSUPP)
+}
+
+// labelClosing labels the FINs that this host sends. It returns the rules that do so for the FINs that it receives,
 // which come from clients and containers.
-func (b *builder) labelClosing() rule {
+func (b *builder) labelClosing() []rule {
+	if b.unlabelled {
+		return nil
+	}
 	b.chain("closing", setLabel(fromClient, clientClosed), setLabel(fromServer, serverClosed))
 
 	enter := all(closing(), toOriginal(b.ip), []expr.Any{&expr.Verdict{Kind: expr.VerdictJump, Chain: "closing"}})
 	output := hook{table: b.table, at: nftables.ChainHookOutput, priority: *nftables.ChainPriorityMangle}
 	b.base("closing-out", output, enter)
 
-	return enter
-}
-
-// closing matches TCP segments with a FIN.
-func closing() []expr.Any {
-	const flagsOffset, fin = 13, 0x01
-
-	return all(
-		protocol(expr.CmpOpEq, unix.IPPROTO_TCP),
-		load(expr.PayloadBaseTransportHeader, flagsOffset, 1),
-		[]expr.Any{&expr.Bitwise{SourceRegister: register, DestRegister: register, Len: 1, Mask: []byte{fin}, Xor: []byte{0}}},
-		compare(expr.CmpOpNeq, 0),
-	)
+	return []rule{enter}
 }
 
 // setLabel adds a label to the connection of a packet that travels in the given direction. Other labels stay.
@@ -60,8 +70,8 @@ func setLabel(direction, label byte) rule {
 	)
 }
 
-// bothClosed reports whether both sides have sent a FIN. A connection that is older than the rules has no labels, and so
-// counts as open until connection tracking forgets it.
+// bothClosed reports whether both sides have sent a FIN. A connection has no labels if it is older than the rules, or
+// if the kernel lacks them. It then counts as open until connection tracking forgets it.
 func bothClosed(f *netlink.ConntrackFlow) bool {
 	const both = clientClosed | serverClosed
 

@@ -47,12 +47,7 @@ func TestHalfClosedConnectionCounts(t *testing.T) {
 		_, err = io.ReadAll(server)
 		must(t, err)
 
-		var open int
-		h.must(func() (err error) {
-			open, err = h.Connections(t.Context())
-			return err
-		})
-		if open != 1 {
+		if open := h.count(); open != 1 {
 			t.Errorf("%d connections are open, want 1", open)
 		}
 	})
@@ -86,6 +81,29 @@ func TestRetransmittedFINEndsNoConnection(t *testing.T) {
 			})
 		}
 	}
+}
+
+// Without labels, a member must still serve, and its drain must not end before the reply.
+func TestKernelWithoutLabels(t *testing.T) {
+	sharefilter.PretendNoLabels(t)
+
+	eachFamily(t, func(t *testing.T, cfg sharefilter.Config) {
+		l, h := balanceTo(t, &cfg, "host")
+		h.must(func() error { return h.Check(t.Context()) })
+		client, server := connectThrough(t, cfg, l.client, h)
+
+		closeTwice(t, h, client, server)
+		if open := h.count(); open != 1 {
+			t.Errorf("after one side has closed, %d connections are open, want 1", open)
+		}
+
+		must(t, server.Close())
+		_, err := io.ReadAll(client)
+		must(t, err)
+		if open := h.count(); open != 1 {
+			t.Errorf("%d connections are open, so the rules have used labels", open)
+		}
+	})
 }
 
 // The kernel's search for a connection's socket finds the listener if that socket is gone.

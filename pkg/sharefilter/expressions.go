@@ -15,6 +15,7 @@ const register, secondRegister, secondWord = 1, 2, 9
 
 // Bits of TCP flags, and of what connection tracking says of a connection.
 const (
+	tcpFIN             = 0x01
 	tcpSYN, tcpOpening = 0x02, 0x17 // of FIN, SYN, RST and ACK a first packet has SYN alone
 	statusDNAT         = 1 << 5
 )
@@ -70,10 +71,21 @@ func toOriginal(ip []byte) []expr.Any {
 }
 
 // ongoing matches TCP segments that do not open a connection.
-func ongoing() []expr.Any {
-	return all(protocol(expr.CmpOpEq, unix.IPPROTO_TCP), load(expr.PayloadBaseTransportHeader, 13, 1), []expr.Any{
-		&expr.Bitwise{SourceRegister: register, DestRegister: register, Len: 1, Mask: []byte{tcpOpening}, Xor: []byte{0}},
-	}, compare(expr.CmpOpNeq, tcpSYN))
+func ongoing() []expr.Any { return flagsDiffer(tcpOpening, tcpSYN) }
+
+// closing matches TCP segments with a FIN.
+func closing() []expr.Any { return flagsDiffer(tcpFIN, 0) }
+
+// flagsDiffer matches TCP segments in which the flags of the mask have another value.
+func flagsDiffer(mask, value byte) []expr.Any {
+	const flagsOffset = 13
+
+	return all(
+		protocol(expr.CmpOpEq, unix.IPPROTO_TCP),
+		load(expr.PayloadBaseTransportHeader, flagsOffset, 1),
+		[]expr.Any{&expr.Bitwise{SourceRegister: register, DestRegister: register, Len: 1, Mask: []byte{mask}, Xor: []byte{0}}},
+		compare(expr.CmpOpNeq, value),
+	)
 }
 
 // ports matches the packets that a rule is about. They are TCP's or UDP's.

@@ -60,7 +60,7 @@ func (k *Kernel) Install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l := newLayout(&k.cfg, state{bridge: p.isBridge()})
+	l := k.layoutFor(p, nil)
 	if err := k.replace(l, true); err != nil {
 		return fmt.Errorf("installing the nftables rules of the balanced address %s: %w", k.cfg.Address.Addr(), err)
 	}
@@ -82,7 +82,7 @@ func (k *Kernel) Set(ctx context.Context, h *balance.Holding) error {
 	if err != nil {
 		return err
 	}
-	l := newLayout(&k.cfg, state{held: h, bridge: p.isBridge()})
+	l := k.layoutFor(p, h)
 	same := k.set != nil && k.set.sameStructure(l)
 	if same {
 		err = k.change(l)
@@ -99,6 +99,11 @@ func (k *Kernel) Set(ctx context.Context, h *balance.Holding) error {
 	}
 	k.set = l
 	return k.forgetMoved()
+}
+
+// layoutFor returns the rules for a holding on this host's interface and kernel.
+func (k *Kernel) layoutFor(p *port, held *balance.Holding) *layout {
+	return newLayout(&k.cfg, state{held: held, bridge: p.isBridge(), unlabelled: lacksLabels()})
 }
 
 // knows reports a holding that speaks of containers without address.
@@ -169,7 +174,7 @@ func (k *Kernel) withdraw() error {
 		return err
 	}
 	if len(present) > 0 {
-		if err := k.replace(newLayout(&k.cfg, state{bridge: p.isBridge()}), true); err != nil {
+		if err := k.replace(k.layoutFor(p, nil), true); err != nil {
 			return fmt.Errorf("blocking traffic to the balanced address %s: %w", k.cfg.Address.Addr(), err)
 		}
 	}
@@ -201,7 +206,7 @@ func (k *Kernel) Check(ctx context.Context) error {
 	}
 	l := k.set
 	if l == nil {
-		l = newLayout(&k.cfg, state{held: &balance.Holding{Rest: balance.Nobody}, bridge: p.isBridge()}) // the chains that there are in any case
+		l = k.layoutFor(p, &balance.Holding{Rest: balance.Nobody}) // the chains that there are in any case
 	}
 	c, err := nftables.New()
 	if err != nil {

@@ -54,6 +54,8 @@ type state struct {
 	held *balance.Holding
 	// bridge says that the interface is one.
 	bridge bool
+	// unlabelled says that the kernel has no connection labels.
+	unlabelled bool
 }
 
 func newLayout(cfg *Config, s state) *layout {
@@ -72,7 +74,7 @@ func newLayout(cfg *Config, s state) *layout {
 	}
 	// After connection tracking, before address translation.
 	arriving := hook{table: b.table, at: nftables.ChainHookPrerouting, priority: *nftables.ChainPriorityMangle}
-	b.base("in", arriving, b.labelClosing(), all(b.toAddress(), goTo("address")))
+	b.base("in", arriving, append(b.labelClosing(), all(b.toAddress(), goTo("address")))...)
 	b.containers(s.held)
 	if s.held == nil {
 		b.chain("address", verdict(expr.VerdictDrop))

@@ -276,15 +276,7 @@ func TestCutConnections(t *testing.T) {
 		})
 		owner := func(b int) int { return b % 2 }
 		l.set(l.share(web, owner, true))
-		count := func() (n int) {
-			t.Helper()
-			h.must(func() (err error) {
-				n, err = h.Connections(t.Context())
-				return err
-			})
-			return n
-		}
-		if n := count(); n != len(conns) {
+		if n := h.count(); n != len(conns) {
 			t.Errorf("%d connections, want %d", n, len(conns))
 		}
 		h.must(func() error { return h.CutConnections(t.Context()) })
@@ -302,7 +294,7 @@ func TestCutConnections(t *testing.T) {
 				t.Errorf("a connection that was cut: %v", err)
 			}
 		}
-		if n := count(); n != stay || stay == 0 || stay == len(conns) {
+		if n := h.count(); n != stay || stay == 0 || stay == len(conns) {
 			t.Errorf("%d connections after the cut, want %d of %d", n, stay, len(conns))
 		}
 	})
