@@ -25,7 +25,7 @@ func newEditedHost(t *testing.T) *editedHost {
 
 	h.write("a.conf", "old")
 	h.write("b.conf", "old")
-	h.round(false)
+	h.round()
 	return h
 }
 
@@ -36,8 +36,8 @@ func (h *editedHost) write(name, content string) {
 }
 
 // round reports whether there is a finding.
-func (h *editedHost) round(missedEvents bool) bool {
-	h.edits.begin(h.survey, []string{h.workload.Identity()}, missedEvents)
+func (h *editedHost) round() bool {
+	h.edits.begin(h.survey, []string{h.workload.Identity()})
 	defer h.edits.end()
 	return len(h.edits.check(h.workload, map[string]time.Duration{h.dir: h.usedAt})) > 0
 }
@@ -45,7 +45,7 @@ func (h *editedHost) round(missedEvents bool) bool {
 // settle runs enough rounds to confirm a finding.
 func (h *editedHost) settle() (found bool) {
 	for range confirmUnread {
-		found = h.round(false)
+		found = h.round()
 	}
 	return found
 }
@@ -61,11 +61,10 @@ var eventsBesideEdits = map[string]func(*editedHost){
 		h.restartAgent()
 		h.usedAt -= time.Second
 	},
-	"the observer loses events":  func(h *editedHost) { h.round(true) },
 	"the heartbeat key rotates":  func(h *editedHost) { h.survey.key = []byte("the next key") },
 	"another file gets accepted": func(h *editedHost) { h.ignore("b.conf") },
 	"a round skips the workload": func(h *editedHost) {
-		h.edits.begin(h.survey, []string{h.workload.Identity()}, false)
+		h.edits.begin(h.survey, []string{h.workload.Identity()})
 		h.edits.end()
 	},
 }
@@ -80,12 +79,12 @@ func TestUnreadEditOutlastsOtherEvents(t *testing.T) {
 			}
 
 			event(h)
-			if !h.round(false) {
+			if !h.round() {
 				t.Error("the finding has ended without a reload")
 			}
 
 			h.usedAt += time.Minute
-			if h.round(false) {
+			if h.round() {
 				t.Error("the finding outlasts a reload")
 			}
 		})

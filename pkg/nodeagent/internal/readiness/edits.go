@@ -45,14 +45,12 @@ type editChecks struct {
 	path string
 	// before and loaded belong to the last round and to this one.
 	before, loaded loadedSettings
-	// missedEvents says that a workload may have read its settings unobserved in this round.
-	missedEvents bool
 	// files reads checkpoints too.
 	files *survey
 }
 
 // begin starts a round. A followed workload that the round does not check keeps its settings.
-func (e *editChecks) begin(s *survey, followed []string, missedEvents bool) {
+func (e *editChecks) begin(s *survey, followed []string) {
 	// Without a key, the digests outlast a rotation of the heartbeat key. They never leave the host.
 	files := newSurvey(nil, nil, nil)
 	files.provided = s.mounted
@@ -63,7 +61,6 @@ func (e *editChecks) begin(s *survey, followed []string, missedEvents bool) {
 		files.previous = e.files.contents
 	}
 	e.files = files
-	e.missedEvents = missedEvents
 
 	e.before = e.loaded
 	e.loaded = loadedSettings{}
@@ -119,7 +116,8 @@ func (e *editChecks) check(w *workload, settings map[string]time.Duration) []v1a
 		if setting.Rounds >= confirmUnread && len(list) < maxDataFindings {
 			list = append(list, v1alpha1.AgentProblem{
 				Reason: problem.ResourceWarning, Cause: problem.UnreadEdit, Object: path,
-				Message: fmt.Sprintf("this was edited after %s had read it, so a failover would start with untried settings", typespec.ProblemObject(w.Resource)),
+				Message: fmt.Sprintf("this was edited after %s had read it, and no reload was seen, so a failover may start with untried settings",
+					typespec.ProblemObject(w.Resource)),
 			})
 		}
 	}
@@ -135,11 +133,10 @@ func (e *editChecks) compare(setting loadedSetting, path string, usedAt time.Dur
 		return setting // without evidence, the last result stands
 	}
 
-	// After a restart of the agent, the observer may report an earlier use than this setting has.
+	// Only an observed use counts, because lost events are no evidence of a reload. After a restart of the agent, the
+	// observer may report an earlier use than this setting has.
 	wasRead := setting.Files == nil || usedAt > setting.UsedAt
-	// Lost events excuse a recent edit, but they are no evidence against a finding.
-	mayBeRead := e.missedEvents && setting.Rounds < confirmUnread
-	if wasRead || mayBeRead || !e.isEdited(setting, files) {
+	if wasRead || !e.isEdited(setting, files) {
 		return loadedSetting{UsedAt: max(usedAt, setting.UsedAt), Files: files, Ignored: e.files.ignored}
 	}
 

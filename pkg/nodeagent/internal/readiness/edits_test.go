@@ -11,9 +11,9 @@ import (
 
 func TestUnreadEdits(t *testing.T) {
 	for name, tc := range map[string]struct {
-		edit, content          string
-		reload, missed, ignore bool
-		reported               bool
+		edit, content  string
+		reload, ignore bool
+		reported       bool
 	}{
 		"an edit":                {edit: "main.conf", content: "new", reported: true},
 		"a new file in conf.d":   {edit: "conf.d/b.conf", content: "new", reported: true},
@@ -21,7 +21,6 @@ func TestUnreadEdits(t *testing.T) {
 		"an editor's backup":     {edit: "conf.d/a.conf~", content: "new"},
 		"a file that is unused":  {edit: "other.conf", content: "new"},
 		"an edit and a reload":   {edit: "main.conf", content: "new", reload: true},
-		"an unobserved reload":   {edit: "main.conf", content: "new", missed: true},
 		"an edit that is wanted": {edit: "main.conf", content: "new", ignore: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -43,27 +42,27 @@ func TestUnreadEdits(t *testing.T) {
 			s.provided[dir] = true // a checkpoint
 
 			edits := editChecks{path: filepath.Join(t.TempDir(), settingsFileName)}
-			round := func(usedAt time.Duration, missed bool) []v1alpha1.AgentProblem {
-				edits.begin(s, []string{w.Identity()}, missed)
+			round := func(usedAt time.Duration) []v1alpha1.AgentProblem {
+				edits.begin(s, []string{w.Identity()})
 				return edits.check(w, map[string]time.Duration{dir + "/main.conf": usedAt, dir + "/conf.d": usedAt})
 			}
 			usedAt := time.Second
-			round(usedAt, false)
+			round(usedAt)
 
 			time.Sleep(20 * time.Millisecond) // the times of files are no finer
 			write(tc.edit, tc.content)
 			if tc.reload {
 				usedAt++
 			}
-			for i := range confirmUnread - 1 {
-				if found := round(usedAt, tc.missed && i == 0); found != nil {
+			for range confirmUnread - 1 {
+				if found := round(usedAt); found != nil {
 					t.Fatalf("reported too early: %v", found)
 				}
 			}
-			if found := round(usedAt, false); (len(found) == 1) != tc.reported {
+			if found := round(usedAt); (len(found) == 1) != tc.reported {
 				t.Errorf("found %v", found)
 			}
-			if found := round(usedAt+1, false); found != nil {
+			if found := round(usedAt + 1); found != nil {
 				t.Errorf("after a reload: %v", found)
 			}
 		})

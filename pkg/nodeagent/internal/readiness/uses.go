@@ -81,7 +81,7 @@ func (c *Checker) observe(r *round, workloads []*workload, s *survey) []v1alpha1
 	}
 
 	observed, sampled := c.observer.Observe(host, targets)
-	c.edits.begin(s, c.observer.Followed(), sampled)
+	c.edits.begin(s, c.observer.Followed())
 	defer c.edits.end()
 	if sampled && len(owned) > 0 {
 		s.problems = append(s.problems, v1alpha1.AgentProblem{

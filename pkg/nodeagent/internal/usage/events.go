@@ -23,7 +23,9 @@ const (
 	refill = 2000
 	// hotAfter is the number of events in a round after which the kernel keeps quiet about a file.
 	hotAfter = 8
-	// maxSpared is the number of the agent's own events in a round that do not count toward that.
+	// hotSettingAfter is the same for an input in /etc. An editor and a syntax check open it many times before a reload.
+	hotSettingAfter = 100
+	// maxSpared is the number of the agent's own events in a round that do not count toward these limits.
 	maxSpared = 500
 	// maxTracked bounds the counted files and the remembered processes.
 	maxTracked = 4096
@@ -33,8 +35,6 @@ const (
 
 	// byProgram begins the origin of a process that had ended before its first event was read.
 	byProgram = "program "
-	// byAnyone is the origin of the files about which the kernel has kept quiet. Any process may have opened them.
-	byAnyone = "anyone"
 )
 
 // access is a file that a process has opened, or has closed after opening it for writing.
@@ -257,8 +257,8 @@ func (l *listener) record(pid int32, fd int, mask uint64) {
 	own := int(pid) == os.Getpid()
 	if own && isDir && isConfigDirectory(path) && l.spared < maxSpared {
 		l.spared++
-	} else if l.muteIfHot(fd, &stat, mask) {
-		l.note(byAnyone, a)
+	} else {
+		l.muteIfHot(fd, &stat, mask, a.path)
 	}
 	if own || err != nil || !isDir && stat.Mode&unix.S_IFMT != unix.S_IFREG {
 		return
@@ -285,20 +285,22 @@ func (l *listener) note(origin string, a access) {
 	l.seen[origin][a] = true
 }
 
-// muteIfHot stops the events about a file that a busy server opens for every request, and reports whether it did.
-func (l *listener) muteIfHot(fd int, stat *unix.Stat_t, mask uint64) bool {
+// muteIfHot stops the events about a file that a busy server opens for every request.
+func (l *listener) muteIfHot(fd int, stat *unix.Stat_t, mask uint64, path string) {
 	if l.counts == nil || len(l.counts) >= maxTracked {
 		l.counts = map[[2]uint64]int{}
 	}
 	file := [2]uint64{stat.Dev, stat.Ino}
 	l.counts[file]++
 	if l.counts[file] < hotAfter || l.closed {
-		return false
+		return
+	}
+	if l.counts[file] < hotSettingAfter && within(path, "/etc") && kindOf(path) == input {
+		return
 	}
 
 	// Without the mark, the events only use up the budget.
 	const flags = unix.FAN_MARK_ADD | unix.FAN_MARK_IGNORED_MASK | unix.FAN_MARK_IGNORED_SURV_MODIFY
 	_ = unix.FanotifyMark(l.fd, flags, mask&(unix.FAN_OPEN|unix.FAN_CLOSE_WRITE), fd, "")
 	l.muted = true
-	return true
 }

@@ -218,12 +218,12 @@ func TestSettings(t *testing.T) {
 		h.shell.run(h, ": <"+dir+"/a.conf")
 		wantUsed("after a reload", dir)
 
-		for range 2 * hotAfter {
+		for range hotSettingAfter + hotAfter {
 			os.ReadDir(dir)
 			time.Sleep(time.Millisecond) // the kernel merges equal events
 		}
 		wantUsed("after the polls of a checkpoint")
-		for range 2 * hotAfter {
+		for range hotSettingAfter + hotAfter {
 			os.ReadDir(dir)
 			time.Sleep(time.Millisecond)
 		}
@@ -231,10 +231,16 @@ func TestSettings(t *testing.T) {
 		wantUsed("after such polls and a reload", dir)
 
 		other := h.newShell(filepath.Dir(h.workload.Cgroups[0]) + "/other.service")
-		for range 2 * hotAfter {
-			other.run(h, "cat "+conf+" >/dev/null")
+		readOften := func(times int) {
+			for range times {
+				other.run(h, "cat "+conf+" >/dev/null")
+			}
 		}
-		wantUsed("after another process has made the kernel keep quiet", conf)
+		readOften(2 * hotAfter)
+		h.shell.run(h, ": <"+conf)
+		wantUsed("after syntax checks and a reload", conf)
+		readOften(2 * hotSettingAfter)
+		wantUsed("after another process has made the kernel keep quiet")
 
 		h.restartAgent()
 		last = maps.Clone(h.observe().Settings)

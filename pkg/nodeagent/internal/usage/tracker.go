@@ -40,10 +40,6 @@ type tracker struct {
 func (t *tracker) absorb(w Workload, processes map[string][]int, now time.Duration, rounds ...accesses) {
 	origins, programs := t.identify(processes)
 	for _, events := range rounds {
-		for a := range events[byAnyone] {
-			t.useSettings(a, now)
-		}
-
 		for origin, files := range events {
 			certain := withinAny(origin, origins)
 			if !certain && !slices.Contains(programs, origin) {
