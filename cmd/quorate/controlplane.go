@@ -101,7 +101,12 @@ func saveCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 	}
 	follow := cmd.Flags().Bool("follow-rotation", false, "also take this host's steps in a rotation of the CA")
+	watch := cmd.Flags().Bool("watch", false, "keep running, and save each change")
+	cmd.MarkFlagsMutuallyExclusive("follow-rotation", "watch")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *watch {
+			return standalone.FollowChanges(cmd.Context())
+		}
 		if *follow {
 			return standalone.FollowRotation(cmd.Context())
 		}

@@ -30,6 +30,7 @@ contents:
 - {src: packaging/quorate-agent.service, dst: /usr/lib/systemd/system/quorate-agent.service, file_info: {mode: 0644}}
 - {src: packaging/quorate-shutdown.service, dst: /usr/lib/systemd/system/quorate-shutdown.service, file_info: {mode: 0644}}
 - {src: packaging/standalone/quorate-adopt@.service, dst: /usr/lib/systemd/system/quorate-adopt@.service, file_info: {mode: 0644}}
+- {src: packaging/standalone/quorate-save-changes.service, dst: /usr/lib/systemd/system/quorate-save-changes.service, file_info: {mode: 0644}}
 - {src: packaging/standalone/quorate-save.service, dst: /usr/lib/systemd/system/quorate-save.service, file_info: {mode: 0644}}
 - {src: packaging/standalone/quorate-save.timer, dst: /usr/lib/systemd/system/quorate-save.timer, file_info: {mode: 0644}}
 - {src: packaging/quorate-agent.default, dst: /etc/default/quorate-agent, type: config|noreplace, file_info: {mode: 0644}}

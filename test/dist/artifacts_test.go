@@ -160,6 +160,7 @@ var packages = []struct {
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-agent.service",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-shutdown.service",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-adopt@.service",
+		"-rw-r--r-- /usr/lib/systemd/system/quorate-save-changes.service",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-save.service",
 		"-rw-r--r-- /usr/lib/systemd/system/quorate-save.timer",
 		"-rw-r--r-- /etc/default/quorate-agent",

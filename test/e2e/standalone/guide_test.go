@@ -263,7 +263,7 @@ func (g *guidedCluster) removePackages(c *e2etest.Test) {
 	c.Host(active).Run("apt-get remove -y quorate; " + nothingRuns)
 	g.wantService(c)
 	c.Install("quorate", active)
-	c.Host(active).Run("systemctl is-active quorate-agent; systemctl is-active quorate-save.timer")
+	c.Host(active).Run("systemctl is-active quorate-agent; systemctl is-active quorate-save.timer; systemctl is-active quorate-save-changes")
 
 	c.Host(barehosts.Arbiter).Run("apt-get purge -y quorate-arbiter; ! pgrep -x quorate-arbiter")
 	awaitWitnessHeld(c, false)

@@ -84,6 +84,9 @@ func standaloneUpgrade(t *testing.T, tree, oldVersion string) {
 	wantNoReplacedPrograms(c)
 	wantServing(c, cluster)
 	wantCopyOfOldData(c, oldVersion, cluster.Members)
+	for _, host := range cluster.Members {
+		c.Host(host).Run("systemctl is-active quorate-save-changes")
+	}
 
 	outages, err := cluster.CutPower(c.Ctx)
 	c.Must(err)

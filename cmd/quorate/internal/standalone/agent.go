@@ -28,6 +28,7 @@ const (
 	agentRunDir   = hostview.RunDir
 	agentUnit     = "quorate-agent.service"
 	saveTimer     = "quorate-save.timer"
+	changesUnit   = "quorate-save-changes.service"
 )
 
 var namesCluster = regexp.MustCompile(`(^|[\r\n])[ \t]*QUORATE_CLUSTER[ \t]*=[ \t]*["']?\w`)

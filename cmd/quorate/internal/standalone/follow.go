@@ -12,15 +12,20 @@ import (
 	"github.com/quorate/quorate/internal/tick"
 )
 
-// followChanges keeps the latest save on the API's host current, so that a roll forward loses no Secret. It reports no
-// errors: the API may still be starting, and the timer's save reports those that last.
-func followChanges(ctx context.Context) {
+// FollowChanges keeps this host's latest save current until ctx ends, so that a rebuild here loses no Secret. It does not
+// report a failed save: the API may be starting or moving, and the timer's save reports the errors that last.
+func FollowChanges(ctx context.Context) error {
+	if _, err := readMember(); err != nil {
+		return err
+	}
+
 	for pause := time.Second; tick.Sleep(ctx, pause) == nil; {
 		pause = time.Second
 		if saveAndAwaitChange(ctx) != nil {
 			pause = 3 * time.Second
 		}
 	}
+	return nil
 }
 
 func saveAndAwaitChange(ctx context.Context) error {

@@ -93,7 +93,7 @@ func reset(ctx context.Context, out io.Writer, m member) error {
 	err := inOrder(
 		m.write,
 		func() error { return run(ctx, "systemctl", "disable", "--now", saveTimer) },
-		func() error { return run(ctx, "systemctl", "stop", agentUnit, "quorate-save.service") },
+		func() error { return run(ctx, "systemctl", "stop", agentUnit, "quorate-save.service", changesUnit) },
 		func() error { return configureAgent("", "") },
 		func() error { return await(ctx, "the resources to stop", stopGuardian) },
 		func() error { return hostSaves.erase(ctx) },

@@ -122,7 +122,6 @@ func Serve(ctx context.Context, onDisk bool) error {
 	if node == "" {
 		return errors.New("only the agent runs this command: use `quorate control-plane start`")
 	}
-	go followChanges(ctx)
 	s := &server.Server{Node: node, OnDisk: onDisk, Output: os.Stderr, Seen: seenPosition, SavedKeys: savedKeys}
 	return s.Serve(ctx)
 }
