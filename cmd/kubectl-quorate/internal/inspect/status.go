@@ -141,7 +141,7 @@ func (o *statusOptions) runLive(c *cobra.Command, whole bool) error {
 	if !whole && !o.watch {
 		g.Summary = api
 	}
-	clusters, extent, err := g.ListWhole(c.Context(), api.Reader, whole)
+	clusters, extent, err := g.ListWhole(c.Context(), api.Whole(), whole)
 	if _, unreached := errors.AsType[*url.Error](err); unreached {
 		return o.ExplainOutage(err)
 	}

@@ -73,7 +73,7 @@ func (g *Lister) List(ctx context.Context) ([]*snapshot.Objects, error) {
 		list("Resources", &resources, client.InNamespace(g.Namespace), client.UnsafeDisableDeepCopy)
 	}
 	all := &overview.Inventory{Clusters: Names(pointers(clusters.Items))}
-	if g.FindOrphans {
+	if g.FindOrphans && !g.AllResources {
 		work.Go(func() (err error) {
 			all.Resources, err = g.orphanCandidates(parallel)
 			return err
@@ -84,6 +84,9 @@ func (g *Lister) List(ctx context.Context) ([]*snapshot.Objects, error) {
 	}
 	if g.FindOrphans {
 		all.Quorums, all.Nodes, all.Groups = pointers(quorums.Items), pointers(nodes.Items), pointers(groups.Items)
+		if g.AllResources {
+			all.Resources = pointers(resources.Items)
+		}
 		if g.Omitted != nil {
 			if err := g.Summary.completeGroups(ctx, all, g.Namespace); err != nil {
 				return nil, err

@@ -144,5 +144,6 @@ func TestPartialReads(t *testing.T) {
 	w.View("look-a", "look-c")
 	w.Settle()
 	t.Run("partial", partialIsEnough)
+	t.Run("whole", resourcesAreListedOnce)
 	t.Run("summary", func(t *testing.T) { summaryIsEnough(t, env) })
 }
