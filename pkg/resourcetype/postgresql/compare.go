@@ -97,6 +97,11 @@ func (i *instance) ownCopy(ctx context.Context, w *walFiles) lineage.Copy {
 	own := i.describeCopy(i.server, w, extent.End)
 	i.noteConfirmed(&own, w, status, extent)
 
+	// After a crash, only the record shows that this copy has lost WAL, so it must reach the disk before the verdict.
+	if !own.Has(own.Stored) {
+		i.ledger.awaitSaved(ctx)
+	}
+
 	caughtUp := i.state.CaughtUpAt != lineage.Point{} && own.Has(i.state.CaughtUpAt)
 	own.Intact = status.consistent && caughtUp && status.received <= extent.Partial
 	return own

@@ -1,6 +1,7 @@
 package postgresql
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
 	"sync"
@@ -82,4 +83,12 @@ func (l *ledger) update(s *server, change func(*hostRecord)) {
 		}
 		change(r)
 	}, write)
+}
+
+// awaitSaved waits until the background write has ended, but not for a state directory that hangs.
+func (l *ledger) awaitSaved(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+
+	_ = await(ctx, func() (bool, error) { return !l.value.Saving(), nil }) // until a restart, the value in memory counts
 }
