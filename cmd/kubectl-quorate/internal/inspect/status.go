@@ -137,7 +137,7 @@ func (o *statusOptions) runLive(c *cobra.Command, whole bool) error {
 	if err != nil {
 		return err
 	}
-	g := &load.Lister{API: api, Cluster: o.Cluster, Namespace: o.Namespace, FindOrphans: true}
+	g := &load.Lister{API: api, Cluster: o.Cluster, Namespace: o.Namespace, OrphanReader: api}
 	if !whole && !o.watch {
 		g.Summary = api
 	}

@@ -31,9 +31,9 @@ type Lister struct {
 	Summary *PartialReader
 	// Omitted is set by List. It counts the groups that Summary skipped, by cluster.
 	Omitted map[string]*overview.Others
-	// FindOrphans makes List set Orphans, the findings about objects that name a missing Cluster or group.
-	FindOrphans bool
-	Orphans     []overview.Finding
+	// OrphanReader, if set, makes List set Orphans, the findings about objects that name a missing Cluster or group.
+	OrphanReader *PartialReader
+	Orphans      []overview.Finding
 }
 
 // List returns the clusters sorted by name. It fails if there is none, or if the selected one is missing.
@@ -73,16 +73,16 @@ func (g *Lister) List(ctx context.Context) ([]*snapshot.Objects, error) {
 		list("Resources", &resources, client.InNamespace(g.Namespace), client.UnsafeDisableDeepCopy)
 	}
 	all := &overview.Inventory{Clusters: Names(pointers(clusters.Items))}
-	if g.FindOrphans && !g.AllResources {
+	if g.OrphanReader != nil && !g.AllResources {
 		work.Go(func() (err error) {
-			all.Resources, err = g.orphanCandidates(parallel)
+			all.Resources, err = g.OrphanReader.orphanCandidates(parallel, g.Namespace)
 			return err
 		})
 	}
 	if err := work.Wait(); err != nil {
 		return nil, err
 	}
-	if g.FindOrphans {
+	if g.OrphanReader != nil {
 		all.Quorums, all.Nodes, all.Groups = pointers(quorums.Items), pointers(nodes.Items), pointers(groups.Items)
 		if g.AllResources {
 			all.Resources = pointers(resources.Items)
@@ -207,7 +207,7 @@ func (g *Lister) ListWhole(ctx context.Context, api client.Reader, always bool) 
 	large := slices.ContainsFunc(all.Items, func(c v1alpha1.Cluster) bool { return c.Status.GroupsTotal > firstGroups })
 	extent = Shortened
 	if always || !large {
-		full := Lister{API: api, Cluster: g.Cluster, Namespace: g.Namespace, AllResources: true, FindOrphans: g.FindOrphans}
+		full := Lister{API: api, Cluster: g.Cluster, Namespace: g.Namespace, AllResources: true, OrphanReader: g.OrphanReader}
 		if clusters, err = full.List(ctx); err == nil {
 			g.Orphans = full.Orphans
 			return clusters, Whole, nil

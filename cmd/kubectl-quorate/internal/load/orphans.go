@@ -27,18 +27,8 @@ func pointers[T any](items []T) []*T {
 }
 
 // orphanCandidates lists the resources that may lack a group. A user who may not list resources gets none.
-func (g *Lister) orphanCandidates(ctx context.Context) ([]*v1alpha1.Resource, error) {
-	var (
-		found []*v1alpha1.Resource
-		err   error
-	)
-	if partial, ok := g.API.(*PartialReader); ok {
-		found, err = partial.resourcesNotOnline(ctx, g.Namespace)
-	} else {
-		var list v1alpha1.ResourceList
-		err = g.API.List(ctx, &list, client.InNamespace(g.Namespace), client.UnsafeDisableDeepCopy)
-		found = pointers(list.Items)
-	}
+func (l *PartialReader) orphanCandidates(ctx context.Context, namespace string) ([]*v1alpha1.Resource, error) {
+	found, err := l.resourcesNotOnline(ctx, namespace)
 	if err != nil && !apierrors.IsForbidden(err) {
 		return nil, fmt.Errorf("listing Resources: %w", err)
 	}

@@ -20,7 +20,7 @@ type Watch struct {
 	*Source
 	// Clusters are the objects that were read last.
 	Clusters []*snapshot.Objects
-	// FindOrphans and Orphans are as in Lister.
+	// FindOrphans makes the watch update Orphans, which is as in Lister.
 	FindOrphans bool
 	Orphans     []overview.Finding
 

@@ -68,7 +68,7 @@ func resourcesAreListedOnce(t *testing.T) {
 	}
 
 	api := &resourceLists{Reader: partial.Whole()}
-	clusters, extent, err := (&Lister{API: partial, FindOrphans: true}).ListWhole(t.Context(), api, true)
+	clusters, extent, err := (&Lister{API: partial, OrphanReader: partial}).ListWhole(t.Context(), api, true)
 	if err != nil || extent != Whole || len(clusters[0].Resources) == 0 {
 		t.Fatalf("got the extent %d and %+v: %v", extent, clusters, err)
 	}
