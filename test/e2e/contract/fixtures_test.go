@@ -108,7 +108,7 @@ var (
 	address     = support{"-ip", "{type: IPAddress, ipAddress: {network: lan, address: $ADDRESS/24}}"}
 	gateFails   = fault{cause: "touch $STATE/$NAME.broken", repair: "rm $STATE/$NAME.broken", symptom: "simulated_fault"}
 	nginxBroken = fault{cause: "echo 'bogus_directive on;' >>$STATE/$NAME.conf", repair: "nginx_config", symptom: "bogus_directive"}
-	diskOutages = []string{"umount $MOUNT", "mount -o remount,ro $MOUNT"}
+	diskOutages = []string{"when_unused umount $MOUNT", "when_unused mount -o remount,ro $MOUNT"}
 	strayIP     = fault{cause: "ip addr add $ADDRESS/24 dev lan0", repair: "ip addr del $ADDRESS/24 dev lan0", symptom: `ip -o addr | grep -F " $ADDRESS/"`}
 	dropAddress = `ip addr del $(ip -o addr | awk -v a="$ADDRESS/" 'index($4, a) == 1 { print $4, "dev", $2 }')`
 )

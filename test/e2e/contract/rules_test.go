@@ -425,7 +425,11 @@ func (c *cell) breakEverywhere(settings ...string) (repair func()) {
 			return unless(slices.ContainsFunc(status.Instances, unfit), status)
 		})
 	}
-	_, _ = c.try(home, c.outages[0])
+
+	// The first fault may have caused the outage already.
+	if _, err := c.try(home, c.outages[0]); err != nil {
+		c.Logf("causing the outage: %v", err)
+	}
 	c.await("the resource fails", c.notOnline)
 	return repair
 }

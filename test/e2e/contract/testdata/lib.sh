@@ -90,6 +90,16 @@ writable() {
 	sync "$MOUNT/written"
 }
 
+# when_unused COMMAND... changes the mount. The kernel refuses that while the agent's health check has a file open on it.
+when_unused() {
+	mountpoint -q "$MOUNT" || return
+	for _ in $(seq 15); do
+		"$@" && return
+		sleep 0.3
+	done
+	return 1
+}
+
 # shared_disk gives a guest the SCSI disk /dev/disk/by-partlabel/$NAME, with a file system. node-a creates it, so it must be first.
 shared_disk() {
 	if [ "$(hostname)" = node-a ]; then
