@@ -19,7 +19,8 @@ type reloads struct {
 // Reload has systemd read the files of all units again: those that were there when it was called.
 func (m *Manager) Reload(ctx context.Context) error {
 	return m.reloads.shared(ctx, func(ctx context.Context) error {
-		return outside.Run(ctx, order("reload", "all"), func() error { return m.reload(ctx) })
+		err := outside.Run(ctx, order("reload", "all"), func() error { return m.reload(ctx) })
+		return markUnanswered(err)
 	})
 }
 

@@ -43,7 +43,7 @@ func TestStopOutlastsBusySystemd(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				typ, began := f.typ(), time.Now()
 				typ.units = busy{f, began.Add(c.busy), c.err}
-				s, err := typ.subject(inst)
+				s, err := typ.patientSubject(inst)
 				must(t, err)
 				ctx, cancel := context.WithTimeout(t.Context(), timeout)
 				defer cancel()

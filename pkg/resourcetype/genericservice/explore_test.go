@@ -63,6 +63,30 @@ func (h *modelHost) onlyObservationsFail() bool {
 	return fault.Effect != outsidetest.Delay || call.Name == "systemd" && call.Args[0] != "await"
 }
 
+// onlySystemdIsBusy reports whether the fault, if any, does no more than withhold answers of systemd for a while. A job or
+// a reload has no time limit of its own, so its hang uses up an operation's whole time.
+func (h *modelHost) onlySystemdIsBusy() bool {
+	fault, call, struck := h.run.Struck()
+	switch {
+	case !struck:
+		return true
+	case call.Name != "systemd", fault.Effect == outsidetest.Crash:
+		return false
+	}
+	return fault.Effect != outsidetest.Delay || call.Args[0] != "await" && call.Args[0] != "reload"
+}
+
+// outlasting marks a method that has to wait for a busy systemd.
+func (h *modelHost) outlasting(what string, m method) method {
+	return func(typ *Type, ctx context.Context, inst *resourcetype.Instance) error {
+		err := m(typ, ctx, inst)
+		if err != nil && h.onlySystemdIsBusy() {
+			h.t.Errorf("%s has failed because systemd was busy: %v", what, err)
+		}
+		return err
+	}
+}
+
 // succeed repeats a method, and allows it to fail only until the fault ends.
 func (h *modelHost) succeed(what string, m method) {
 	h.t.Helper()
@@ -82,7 +106,7 @@ func (h *modelHost) succeed(what string, m method) {
 
 func (h *modelHost) start() {
 	h.t.Helper()
-	h.succeed("the start", (*Type).Online)
+	h.succeed("the start", h.outlasting("the start", (*Type).Online))
 	if u := h.units[h.unit]; !h.holds(func() bool { return u.Active == "active" && u.loaded != "" }) {
 		h.t.Errorf("the resource is online, but its unit is not under control: %+v", u)
 	}
@@ -143,7 +167,7 @@ func exploreLife(h *modelHost) {
 
 	h.run.Step("stop")
 	h.locked(func() { h.service().killed, h.service().stopped = false, false })
-	if h.call((*Type).Offline) != nil {
+	if h.call(h.outlasting("the stop", (*Type).Offline)) != nil {
 		h.succeed("the forced stop", (*Type).Terminate)
 	}
 	h.wantGone()
@@ -165,10 +189,10 @@ func exploreResumedStart(t *testing.T, run *outsidetest.Run) {
 		time.Sleep(time.Millisecond)
 	})
 
-	h.succeed("the start", func(typ *Type, ctx context.Context, inst *resourcetype.Instance) error {
+	h.succeed("the start", h.outlasting("the start", func(typ *Type, ctx context.Context, inst *resourcetype.Instance) error {
 		inst.Resumed = true
 		return typ.Online(ctx, inst)
-	})
+	}))
 
 	h.wantUndisturbed()
 }

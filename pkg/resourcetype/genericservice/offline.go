@@ -10,7 +10,7 @@ import (
 
 // Offline has systemd stop the unit, kills what a stop leaves behind, and takes the drop-in away.
 func (t *Type) Offline(ctx context.Context, inst *resourcetype.Instance) error {
-	s, err := t.subject(inst)
+	s, err := t.patientSubject(inst)
 	if err != nil || !s.record.Begun {
 		return err
 	}
@@ -48,7 +48,7 @@ func (s *subject) shutDown(ctx context.Context) error {
 // stop asks systemd to stop the unit, or joins the stop that is under way, and waits for it.
 func (s *subject) stop(ctx context.Context) error {
 	defer s.follow(ctx, "stops", func(u *systemd.Unit) time.Duration { return u.StopTimeout })()
-	_, err := patiently(ctx, s.units.Stop, s.unit)
+	_, err := s.units.Stop(ctx, s.unit)
 	return err
 }
 

@@ -31,7 +31,7 @@ type partRecord struct {
 
 // part returns one part of the unit. Its own record is never saved.
 func (s *subject) part(r partRecord) *subject {
-	one := &subject{Type: s.Type, inst: s.inst, spec: s.spec, unit: r.Unit, umbrella: s.unit}
+	one := &subject{Type: s.Type, units: s.units, inst: s.inst, spec: s.spec, unit: r.Unit, umbrella: s.unit}
 	one.record = record{Begun: true, Started: s.record.Started, Cgroup: r.Cgroup, DropIn: one.dropInPath()}
 	return one
 }
@@ -59,9 +59,9 @@ func (s *subject) monitored() []*subject {
 	return units
 }
 
-// describe asks systemd about a unit until it answers.
+// describe asks systemd about a unit until it answers, also during a health check.
 func (s *subject) describe(ctx context.Context, name string) (*systemd.Unit, error) {
-	return patiently(ctx, s.units.Unit, name)
+	return patient{s.Type.units}.Unit(ctx, name)
 }
 
 // addParts appends the parts that the record lacks, and returns them. It does not save the record.
@@ -254,7 +254,7 @@ func runsNow(u *systemd.Unit) bool { return settled(u.State) }
 // stopParts stops the parts gracefully. The stop of their umbrella does not wait for them.
 func (s *subject) stopParts(ctx context.Context) error {
 	for _, part := range s.parts() {
-		state, err := patiently(ctx, s.units.State, part.unit)
+		state, err := s.units.State(ctx, part.unit)
 		if err != nil {
 			return err
 		}

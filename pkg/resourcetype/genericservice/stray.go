@@ -44,7 +44,7 @@ func (t *Type) FindStray(ctx context.Context, inst *resourcetype.Instance) (stri
 
 // StopStray implements resourcetype.StrayFinder. If ctx ends first, systemd continues the stop, and Online waits for it.
 func (t *Type) StopStray(ctx context.Context, inst *resourcetype.Instance) error {
-	s, err := t.subject(inst)
+	s, err := t.patientSubject(inst)
 	if err != nil {
 		return err
 	}

@@ -42,6 +42,10 @@ func (t *Type) Terminate(ctx context.Context, inst *resourcetype.Instance) error
 	if err != nil || !s.record.Begun {
 		return err
 	}
+	return s.terminate(ctx)
+}
+
+func (s *subject) terminate(ctx context.Context) error {
 	_ = s.revokePermit() // nothing may prevent the kill; remove reports the error
 	told, err := s.end(ctx)
 	if err != nil {
@@ -123,7 +127,7 @@ func (s *subject) endAlone(ctx context.Context, why string) error {
 
 // left says what is left of the unit; told is whether systemd has said how it fares. What it is still to do is called off.
 func (s *subject) left(ctx context.Context) (what string, told bool, err error) {
-	asked, cancel := bounded(ctx)
+	asked, cancel := s.questionContext(ctx)
 	defer cancel()
 	// Look before asking: systemd itself removes the cgroup of a unit that stops after the answer.
 	_, missing := os.Lstat(s.record.Cgroup)

@@ -48,7 +48,7 @@ func serviceOf(u *systemd.Unit) string {
 
 // instance returns one unit of a record's service. Its own record is never saved.
 func (s *subject) instance(r record, name string) *subject {
-	one := &subject{Type: s.Type, inst: s.inst, spec: s.spec, unit: name, triggered: r.Service}
+	one := &subject{Type: s.Type, units: s.units, inst: s.inst, spec: s.spec, unit: name, triggered: r.Service}
 	one.record = record{Cgroup: filepath.Join(r.Slice, name), DropIn: one.dropInPath()}
 	return one
 }
@@ -179,7 +179,7 @@ func (s *subject) killServices(ctx context.Context, kill func(context.Context, s
 
 // servicesLeft is left for the units of the service.
 func (s *subject) servicesLeft(ctx context.Context) (what string, told bool, err error) {
-	asked, cancel := bounded(ctx)
+	asked, cancel := s.questionContext(ctx)
 	defer cancel()
 	names, err := s.runningServices(asked, s.record)
 	if err != nil {

@@ -103,6 +103,8 @@ type record struct {
 // subject is an instance with all that is read from it.
 type subject struct {
 	*Type
+	// units is the type's systemd, as the present operation asks it: see patient.
+	units  manager
 	inst   *resourcetype.Instance
 	spec   v1alpha1.ResourceSpec
 	record record
@@ -117,7 +119,7 @@ type subject struct {
 }
 
 func (t *Type) subject(inst *resourcetype.Instance) (*subject, error) {
-	s := &subject{Type: t, inst: inst}
+	s := &subject{Type: t, units: t.units, inst: inst}
 	if err := json.Unmarshal(inst.Spec, &s.spec); err != nil {
 		return nil, fmt.Errorf("reading the spec of %s: %w", inst.Resource, err)
 	}
@@ -146,7 +148,7 @@ func (t *Type) StopsWhileStarting() {}
 // Online starts the unit, and returns when systemd says that it has started. A copy that was started outside the cluster is stopped
 // first, because it started without the group's disks and addresses.
 func (t *Type) Online(ctx context.Context, inst *resourcetype.Instance) error {
-	s, err := t.subject(inst)
+	s, err := t.patientSubject(inst)
 	if err != nil {
 		return err
 	}
@@ -166,7 +168,7 @@ func (s *subject) resume(ctx context.Context) (resumed bool, err error) {
 	if !s.inst.Resumed || !s.record.Begun || s.lacksPermit() {
 		return false, nil
 	}
-	u, err := patiently(ctx, s.units.Unit, s.unit)
+	u, err := s.units.Unit(ctx, s.unit)
 	switch {
 	case err != nil:
 		return false, err
@@ -181,7 +183,7 @@ func (s *subject) resume(ctx context.Context) (resumed bool, err error) {
 // begin makes a new start.
 func (s *subject) begin(ctx context.Context) error {
 	if s.record.Begun { // an interrupted start of this instance
-		if err := s.Terminate(ctx, s.inst); err != nil {
+		if err := s.terminate(ctx); err != nil {
 			return fmt.Errorf("cleaning up after an earlier start: %w", err)
 		}
 		s.record, s.unit = record{}, s.spec.GenericService.Unit
@@ -290,15 +292,15 @@ func (s *subject) start(ctx context.Context) error {
 		return err
 	}
 	goesOn := s.follow(ctx, "starts", func(u *systemd.Unit) time.Duration { return u.StartTimeout })
-	result, err := patiently(ctx, s.units.Start, s.unit)
+	result, err := s.units.Start(ctx, s.unit)
 	goesOn()
 	if err != nil {
 		return err
 	}
-	u, err := patiently(ctx, s.units.Unit, s.unit)
+	u, err := s.units.Unit(ctx, s.unit)
 	if err == nil && u.Active == "active" && (u.Type == "simple" || u.Type == "idle") {
 		time.Sleep(settle)
-		u, err = patiently(ctx, s.units.Unit, s.unit)
+		u, err = s.units.Unit(ctx, s.unit)
 	}
 	if err != nil {
 		return err
