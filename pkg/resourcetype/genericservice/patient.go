@@ -13,7 +13,7 @@ import (
 //
 // systemd answers nothing during a reload, which any other unit's start or stop may request. That says nothing about this
 // service, and a failed start or stop ends with a kill. A start or an ordinary stop therefore gives systemd the
-// operation's whole time. Health checks and forced stops have to end sooner, and do not use this type.
+// operation's whole time. A forced stop must not wait, and a health check waits only briefly, to find new parts.
 //
 // Kill and Changes are not repeated, because their callers go on without an answer.
 type patient struct{ manager }

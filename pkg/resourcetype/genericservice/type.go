@@ -186,7 +186,7 @@ func (s *subject) begin(ctx context.Context) error {
 		if err := s.terminate(ctx); err != nil {
 			return fmt.Errorf("cleaning up after an earlier start: %w", err)
 		}
-		s.record, s.unit = record{}, s.spec.GenericService.Unit
+		s.unit, s.hurried = s.spec.GenericService.Unit, false
 	}
 	u, err := s.fit(ctx)
 	if err != nil {
