@@ -135,7 +135,7 @@ func (p *prober) loop(ctx context.Context, tell func(Event)) {
 				handovers++
 				tell(Event{Handover: &h})
 			}
-			fresh := p.fresh()
+			fresh := p.fresh(protocol.Now())
 			for _, o := range fresh {
 				tell(Event{Outage: &o})
 			}
@@ -219,19 +219,22 @@ func (p *prober) hasAnswer() bool {
 
 // fresh returns outages that have ended since it was last called and in which no request is under way any more, so that they do not
 // change again.
-func (p *prober) fresh() []Outage {
+func (p *prober) fresh(now protocol.Instant) []Outage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	oldest := protocol.Now().Monotonic
+	oldest := now.Monotonic
 	for _, begun := range p.pending {
 		oldest = min(oldest, begun)
 	}
 	oldest -= together // what ended later may yet be lengthened
 	var settled []Outage
-	for _, o := range findOutages(p.answers, p.failures, protocol.Now()) {
-		if o.Ended && o.End.Monotonic < oldest {
-			settled = append(settled, o)
+	for _, o := range findOutages(p.answers, p.failures, now) {
+		if !o.Ended || o.End.Monotonic >= oldest {
+			// An outage can have answers in it. Forgetting what preceded them would report only its last part.
+			oldest = min(oldest, o.Start.Monotonic)
+			break
 		}
+		settled = append(settled, o)
 	}
 	p.report.Outages = append(p.report.Outages, settled...)
 	p.forget(oldest)

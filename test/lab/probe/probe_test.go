@@ -21,10 +21,17 @@ func TestRun(t *testing.T) {
 		fmt.Fprintf(w, `{"count":%d,"host":"node-a"}`, count.Add(1))
 	}))
 	defer server.Close()
-	time.AfterFunc(200*time.Millisecond, func() { broken.Store(true) })
-	time.AfterFunc(500*time.Millisecond, func() { broken.Store(false) })
+	breakDown := func() {
+		broken.Store(true)
+		time.AfterFunc(300*time.Millisecond, func() { broken.Store(false) })
+	}
 	var events []Event
-	err := Run(t.Context(), Options{URL: server.URL, For: 5 * time.Second, UntilOutage: true}, func(e Event) { events = append(events, e) })
+	err := Run(t.Context(), Options{URL: server.URL, For: 5 * time.Second, UntilOutage: true}, func(e Event) {
+		events = append(events, e)
+		if e.FirstAnswer {
+			time.AfterFunc(200*time.Millisecond, breakDown)
+		}
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,6 +44,30 @@ func TestRun(t *testing.T) {
 	}
 	if r.Sent != r.Good+r.Failed || r.Failed != o.Failed || len(r.Outages) != 1 || r.LastCount != count.Load() {
 		t.Errorf("report %+v does not add up with the outage %+v", r, o)
+	}
+}
+
+// A single answer in the middle of an outage does not end it. The prober reports the whole outage once, however often it looks meanwhile.
+func TestOutageKeepsItsBeginning(t *testing.T) {
+	for _, every := range []int{5, 50, 350, 5000} {
+		p := &prober{}
+
+		var told []Outage
+		for ms := 0; ms <= 5000; ms += 5 {
+			if ms <= 1000 || ms == 3000 || ms >= 3500 {
+				p.answers = append(p.answers, answer{at: at(ms)})
+			} else {
+				p.failures = append(p.failures, failure{begun: at(ms), err: "connection refused"})
+			}
+
+			if ms%every == 0 {
+				told = append(told, p.fresh(at(ms))...)
+			}
+		}
+
+		if len(told) != 1 || told[0].Length != 2500*time.Millisecond || told[0].Failed != 498 {
+			t.Errorf("looking every %d ms: outages %+v, want one of 2.5 s with 498 failed requests", every, told)
+		}
 	}
 }
 
