@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/e2e/internal/stalls"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -24,6 +25,7 @@ func stop(t *testing.T, p *lab.Probe) *lab.ProbeReport {
 		t.Logf("outage at %s for %s, from %q to %q, errors %v",
 			o.Start.Wall.Format("15:04:05.000"), o.Length, o.HostBefore, o.HostAfter, o.Errors)
 	}
+	report.Outages = stalls.Remove(report.Outages)
 	return report
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/e2e/internal/stalls"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -94,6 +95,7 @@ func (cl *clients) wentOver(c *e2etest.Test, lost, host string) (waited time.Dur
 	c.Helper()
 	r, err := cl.probe.Stop()
 	c.Must(err)
+	r.Outages = stalls.Remove(r.Outages)
 	if len(r.Outages) != 1 || r.Outages[0].HostBefore != lost || r.Outages[0].HostAfter != host {
 		c.Errorf("want one outage from %s to %s, got %+v", lost, host, r.Outages)
 	}

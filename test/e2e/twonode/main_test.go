@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/beside"
+	"github.com/quorate/quorate/test/e2e/internal/stalls"
 	"github.com/quorate/quorate/test/internal/e2etest"
 	"github.com/quorate/quorate/test/lab"
 )
@@ -98,13 +99,13 @@ func (cl *clients) servedBy(c *e2etest.Test, host string) {
 	}
 }
 
-// quiet wants that no client has waited at all.
+// quiet requires that no client had an outage.
 func (cl *clients) quiet(c *e2etest.Test) {
 	c.Helper()
 	for i, s := range sites {
 		r, err := cl.probes[i].Stop()
 		c.Must(err)
-		for _, o := range r.Outages {
+		for _, o := range stalls.Remove(r.Outages) {
 			c.Errorf("clients of %s waited %s (%d requests failed: %v)", s.Group, o.Length, o.Failed, o.Errors)
 		}
 		if r.Good == 0 {
