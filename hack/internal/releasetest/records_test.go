@@ -215,8 +215,9 @@ func TestTwoLabsRunAtOnce(t *testing.T) {
 		"short | lab | x | | | | "+strings.ReplaceAll(meet, "%", "x")+"\n"+
 		"short | lab | y | | | | "+strings.ReplaceAll(meet, "%", "y")+"\n"+
 		"short | lab | third | | | | [ -e ~/met ]\n"+
-		"short | alone | z | | | | touch ~/alone; sleep 1; rm ~/alone; [ ! -e ~/x ]\n")
-	c.run("make test", "5 passed, 0 failed")
+		"short | cpu | sum | | | | touch ~/sum\n"+
+		"short | alone | z | | | | touch ~/alone; sleep 1; rm ~/alone; [ ! -e ~/x ] && [ ! -e ~/sum ]\n")
+	c.run("make test", "6 passed, 0 failed")
 }
 
 func TestTierOverItsBudget(t *testing.T) {

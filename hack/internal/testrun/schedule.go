@@ -108,9 +108,15 @@ func (r *runner) runPending(ctx context.Context) error {
 	})
 	fmt.Printf("==> running %d of %d jobs; the others have passed with the same inputs (AGAIN=1 runs all)\n", len(jobs), len(all))
 
+	// Even a job with the lowest priority slows emulated hosts down, so nothing runs beside the jobs that need the whole machine.
+	alone := slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return j.slots() != slotsOf[bedAlone] })
+	others := jobs[len(alone):]
+
 	r.forgetSearches()
-	if err := r.dispatch(ctx, jobs, false); err != nil {
-		return err
+	for _, phase := range [][]*job{alone, others} {
+		if err := r.dispatch(ctx, phase, false); err != nil {
+			return err
+		}
 	}
 	return r.summarize(true)
 }

@@ -14,11 +14,12 @@ import (
 const (
 	tierSearch = "search"
 	bedCPU     = "cpu"
+	bedAlone   = "alone"
 	labTests   = "test/e2e"
 )
 
 // slotsOf gives the number of a machine's two lab slots that a job takes on each bed.
-var slotsOf = map[string]int{bedCPU: 0, "lab": 1, "alone": 2}
+var slotsOf = map[string]int{bedCPU: 0, "lab": 1, bedAlone: 2}
 
 // row is a line of hack/tests.txt, which explains the columns.
 type row struct {
