@@ -110,6 +110,10 @@ spec:
         </devices>
       </domain>`
 
+// allowLongPause lets a migration finish on a slow machine. Emulated hosts may copy only 50 KiB/s, and each round of the
+// copy leaves about 400 KiB, so QEMU would not reach its default pause of 300 ms. The setting ends with the QEMU process.
+const allowLongPause = "virsh -c qemu:///system migrate-setmaxdowntime counter 30000"
+
 const counterID = 1
 
 // counter is the guest, as a client of its network sees it.
@@ -144,10 +148,17 @@ func TestVirtualMachine(t *testing.T) {
 		{"release", "while grep -q ro:Secondary/Primary /proc/drbd; do sleep 0.1; done", false},
 		{"promotion", "until grep -q ro:Primary/ /proc/drbd; do sleep 0.1; done", false},
 	} {
+		prepare := allowLongPause
+		if at.name == "copy" {
+			prepare = "true" // the copy must last until the power cut
+		}
+
 		step("source cut at "+at.name, func(t *testing.T, source *guest) {
+			source.sh(t, prepare)
 			c.cutDuringMove(t, source.peer, source, at.script)
 		})
 		step("target cut at "+at.name, func(t *testing.T, source *guest) {
+			source.sh(t, prepare)
 			before := c.writes(t)
 			c.cutDuringMove(t, source.peer, source.peer, at.script)
 			if after := c.writes(t); at.sourceKeeps && after.Boot != before.Boot {
@@ -208,6 +219,7 @@ func (c *counter) writes(t *testing.T) (latest machineguest.Report) {
 func (c *counter) moveLive(t *testing.T, source *guest) {
 	first := c.writes(t)
 	for move := range e2etest.Count(t, "QUORATE_MOVES", 10) {
+		source.sh(t, allowLongPause)
 		start := time.Now()
 		c.kubectl(t, "", "quorate", "move", "vm", source.peer.name)
 		if c.mirrored(t, "vm") != source.peer {

@@ -32,6 +32,8 @@ import (
 // packageBootScript lays the package's files over the guest's, and adapts the agent to emulation as bootScript does. The agent
 // waits until the test has slowed the heartbeats down, because a stall of one second would make it fence the host.
 // etcd runs in the guest, and the stateless servers on the lab's host of the same name (see internal/offload).
+// One emulated CPU is too slow for the API's host, so the guests have two. Each Go program still uses only one, because its
+// idle threads would otherwise spin on the other.
 const packageBootScript = `set -e
 hostname %[1]s
 mount /dev/vdc /mnt
@@ -45,8 +47,8 @@ cat >/etc/systemd/system/quorate-agent.service.d/emulation.conf <<END
 [Service]
 ExecStartPre=/bin/sh -c 'until [ -e /run/agent-may-start ]; do sleep 1; done'
 TimeoutStartSec=infinity
-TimerSlackNSec=1000000
-Environment=GOGC=400 GODEBUG=asyncpreemptoff=1
+TimerSlackNSec=10000000
+Environment=GOGC=400 GOMAXPROCS=1 GODEBUG=asyncpreemptoff=1
 CPUWeight=100
 StandardOutput=file:/dev/ttyS1
 END
@@ -56,15 +58,15 @@ for program in kube-apiserver kube-controller-manager quorate-manager; do
 #!/bin/sh
 [ "\$1" != --version ] || exec echo %[4]s
 [ $program != quorate-manager ] || set -- "\$@" --leader-elect=false
-GODEBUG=asyncpreemptoff=1 GOGC=400 exec /payload/offload run %[3]s "\$0" "\$@"
+GODEBUG=asyncpreemptoff=1 GOGC=400 GOMAXPROCS=1 exec /payload/offload run %[3]s "\$0" "\$@"
 END
 done
 mv /usr/lib/quorate/etcd /usr/lib/quorate/etcd.real
 ln -s /usr/lib/quorate/etcd.real /payload/etcd
-printf '#!/bin/sh\nGODEBUG=asyncpreemptoff=1 GOGC=400 exec /payload/etcd "$@" --log-level=error --heartbeat-interval=500 --election-timeout=2500' >/usr/lib/quorate/etcd
+printf '#!/bin/sh\nGODEBUG=asyncpreemptoff=1 GOGC=400 GOMAXPROCS=1 exec /payload/etcd "$@" --log-level=error --heartbeat-interval=500 --election-timeout=2500' >/usr/lib/quorate/etcd
 chmod +x /usr/lib/quorate/etcd /usr/lib/quorate/kube-* /usr/lib/quorate/quorate-manager
-echo 1000000 >/proc/$$/timerslack_ns
-export GOGC=400 GODEBUG=asyncpreemptoff=1
+echo 10000000 >/proc/$$/timerslack_ns
+export GOGC=400 GOMAXPROCS=1 GODEBUG=asyncpreemptoff=1
 quorate-agent guardian --run-dir /run/quorate --cgroup-root /sys/fs/cgroup/quorate &
 until [ -s /run/quorate/guardian.pid ]; do sleep 1; done
 ./helper shell 10.77.2.%[2]d:7000`
@@ -94,7 +96,7 @@ func TestStandalone(t *testing.T) {
 
 	join := first.initCluster(outside)
 	reached("init has finished")
-	outside.Host(first.name).Run(nativeCLI + addArbiter + " --interval 3s --timeout 10m")
+	outside.Host(first.name).Run(nativeCLI + addArbiter + " --interval 6s --timeout 10m")
 	second.sh(t, "touch /run/agent-may-start; "+join+" --timeout 10m")
 	reached("join has finished")
 	b.await(t, "the API's data is on the disk", func(ctx context.Context) error {
@@ -138,7 +140,7 @@ func (g *guest) bootWithPackage(outside *e2etest.Test) {
 	cmd.Stderr = os.Stderr
 	beside.Must(t, cmd.Run())
 	g.boot(t, machine.Spec{
-		Script: fmt.Sprintf(packageBootScript, g.name, g.number, address, version), UnderSystemd: true, MemoryMB: 1024,
+		Script: fmt.Sprintf(packageBootScript, g.name, g.number, address, version), UnderSystemd: true, MemoryMB: 1024, CPUs: 2,
 		Files: map[string]string{"helper": filepath.Join(g.dir, "helper"), "offload": offload},
 	})
 }
