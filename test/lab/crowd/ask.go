@@ -104,18 +104,29 @@ func (c *Crowd) askUDP(n int, to netip.AddrPort, wait time.Duration) (netip.Addr
 		return conn.client, "", fmt.Errorf("connecting: %w", err)
 	}
 	defer conn.Close()
+	host, err := conn.exchange(wait)
+	return conn.client, host, err
+}
+
+// exchange repeats a datagram until one is answered, and returns who answered. It accepts the answer to any attempt: after
+// one late answer, each read would otherwise find the answer to the attempt before, and none would ever match.
+func (n *conn) exchange(wait time.Duration) (string, error) {
 	buffer := make([]byte, 64)
+	asked := map[string]bool{}
+
 	for begun := time.Now(); time.Since(begun) < wait; {
 		id := binary.BigEndian.AppendUint64(nil, rand.Uint64())
-		if _, err := conn.Write(id); err != nil && !errors.Is(err, unix.ECONNREFUSED) {
-			return conn.client, "", fmt.Errorf("sending the request: %w", err)
+		asked[string(id)] = true
+		if _, err := n.Write(id); err != nil && !errors.Is(err, unix.ECONNREFUSED) {
+			return "", fmt.Errorf("sending the request: %w", err)
 		}
-		_ = conn.SetReadDeadline(time.Now().Add(askAgain))
-		if got, err := conn.Read(buffer); err == nil && got > 8 && string(buffer[:8]) == string(id) {
-			return conn.client, string(buffer[8:got]), nil
+
+		_ = n.SetReadDeadline(time.Now().Add(askAgain))
+		if got, err := n.Read(buffer); err == nil && got > 8 && asked[string(buffer[:8])] {
+			return string(buffer[8:got]), nil
 		}
 	}
-	return conn.client, "", errors.New("no datagram was answered")
+	return "", errors.New("no datagram was answered")
 }
 
 // Stream is clients that come one after another.
