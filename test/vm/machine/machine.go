@@ -186,7 +186,8 @@ func base(dir string, memory, cpus int, kernelArgs string) []string {
 	return []string{
 		"-accel", "tcg,thread=multi", "-smp", strconv.Itoa(cpus), "-m", strconv.Itoa(memory), "-nodefaults", "-no-user-config", "-no-reboot",
 		"-kernel", filepath.Join(dir, "vmlinuz"), "-initrd", filepath.Join(dir, "initrd.gz"),
-		"-append", "console=ttyS0 panic=-1 loglevel=5 random.trust_cpu=1 mitigations=off " + kernelArgs,
+		// Without tsc=reliable, a stall makes the kernel distrust the TSC and use the HPET, which is slow to read under emulation.
+		"-append", "console=ttyS0 panic=-1 loglevel=5 random.trust_cpu=1 mitigations=off tsc=reliable " + kernelArgs,
 		"-drive", "if=virtio,format=raw,readonly=on,file=" + filepath.Join(dir, "root.img"),
 	}
 }

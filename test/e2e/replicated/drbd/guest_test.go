@@ -88,8 +88,6 @@ func (g *guest) boot(t *testing.T, spec machine.Spec) {
 	log, err := os.OpenFile(g.lab.LogFile(g.name, "guest"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	beside.Must(t, err)
 	spec.Dir, spec.Output, spec.Limit = g.image, log, time.Hour
-	// A stall can make the kernel distrust the TSC and use the HPET, which is slow to read under emulation.
-	spec.KernelArgs = "tsc=reliable"
 	spec.Disks = []string{g.file("-state.img"), g.file("-data.img")}
 	for i, network := range []string{"hb", "lan", "mgmt"} {
 		tap, err := g.lab.Tap(network)
