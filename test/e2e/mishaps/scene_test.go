@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/api/v1alpha1"
 	"github.com/quorate/quorate/internal/timing"
+	"github.com/quorate/quorate/pkg/nodeagent"
 	"github.com/quorate/quorate/pkg/overview"
 	"github.com/quorate/quorate/test/internal/e2etest"
 )
@@ -97,6 +98,15 @@ func (s *scene) awaitObserved() {
 	s.Host(s.owner).Eventually(`for pid in $(grep -oP '"leader":\s*\{\s*"pid":\s*\K\d+' /run/quorate/usage.json); do
 		if grep -qa postgres /proc/$pid/cmdline; then exit; fi
 	done; exit 1`)
+}
+
+// awaitBoot waits until every host runs an agent. It keeps the start of systemd, the kubelet and the pod out of the time that
+// the cluster has to recover.
+func (s *scene) awaitBoot() {
+	s.Helper()
+	for _, host := range s.Hosts {
+		s.AwaitAgent(host, "the agent runs", func(*nodeagent.LocalStatus) bool { return true })
+	}
 }
 
 // recovered waits until the client is served and the whole cluster is healthy.

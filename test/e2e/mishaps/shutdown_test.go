@@ -106,6 +106,7 @@ func allHostsShutDown(s *scene) {
 		all.Wait()
 		s.Must(errors.Join(errs...))
 		s.PowerOn(s.Hosts...)
+		s.awaitBoot()
 	})
 }
 
@@ -120,6 +121,7 @@ func majorityLost(s *scene) {
 		})
 	}
 	s.PowerOn(s.Hosts[:2]...)
+	s.awaitBoot()
 }
 
 // statusWithoutAPI asks the last host, because the API server of a standalone cluster stops without quorum.

@@ -14,6 +14,8 @@ func lateStorage(s *scene) {
 		s.PowerOn(host)
 		s.Must(s.DiskFail(s.Ctx, host, allDisks))
 	}
+	s.awaitBoot()
+
 	time.Sleep(s.outage)
 	for _, host := range s.Hosts {
 		s.Must(s.DiskHeal(s.Ctx, host, allDisks))
