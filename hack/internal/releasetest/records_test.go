@@ -220,6 +220,20 @@ func TestTwoLabsRunAtOnce(t *testing.T) {
 	c.run("make test", "6 passed, 0 failed")
 }
 
+func TestLabsWithKubeletsTakeTurns(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	c.run("sed -i 's/^lab-helm:.*/lab-helm:/' Makefile")
+
+	// The first job can end only after the third has overtaken the second.
+	const kubelets = `mkdir ~/kubelets; timeout 120 sh -c 'until [ -e ~/third ]; do sleep 0.1; done'; rmdir ~/kubelets`
+	c.write("hack/tests.txt", fakeTable+
+		"short | lab | first | on:helm | | | "+kubelets+"\n"+
+		"short | lab | second | lab-helm | | | "+kubelets+"\n"+
+		"short | lab | third | | | | touch ~/third\n")
+	c.run("make test", "4 passed, 0 failed")
+}
+
 func TestTierOverItsBudget(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)

@@ -20,6 +20,8 @@ type job struct {
 
 func (j *job) slots() int { return slotsOf[j.units[0].bed] }
 
+func (j *job) hasKubelets() bool { return slices.Contains(j.units[0].targets(), "lab-helm") }
+
 func (j *job) String() string {
 	if len(j.units) > 1 {
 		return fmt.Sprintf("%d packages (%s)", len(j.units), j.units[0].names[0])
@@ -55,39 +57,66 @@ func (r *runner) dispatch(ctx context.Context, jobs []*job, repeat bool) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
-	var running sync.WaitGroup
+	run := func(j *job) {
+		if err := r.runJob(ctx, j); err != nil {
+			cancel(errors.Join(errBroken, err))
+		}
+	}
+	var queues sync.WaitGroup
 	for _, computes := range []bool{false, true} {
 		queue := slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return computes != (j.slots() == 0) })
-		slots := make(chan struct{}, 2)
-		start := func(j *job) {
-			taken := max(1, j.slots())
-			for range taken {
-				slots <- struct{}{}
-			}
-			running.Go(func() {
-				if err := r.runJob(ctx, j); err != nil {
-					cancel(errors.Join(errBroken, err))
-				}
-				for range taken {
-					<-slots
-				}
-			})
-		}
-
-		running.Go(func() {
-			for again := true; again; again = repeat && slices.ContainsFunc(queue, fits(ctx)) {
-				for _, j := range queue {
-					start(j)
-				}
-			}
-		})
+		again := func() bool { return repeat && slices.ContainsFunc(queue, fits(ctx)) }
+		queues.Go(func() { runQueue(queue, run, again) })
 	}
-	running.Wait()
+	queues.Wait()
 
 	if err := context.Cause(ctx); errors.Is(err, errBroken) {
 		return err
 	}
 	return nil
+}
+
+// runQueue runs each job once, and all of them another time for as long as again says so.
+func runQueue(queue []*job, run func(*job), again func() bool) {
+	waiting := slices.Clone(queue)
+	var running []*job
+	ended := make(chan *job)
+
+	for len(waiting)+len(running) > 0 {
+		i, found := nextJob(waiting, running)
+		if !found {
+			i = slices.Index(running, <-ended)
+			running = slices.Delete(running, i, i+1)
+			continue
+		}
+
+		j := waiting[i]
+		waiting, running = slices.Delete(waiting, i, i+1), append(running, j)
+		go func() {
+			run(j)
+			ended <- j
+		}()
+
+		if len(waiting) == 0 && again() {
+			waiting = slices.Clone(queue)
+		}
+	}
+}
+
+// nextJob returns the index of the waiting job that may start now. Two labs with kubelets never run at once, because
+// on two cores they keep each other's agents from running for longer than the heartbeat timeout.
+func nextJob(waiting, running []*job) (int, bool) {
+	kubeletsRun := slices.ContainsFunc(running, (*job).hasKubelets)
+	i := slices.IndexFunc(waiting, func(j *job) bool { return !kubeletsRun || !j.hasKubelets() })
+	if i < 0 {
+		return 0, false
+	}
+
+	taken := max(1, waiting[i].slots())
+	for _, j := range running {
+		taken += max(1, j.slots())
+	}
+	return i, taken <= slotsOf[bedAlone]
 }
 
 var errBroken = errors.New("cannot run tests or record their results")
